@@ -39,8 +39,8 @@ runChild(async (child) => {
     builtins: builtInRules,
     settings: () => configured,
     openView: (cluster) => openClusterView(reader, cluster),
-    alongside: notifier.run,
-    onSteps: notifier.wake,
+    runAsCoordinator: notifier.run,
+    onTransitions: notifier.wake,
     log,
   })
   const reloads = received.follow((next) => {

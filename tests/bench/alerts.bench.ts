@@ -121,7 +121,7 @@ async function liveRounds(writer: RecordWriter, reader: RecordReader): Promise<n
     const cluster = await writer.ensureCluster(`cluster-${at}`, 'etcd', false)
     await fill(writer, cluster)
     const view = openClusterView(reader, cluster)
-    view.cover(prepared.map(({ needs }) => needs))
+    view.setDependencies(prepared.map(({ dependencies: needs }) => needs))
     watched.push({ cluster, view, states: new Array<RuleState | null>(prepared.length).fill(null) })
   }
   let best = Number.POSITIVE_INFINITY

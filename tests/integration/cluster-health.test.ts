@@ -51,7 +51,7 @@ async function watched(options: StartEtcdOptions) {
       const rules = builtInRules.filter((rule) => rule.name === name).map(prepareRule)
       expect(rules).toHaveLength(1)
       const view = openClusterView(reader, await clusterOf(scope(), testClusterName))
-      view.cover(rules.map(({ needs }) => needs))
+      view.setDependencies(rules.map(({ dependencies: needs }) => needs))
       const measure = () => view.at(Date.now()).then((now) => rules.flatMap((rule) => evaluate(rule.expression, now)))
       await expect.poll(measure, { timeout: 20_000, message: name }).toMatchObject(values)
     },

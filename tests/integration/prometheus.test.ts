@@ -22,7 +22,7 @@ import { program } from '../support/programs'
 import { type RunningProgram, startPrometheusProgram } from '../support/prometheusPrograms'
 import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
-import { openChannel } from '../unit/alerts/notify/notifyFixture'
+import { fakeChannel } from '../unit/alerts/notify/notifyFixture'
 
 /** Runs the rules in etcdscope and their export in Prometheus on one cluster. Both must fire for the same members. */
 
@@ -200,14 +200,14 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
     const start = () => startPrometheusProgram('prometheus-alertmanager', port, cluster.folder, config, flags)
     let running = await start()
     const target = { kind: 'alertmanager', url: running.url, user: 'scope', password: 'sesame' }
-    const channel = openChannel('am', { target })
+    const channel = fakeChannel('am', { target })
     const active = async () => {
       const headers = { authorization: `Basic ${btoa('scope:sesame')}` }
       const answer = await fetch(`${running.url}/api/v2/alerts`, { headers })
       return ((await answer.json()) as { labels: Record<string, string> }[]).map(({ labels }) => labels.member)
     }
     try {
-      const refused = openChannel('am', { target: { ...target, password: 'wrong' } })
+      const refused = fakeChannel('am', { target: { ...target, password: 'wrong' } })
       expect(await deliver(refused, told())).toMatchObject({ ok: false, status: 401, refused: false })
       expect(await deliver(channel, told())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
@@ -223,7 +223,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
       )
 
       // etcdscope's webhook payload has the same fields and types as Alertmanager's.
-      await deliver(openChannel('hook', { target: { kind: 'webhook', url: `${receiver.url}/ours` } }), told())
+      await deliver(fakeChannel('hook', { target: { kind: 'webhook', url: `${receiver.url}/ours` } }), told())
       const bodyAt = (at: string) => JSON.parse(receiver.requests.find((one) => one.path === at)?.body ?? '{}')
       const [theirs, ours] = [bodyAt('/theirs'), bodyAt('/ours')]
       const forms = (value: object) =>

@@ -17,12 +17,12 @@ export async function alertContext(
   const silencing = compileSilences(await reader.silences(nowMs))
   const names = new Map((await reader.channels()).map(({ id, name }) => [id, name]))
   return async (alerts) => {
-    const told = await reader.notifiedOf(alerts.map((alert) => alert.id))
+    const notified = await reader.notifiedOf(alerts.map((alert) => alert.id))
     return alerts.map((row) => ({
       row,
       context: {
         silencedBy: row.phase === 'resolved' ? null : (silencing.of(labelsOf(row), nowMs)?.id ?? null),
-        notified: told
+        notified: notified
           .filter(({ alertId }) => alertId === row.id)
           .map(({ channelId, atMs, state }) => ({
             channel: names.get(channelId) ?? settingsChannelName(channelId),

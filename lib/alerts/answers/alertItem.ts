@@ -37,19 +37,19 @@ export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Ale
   }
 }
 
-export function eventItem({ alert, ...step }: AlertStepRow): AlertEvent {
+export function eventItem({ alert, ...transition }: AlertStepRow): AlertEvent {
   return {
-    id: String(step.seq),
-    at: timeOf(step.atMs),
+    id: String(transition.seq),
+    at: timeOf(transition.atMs),
     alertId: alert.id,
     rule: alert.rule,
     cluster: alert.cluster.name,
     severity: alert.severity,
     labels: alert.labels,
-    kind: step.kind,
-    value: step.value,
-    summary: step.summary,
-    by: step.by,
-    note: step.note,
+    kind: transition.kind,
+    value: transition.value,
+    summary: transition.summary,
+    by: transition.by,
+    note: transition.note,
   }
 }

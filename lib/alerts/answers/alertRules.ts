@@ -18,7 +18,7 @@ const rulesLimit = 2_000
 
 export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Promise<AnswerOf<'alertRules'>> {
   const cluster = input.cluster === undefined ? null : await clusterOf(scope, input.cluster)
-  const rules = await rulesInForce(scope)
+  const rules = await loadEffectiveRules(scope)
   const items = await itemsOf(
     scope,
     rules.filter((one) => cluster === null || one.rule.clusters.length === 0 || appliesTo(one, cluster.name)),
@@ -32,10 +32,10 @@ export async function alertRule(scope: Scope, input: InputOf<'alertRule'>): Prom
 }
 
 export async function createAlertRule(scope: WriteScope, input: InputOf<'createAlertRule'>): Promise<AlertRule> {
-  const rules = await rulesInForce(scope)
+  const rules = await loadEffectiveRules(scope)
   if (rules.length >= rulesLimit) throw badRule(`The limit of ${rulesLimit} rules has been reached.`, 'body')
-  refuseUnfit(input.body, rules, null)
-  await checkFor(scope, input.body)
+  rejectDuplicateName(input.body, rules, null)
+  await validateRule(scope, input.body)
   const id = `rule-${randomUUID()}`
   await scope.operator.saveAlertRule({ id, name: input.body.name, source: 'database', document: input.body })
   return itemOf(scope, await ruleOf(scope, id))
@@ -43,12 +43,12 @@ export async function createAlertRule(scope: WriteScope, input: InputOf<'createA
 
 export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeAlertRule'>): Promise<AlertRule> {
   const rule = await ruleOf(scope, input.id)
-  refuseSettings(rule)
-  refuseUnfit(input.body, await rulesInForce(scope), rule)
+  rejectIfConfigured(rule)
+  rejectDuplicateName(input.body, await loadEffectiveRules(scope), rule)
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
     throw badRule('A built-in rule cannot be renamed. Create a new rule instead.', 'name')
   }
-  await checkFor(scope, input.body)
+  await validateRule(scope, input.body)
   const { id } = rule
   const source = rule.source === 'builtin' ? 'builtin' : 'database'
   await scope.operator.saveAlertRule({ id, name: input.body.name, source, document: input.body })
@@ -61,13 +61,13 @@ export async function deleteAlertRule(
   input: InputOf<'deleteAlertRule'>,
 ): Promise<AnswerOf<'deleteAlertRule'>> {
   const rule = await ruleOf(scope, input.id)
-  refuseSettings(rule)
+  rejectIfConfigured(rule)
   await scope.operator.deleteAlertRule(rule.id)
   if (rule.source !== 'builtin') return { rule: null }
   return { rule: await itemOf(scope, await ruleOf(scope, rule.id)) }
 }
 
-export async function rulesInForce(scope: Scope): Promise<EffectiveRule[]> {
+export async function loadEffectiveRules(scope: Scope): Promise<EffectiveRule[]> {
   return effectiveRules(builtInRules, await scope.reader.alertRules())
 }
 
@@ -79,35 +79,39 @@ export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<st
 
 /** Finds a rule by ID or name. Rejects with NOT_FOUND. */
 export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Promise<EffectiveRule> {
-  const rules = await rulesInForce(scope)
+  const rules = await loadEffectiveRules(scope)
   const found = rules.find(({ id }) => id === idOrName) ?? rules.find(({ rule }) => rule.name === idOrName)
   if (found === undefined) throw new ScopeError('NOT_FOUND', 'Rule not found.', { subject })
   return found
 }
 
-function refuseSettings({ source }: EffectiveRule): void {
+function rejectIfConfigured({ source }: EffectiveRule): void {
   if (source !== 'settings') return
   throw new ScopeError('PERMISSION_DENIED', 'This rule is defined in the configuration file. Change it there.', {
     subject: 'id',
   })
 }
 
-function refuseUnfit(rule: AlertRuleInput, rules: readonly EffectiveRule[], itself: EffectiveRule | null): void {
-  if (rules.some((other) => other.id !== itself?.id && other.rule.name === rule.name)) {
+function rejectDuplicateName(
+  rule: AlertRuleInput,
+  rules: readonly EffectiveRule[],
+  current: EffectiveRule | null,
+): void {
+  if (rules.some((other) => other.id !== current?.id && other.rule.name === rule.name)) {
     throw badRule(`A rule named ${JSON.stringify(rule.name)} already exists.`, 'name')
   }
 }
 
 /** Rejects a rule that is invalid or refers to an unknown cluster or metric. The error names the field. */
-async function checkFor(scope: Scope, rule: AlertRuleInput): Promise<void> {
+async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
   if (unknown >= 0) throw badRule('clusters contains an unknown cluster.', `clusters.${unknown}`)
   checkRule(rule, await recordedMetrics(scope))
 }
 
-function badRule(sentence: string, field: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field })
+function badRule(message: string, field: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field })
 }
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
@@ -119,11 +123,15 @@ async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
 /** If `clusterId` is null, alert counts and errors cover all clusters. */
 async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId: number | null): Promise<AlertRule[]> {
   const { reader } = scope
-  const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleFaults(), reader.alertEngine()])
-  const here = (one: { clusterId: number }) => clusterId === null || one.clusterId === clusterId
+  const [counts, failures, engine] = await Promise.all([
+    reader.alertCounts(),
+    reader.ruleFaults(),
+    reader.alertEngine(),
+  ])
+  const inCluster = (one: { clusterId: number }) => clusterId === null || one.clusterId === clusterId
   return rules.map((effective) => {
     const { rule } = effective
-    const own = counts.filter((count) => count.ruleId === effective.id && here(count))
+    const own = counts.filter((count) => count.ruleId === effective.id && inCluster(count))
     const sum = (phase: 'pending' | 'firing') => own.reduce((total, count) => total + count[phase], 0)
     const used = rule.enabled && effective.unused === null
     const printed = printMeasure(rule)
@@ -145,7 +153,9 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       evaluatedAt: used && engine.evaluatedMs !== null ? timeOf(engine.evaluatedMs) : null,
       error:
         effective.unused ??
-        (used ? (engine.error ?? faults.find((fault) => fault.ruleId === effective.id && here(fault))?.error) : null) ??
+        (used
+          ? (engine.error ?? failures.find((failure) => failure.ruleId === effective.id && inCluster(failure))?.error)
+          : null) ??
         null,
       updatedAt: timeOrNull(effective.updatedMs),
     }

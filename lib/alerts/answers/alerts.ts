@@ -23,13 +23,13 @@ export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<An
     ...(input.severity === undefined ? {} : { severity: input.severity }),
   }
   const contextOf = await alertContext(scope)
-  const wanted = ({ silencedBy }: AlertContext) =>
+  const matchesFilter = ({ silencedBy }: AlertContext) =>
     input.silenced === undefined || (silencedBy !== null) === (input.silenced === 'true')
   const found: { row: AcknowledgeableAlert; context: AlertContext }[] = []
   // The store cannot match silences against labels, so filling one page may take several reads.
   for (let after = position === null ? null : { activeMs: position[0], id: position[1] }; ; ) {
     const rows = await scope.reader.alerts(filter, { limit: input.limit + 1, after })
-    for (const { row, context } of await contextOf(rows)) if (wanted(context)) found.push({ row, context })
+    for (const { row, context } of await contextOf(rows)) if (matchesFilter(context)) found.push({ row, context })
     const last = rows.at(-1)
     if (last === undefined || rows.length <= input.limit || found.length > input.limit) break
     after = { activeMs: last.activeMs, id: last.id }

@@ -5,16 +5,16 @@ import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'
 import { checkRule } from '../rules/checkRule'
 import { ruleFileOf } from '../rules/ruleFile'
-import { recordedMetrics, ruleOf, rulesInForce } from './alertRules'
+import { loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
 
 /** Backtests an existing rule, given by name or ID, or an unsaved rule definition. */
 export async function backtestAlertRule(
   scope: Scope,
   { body }: InputOf<'backtestAlertRule'>,
 ): Promise<AnswerOf<'backtestAlertRule'>> {
-  const { rule: wanted, cluster: name, intervalMs, series, thresholds, ...range } = body
+  const { rule: requested, cluster: name, intervalMs, series, thresholds, ...range } = body
   const cluster = await clusterOf(scope, name)
-  const rule = typeof wanted === 'string' ? (await ruleOf(scope, wanted, 'rule')).rule : wanted
+  const rule = typeof requested === 'string' ? (await ruleOf(scope, requested, 'rule')).rule : requested
   checkRule(rule, await recordedMetrics(scope))
   return await backtest({
     reader: scope.reader,
@@ -31,7 +31,7 @@ export async function backtestAlertRule(
 
 /** Exports the effective rules as a Prometheus rule file. */
 export async function alertRuleFile(scope: Scope): Promise<string> {
-  const rules = (await rulesInForce(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
+  const rules = (await loadEffectiveRules(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
   const clusters = await scope.reader.clusters()
   return ruleFileOf(
     rules,

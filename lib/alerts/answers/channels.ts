@@ -14,18 +14,18 @@ import type { ChannelHealthRow } from '../../store'
 import { blockedTarget } from '../notify/blockedTarget'
 import { isSecretSet, keepSecrets, splitTarget } from '../notify/channelSecrets'
 import { systemResolve } from '../notify/checkedTarget'
-import { loadChannels, openRow } from '../notify/loadChannels'
-import { templateNames } from '../notify/messageText'
-import type { OpenChannel } from '../notify/openChannel'
+import { decryptChannel, loadChannels } from '../notify/loadChannels'
+import { channelPlaceholders } from '../notify/messageText'
+import type { DecryptedChannel } from '../notify/openChannel'
 import { sealSecrets } from '../notify/sealedSecrets'
-import { unknownPlace } from '../rules/template'
+import { unknownPlaceholder } from '../rules/template'
 
 /** API handlers for notification channels. Secrets are write-only and never appear in a response. */
 
 const channelsLimit = 100
 
 export async function channels(scope: WriteScope): Promise<AnswerOf<'channels'>> {
-  return { items: await itemsOf(scope, await all(scope)), nextCursor: null }
+  return { items: await itemsOf(scope, await allChannels(scope)), nextCursor: null }
 }
 
 export async function channel(scope: WriteScope, input: InputOf<'channel'>): Promise<Channel> {
@@ -33,42 +33,43 @@ export async function channel(scope: WriteScope, input: InputOf<'channel'>): Pro
 }
 
 export async function createChannel(scope: WriteScope, { body }: InputOf<'createChannel'>): Promise<Channel> {
-  const present = await all(scope)
-  if (present.length >= channelsLimit) throw bad('body', `The limit of ${channelsLimit} channels has been reached.`)
-  return save(scope, `channel-${randomUUID()}`, body, present, scope.nowMs)
+  const existing = await allChannels(scope)
+  if (existing.length >= channelsLimit)
+    throw badRequest('body', `The limit of ${channelsLimit} channels has been reached.`)
+  return save(scope, `channel-${randomUUID()}`, body, existing, scope.nowMs)
 }
 
 export async function changeChannel(scope: WriteScope, { id, body }: InputOf<'changeChannel'>): Promise<Channel> {
-  const stored = await writable(scope, id)
+  const stored = await editableChannel(scope, id)
   const { target, moved } = keepSecrets(body.target, stored.target)
   if (moved !== null) {
-    throw bad(`target.${moved}`, `target.${moved} must be entered again because the destination has changed.`)
+    throw badRequest(`target.${moved}`, `target.${moved} must be entered again because the destination has changed.`)
   }
   // The new fields and the stored secrets were validated separately, so the merged target is validated again.
-  const whole = { ...body, target: channelTarget.parse(target) }
+  const merged = { ...body, target: channelTarget.parse(target) }
   const row = await scope.reader.channel(id)
-  return save(scope, id, whole, await all(scope), row?.createdMs ?? scope.nowMs)
+  return save(scope, id, merged, await allChannels(scope), row?.createdMs ?? scope.nowMs)
 }
 
 export async function deleteChannel(scope: WriteScope, { id }: InputOf<'deleteChannel'>): Promise<{ deleted: true }> {
-  await writable(scope, id)
+  await editableChannel(scope, id)
   await scope.operator.deleteChannel(id)
   return { deleted: true }
 }
 
 /** Finds a channel by ID or name. Rejects with NOT_FOUND. */
-export async function channelOf(scope: WriteScope, idOrName: string): Promise<OpenChannel> {
-  const present = await all(scope)
-  const found = present.find(({ id }) => id === idOrName) ?? present.find(({ name }) => name === idOrName)
+export async function channelOf(scope: WriteScope, idOrName: string): Promise<DecryptedChannel> {
+  const existing = await allChannels(scope)
+  const found = existing.find(({ id }) => id === idOrName) ?? existing.find(({ name }) => name === idOrName)
   if (found === undefined) throw new ScopeError('NOT_FOUND', 'Channel not found.', { subject: 'id' })
   return found
 }
 
-function all(scope: WriteScope): Promise<OpenChannel[]> {
+function allChannels(scope: WriteScope): Promise<DecryptedChannel[]> {
   return loadChannels(scope.reader, scope.notify.keys, scope.notify.settings.channels)
 }
 
-async function writable(scope: WriteScope, id: string): Promise<OpenChannel> {
+async function editableChannel(scope: WriteScope, id: string): Promise<DecryptedChannel> {
   const found = await channelOf(scope, id)
   const row = await scope.reader.channel(found.id)
   if (row === null || row.id !== id) {
@@ -83,12 +84,12 @@ async function save(
   scope: WriteScope,
   id: string,
   body: ChannelInput,
-  present: readonly OpenChannel[],
+  existing: readonly DecryptedChannel[],
   createdMs: number,
 ): Promise<Channel> {
-  refuseUnfit(body)
-  if (present.some((other) => other.id !== id && other.name === body.name)) {
-    throw bad('name', `A channel named ${JSON.stringify(body.name)} already exists.`)
+  validateChannel(body)
+  if (existing.some((other) => other.id !== id && other.name === body.name)) {
+    throw badRequest('name', `A channel named ${JSON.stringify(body.name)} already exists.`)
   }
   const { shown, secrets } = splitTarget(body.target)
   const row = {
@@ -100,38 +101,38 @@ async function save(
     updatedMs: scope.nowMs,
   }
   await scope.operator.saveChannel(row)
-  return itemOf(scope, openRow(row, scope.notify.keys))
+  return itemOf(scope, decryptChannel(row, scope.notify.keys))
 }
 
-function refuseUnfit({ target, template }: ChannelInput): void {
+function validateChannel({ target, template }: ChannelInput): void {
   if ('url' in target && target.url !== undefined) {
     const { username, password } = new URL(target.url)
     if (username !== '' || password !== '') {
-      throw bad(
+      throw badRequest(
         'target.url',
         'target.url must not contain a username or password, because the URL is visible to other users.',
       )
     }
   }
   const missing = missingField(target)
-  if (missing !== null) throw bad(`target.${missing}`, `target.${missing} is missing.`)
+  if (missing !== null) throw badRequest(`target.${missing}`, `target.${missing} is missing.`)
   for (const [name, text] of Object.entries(template)) {
-    const unknown = unknownPlace(text ?? '', templateNames)
+    const unknown = unknownPlaceholder(text ?? '', channelPlaceholders)
     if (unknown === null) continue
-    throw bad(
+    throw badRequest(
       `template.${name}`,
-      `template.${name} contains the unknown placeholder ${unknown}. Use one of: labels.NAME, ${templateNames.join(', ')}.`,
+      `template.${name} contains the unknown placeholder ${unknown}. Use one of: labels.NAME, ${channelPlaceholders.join(', ')}.`,
     )
   }
 }
 
-async function itemOf(scope: WriteScope, one: OpenChannel): Promise<Channel> {
+async function itemOf(scope: WriteScope, one: DecryptedChannel): Promise<Channel> {
   const [item] = await itemsOf(scope, [one])
   if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the channel.')
   return item
 }
 
-async function itemsOf(scope: WriteScope, open: readonly OpenChannel[]): Promise<Channel[]> {
+async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Promise<Channel[]> {
   const { reader } = scope
   const [rows, health, counts] = await Promise.all([reader.channels(), reader.channelHealth(), reader.outboxCounts()])
   const { allowPrivateTargets: allowPrivate, allowTargets: allow } = scope.notify.settings
@@ -177,6 +178,6 @@ function healthOf(
   }
 }
 
-function bad(field: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field })
+function badRequest(field: string, message: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field })
 }

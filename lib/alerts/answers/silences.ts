@@ -13,7 +13,7 @@ import { firingAlerts } from './firingAlerts'
 
 const silencesLimit = 1_000
 /** Users would forget a longer silence, along with the alerts that it hides. */
-const longestMs = 366 * 86_400_000
+const maxDurationMs = 366 * 86_400_000
 
 export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<AnswerOf<'silences'>> {
   const shown = (await scope.reader.silences(0)).filter((row) => isSilenceShown(scope.caller, row))
@@ -26,12 +26,17 @@ export async function silence(scope: Scope, input: InputOf<'silence'>): Promise<
 }
 
 export async function createSilence(scope: WriteScope, { body }: InputOf<'createSilence'>): Promise<Silence> {
-  const present = await scope.reader.silences(scope.nowMs)
-  if (present.length >= silencesLimit) {
-    throw bad('body', `The limit of ${present.length} silences has been reached. End one first.`)
+  const existing = await scope.reader.silences(scope.nowMs)
+  if (existing.length >= silencesLimit) {
+    throw badRequest('body', `The limit of ${existing.length} silences has been reached. End one first.`)
   }
   const author = scope.caller.name ?? body.author
-  const row = { ...checked(body, scope.nowMs, null), author, id: `silence-${randomUUID()}`, createdMs: scope.nowMs }
+  const row = {
+    ...validateSilence(body, scope.nowMs, null),
+    author,
+    id: `silence-${randomUUID()}`,
+    createdMs: scope.nowMs,
+  }
   await scope.operator.saveSilence(row)
   return itemOf(scope, row)
 }
@@ -39,7 +44,7 @@ export async function createSilence(scope: WriteScope, { body }: InputOf<'create
 export async function changeSilence(scope: WriteScope, { id, body }: InputOf<'changeSilence'>): Promise<Silence> {
   const before = await rowOf(scope, id)
   const author = scope.caller.name === null ? body.author : before.author
-  const row = { ...checked(body, scope.nowMs, before), author, id, createdMs: before.createdMs }
+  const row = { ...validateSilence(body, scope.nowMs, before), author, id, createdMs: before.createdMs }
   await scope.operator.saveSilence(row)
   return itemOf(scope, row)
 }
@@ -59,16 +64,20 @@ export async function deleteSilence(
   return { silence: await itemOf(scope, ended) }
 }
 
-function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): Omit<SilenceRow, 'id' | 'createdMs'> {
+function validateSilence(
+  body: SilenceInput,
+  nowMs: number,
+  before: SilenceRow | null,
+): Omit<SilenceRow, 'id' | 'createdMs'> {
   // Editing a silence that has already started keeps its start time if the request says "now".
-  const began = before !== null && body.startsAt === 'now' && before.startsMs <= nowMs
-  const startsMs = began ? before.startsMs : startOf(body.startsAt, nowMs)
-  const endsMs = endOf(body.endsAt, Math.max(startsMs, nowMs), nowMs)
-  if (endsMs <= startsMs) throw bad('endsAt', 'endsAt must be after startsAt.')
-  if (endsMs <= nowMs) throw bad('endsAt', 'endsAt must be in the future.')
-  if (endsMs - startsMs > longestMs) throw bad('endsAt', 'endsAt must be at most one year after startsAt.')
+  const keepsStart = before !== null && body.startsAt === 'now' && before.startsMs <= nowMs
+  const startsMs = keepsStart ? before.startsMs : parseStart(body.startsAt, nowMs)
+  const endsMs = parseEnd(body.endsAt, Math.max(startsMs, nowMs), nowMs)
+  if (endsMs <= startsMs) throw badRequest('endsAt', 'endsAt must be after startsAt.')
+  if (endsMs <= nowMs) throw badRequest('endsAt', 'endsAt must be in the future.')
+  if (endsMs - startsMs > maxDurationMs) throw badRequest('endsAt', 'endsAt must be at most one year after startsAt.')
   if (compileMatchers(body.matchers)({})) {
-    throw bad(
+    throw badRequest(
       'matchers',
       'At least one matcher must require a non-empty label. These matchers could silence every alert.',
     )
@@ -77,16 +86,16 @@ function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): 
   return { matchers, author, reason, startsMs, endsMs, updatedMs: nowMs }
 }
 
-function startOf(written: string, nowMs: number): number {
-  if ('fault' in readDuration(written)) return parseInstant(written, nowMs, 'startsAt')
+function parseStart(text: string, nowMs: number): number {
+  if ('fault' in readDuration(text)) return parseInstant(text, nowMs, 'startsAt')
   // A bare "1h" is ambiguous. Elsewhere in the API it means an hour ago, but here it could mean in an hour.
-  throw bad('startsAt', 'A relative startsAt needs a sign, such as +1h or -1h.')
+  throw badRequest('startsAt', 'A relative startsAt needs a sign, such as +1h or -1h.')
 }
 
 /** Parses `endsAt`. A duration, with or without a plus sign, is relative to `fromMs`. */
-function endOf(written: string, fromMs: number, nowMs: number): number {
-  const span = readDuration(written.replace(/^\s*\+/, ''))
-  return 'value' in span ? fromMs + Math.round(span.value) : parseInstant(written, nowMs, 'endsAt')
+function parseEnd(text: string, fromMs: number, nowMs: number): number {
+  const span = readDuration(text.replace(/^\s*\+/, ''))
+  return 'value' in span ? fromMs + Math.round(span.value) : parseInstant(text, nowMs, 'endsAt')
 }
 
 async function rowOf(scope: Scope, id: string): Promise<SilenceRow> {
@@ -119,6 +128,6 @@ async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silen
   }))
 }
 
-function bad(field: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field })
+function badRequest(field: string, message: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field })
 }

@@ -5,7 +5,7 @@ import { compilePolicy } from '../notify/addressRules'
 import { systemResolve } from '../notify/checkedTarget'
 import { createDeliver, sendTimeoutMs } from '../notify/deliver'
 import type { Notification, NotifiedAlert } from '../notify/notification'
-import type { OpenChannel } from '../notify/openChannel'
+import type { DecryptedChannel } from '../notify/openChannel'
 import { notSent } from '../notify/sendOutcome'
 import { channelOf } from './channels'
 
@@ -36,7 +36,7 @@ export async function testChannel(scope: WriteScope, input: InputOf<'testChannel
 }
 
 /** The test alert is already resolved, so it leaves no open incident at the receiver. PagerDuty ignores the resolve. */
-function testMessage(channel: OpenChannel, nowMs: number): Notification {
+function testMessage(channel: DecryptedChannel, nowMs: number): Notification {
   const alert: NotifiedAlert = {
     id: 'test',
     fingerprint: 'test',

@@ -62,7 +62,7 @@ export function rule(
   comparison: AlertRuleInput['comparison'],
   thresholds: readonly Threshold[],
   { summary, description, ...runbook }: Texts,
-  more: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
+  overrides: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
 ): BuiltInRule {
   const input: AlertRuleInput = {
     name,
@@ -77,7 +77,7 @@ export function rule(
     // The annotation is for readers who cannot open etcdscope, such as users of the rules exported to Prometheus.
     annotations: { summary, description, runbook: runbook.mitigation.join(' ') },
     runbookUrl: null,
-    ...more,
+    ...overrides,
   }
   return { rule: input, runbook }
 }

@@ -1,12 +1,12 @@
 import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
-import { FaultList } from './faultList'
+import { RuleErrorList } from './faultList'
 import type { EngineOptions } from './options'
 
 /** A cluster whose rules this process evaluates. Each new lease gets a new object, which drops the old state. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease
-  readonly faults: FaultList
+  readonly faults: RuleErrorList
 }
 
 /** This process's share of the clusters that its configuration lists. */
@@ -44,10 +44,10 @@ export class ClusterShare {
     this.leased = this.#known.flatMap((cluster) => {
       const lease = share.leases.find(({ clusterId }) => clusterId === cluster.id)
       if (lease === undefined) return []
-      const kept = this.leased.find(
+      const existing = this.leased.find(
         (one) => one.cluster.id === cluster.id && one.cluster.name === cluster.name && one.lease.token === lease.token,
       )
-      return kept ?? { cluster, lease, faults: new FaultList() }
+      return existing ?? { cluster, lease, faults: new RuleErrorList() }
     })
     return share
   }

@@ -4,7 +4,7 @@ import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
 import type { ClusterShare } from './clusterShare'
 import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
-import { endedAlert, stepOf } from './outcome'
+import { endedAlert, transitionRow } from './outcome'
 
 /**
  * One alert process per database is the coordinator. It stores the rules of the configuration file, sends notifications
@@ -12,7 +12,7 @@ import { endedAlert, stepOf } from './outcome'
  */
 
 export interface CoordinatorOptions extends EngineOptions {
-  readonly troubles: Troubles
+  readonly failureLog: Troubles
   readonly share: ClusterShare
   readonly report: () => EvaluationReport
   /** Called once the configured rules are stored, or when another process is the coordinator. */
@@ -26,10 +26,10 @@ const dayMs = 86_400_000
 const resolvedKeptMs = 400 * dayMs
 const cancelledKeptMs = 7 * dayMs
 
-export const notEvaluated = 'cannot evaluate alert rules'
+export const evaluationFailure = 'cannot evaluate alert rules'
 
 export async function runCoordinator(options: CoordinatorOptions): Promise<void> {
-  const { store, clock, signal, log, troubles } = options
+  const { store, clock, signal, log, failureLog } = options
   let isStandby = false
   while (!signal.aborted) {
     try {
@@ -42,7 +42,7 @@ export async function runCoordinator(options: CoordinatorOptions): Promise<void>
         await clock.sleep(leaseRenewMs, signal)
       }
     } catch (error) {
-      troubles.failed(notEvaluated, error)
+      failureLog.failed(evaluationFailure, error)
       await clock.sleep(retryAfterMs, signal)
     }
   }
@@ -50,8 +50,8 @@ export async function runCoordinator(options: CoordinatorOptions): Promise<void>
 
 async function coordinate(ownership: Ownership, options: CoordinatorOptions): Promise<void> {
   const { store, clock, log, share } = options
-  const own = new AbortController()
-  const signal = AbortSignal.any([options.signal, own.signal])
+  const stop = new AbortController()
+  const signal = AbortSignal.any([options.signal, stop.signal])
 
   async function every(intervalMs: number, work: () => Promise<unknown>) {
     while (!signal.aborted) {
@@ -61,14 +61,14 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
   }
 
   async function renew() {
-    const mine = options.report()
-    const reports = [mine, ...(share.latest?.others ?? [])]
+    const ownReport = options.report()
+    const reports = [ownReport, ...(share.latest?.others ?? [])]
     const times = reports.flatMap(({ evaluatedMs }) => evaluatedMs ?? [])
-    const evaluatedMs = mine.evaluatedMs === null ? null : Math.min(...times)
+    const evaluatedMs = ownReport.evaluatedMs === null ? null : Math.min(...times)
     const error = reports.find((report) => report.error !== null)?.error ?? null
     await store.reportEngine(ownership, { evaluatedMs, error, ttlMs: leaseTtlMs })
-    options.troubles.over(notEvaluated)
-    await followConfiguration()
+    options.failureLog.over(evaluationFailure)
+    await syncConfiguration()
   }
 
   let storedRules: EngineSettings['rules'] | null = null
@@ -77,34 +77,35 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
    * Applies the configuration at startup and after a reload. A reload by another instance is detected as a change in
    * the configured clusters.
    */
-  async function followConfiguration() {
+  async function syncConfiguration() {
     const { rules } = options.settings()
     if (rules !== storedRules) {
       const rows = rules.map((rule) => ({ id: settingsId(rule.name), name: rule.name, document: rule }))
       await store.replaceSettingsRules(ownership, rows)
       storedRules = rules
     }
-    if (configured !== keyOf(share.latest?.configured ?? [])) configured = keyOf(await endOrphans(ownership, options))
+    if (configured !== keyOf(share.latest?.configured ?? []))
+      configured = keyOf(await endOrphanedAlerts(ownership, options))
   }
 
   async function cleanUp() {
     const nowMs = clock.nowMs()
     const before = { resolvedMs: nowMs - resolvedKeptMs, cancelledMs: nowMs - cancelledKeptMs }
     while (!signal.aborted && (await store.dropAlerts(ownership, before)) > 0) await new Promise(setImmediate)
-    await endOrphans(ownership, options)
+    await endOrphanedAlerts(ownership, options)
   }
 
   try {
-    await followConfiguration()
+    await syncConfiguration()
     options.onRules()
     // The first task that fails stops the others. The lease is released after all have stopped.
-    const parts = [
+    const tasks = [
       every(leaseRenewMs, renew),
       every(cleanUpEveryMs, cleanUp),
-      options.alongside?.(() => ownership, signal),
+      options.runAsCoordinator?.(() => ownership, signal),
     ]
-    const ends = await Promise.allSettled(parts.map((part) => part?.finally(() => own.abort())))
-    for (const end of ends) if (end.status === 'rejected') throw end.reason
+    const results = await Promise.allSettled(tasks.map((task) => task?.finally(() => stop.abort())))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
     log(sentenceOf(error))
@@ -116,7 +117,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
 const keyOf = (clusterIds: readonly number[]) => clusterIds.toSorted().join()
 
 /** Ends the alerts of clusters that no process is configured for. Returns the IDs of the configured clusters. */
-async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
+async function endOrphanedAlerts(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
   const { store, reader, clock, share } = options
   const open = await store.openAlerts()
   // The share is read after the alerts, so that it includes every process that opened one of them.
@@ -126,7 +127,7 @@ async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Pr
   const faults = await reader.ruleFaults()
   const kept = faults.filter(({ clusterId }) => configured.includes(clusterId))
   if (alerts.length === 0 && kept.length === faults.length) return configured
-  const steps = alerts.map((alert) => stepOf(alert, alert.phase, atMs))
+  const steps = alerts.map((alert) => transitionRow(alert, alert.phase, atMs))
   await store.writeEvaluation(ownership, { alerts, steps, faults: kept.length === faults.length ? null : kept })
   return configured
 }

@@ -2,7 +2,7 @@ import type { RuleFault } from '../../store'
 import type { RuleGroup } from './ruleBook'
 
 /** Tracks the evaluation errors of one cluster's rules, so that the list is only written when it changes. */
-export class FaultList {
+export class RuleErrorList {
   readonly #groups = new Map<RuleGroup, readonly RuleFault[]>()
   #stored: string | null = null
 

@@ -1,9 +1,9 @@
 import { Troubles } from '../../core/troubles'
 import type { EvaluationReport } from '../../store'
 import { ClusterShare } from './clusterShare'
-import { notEvaluated, runCoordinator } from './coordinator'
+import { evaluationFailure, runCoordinator } from './coordinator'
 import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
-import { RuleBook, type RuleGroup } from './ruleBook'
+import { RuleCache, type RuleGroup } from './ruleBook'
 import { runRuleLoop } from './ruleLoop'
 
 export type { EngineOptions, EngineSettings }
@@ -18,18 +18,18 @@ const newClusterCheckMs = 500
 /** Evaluates the rules of this process's share of the clusters. Resolves after the signal, when all leases are released. */
 export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const { clock, signal } = options
-  const troubles = new Troubles(options.log)
+  const failureLog = new Troubles(options.log)
   const share = new ClusterShare(options)
-  const book = new RuleBook(options.reader, options.builtins)
+  const ruleCache = new RuleCache(options.reader, options.builtins)
   const evaluatedMs = new Map<RuleGroup, number>()
   const errors = new Map<RuleGroup, string>()
   const report = (): EvaluationReport => ({
     evaluatedMs: evaluatedMs.size < 2 ? null : Math.min(...evaluatedMs.values()),
     error: [...errors.values()][0] ?? null,
   })
-  const renew = () => troubles.during(notEvaluated, async () => void (await share.renew(leaseTtlMs, report())))
+  const renew = () => failureLog.during(evaluationFailure, async () => void (await share.renew(leaseTtlMs, report())))
 
-  async function keepShare() {
+  async function renewLeases() {
     while (!signal.aborted) {
       await clock.sleep(share.knowsAll ? leaseRenewMs : newClusterCheckMs, signal)
       if (!signal.aborted) await renew()
@@ -37,9 +37,9 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   }
   const loop = (group: RuleGroup) =>
     runRuleLoop({
-      ...{ ...options, ...loops[group], group, troubles, book },
+      ...{ ...options, ...loops[group], group, failureLog, ruleCache },
       leased: () => share.leased,
-      onRound(outcome) {
+      onCycle(outcome) {
         if ('error' in outcome) return void errors.set(group, outcome.error)
         errors.delete(group)
         evaluatedMs.set(group, outcome.evaluatedMs)
@@ -50,9 +50,9 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const rulesStored = new Promise<void>((resolve) => {
     onRules = resolve
   })
-  const coordinating = runCoordinator({ ...options, troubles, share, report, onRules })
+  const coordinating = runCoordinator({ ...options, failureLog, share, report, onRules })
   await Promise.race([rulesStored, coordinating])
   await renew()
-  await Promise.all([coordinating, keepShare(), loop('events'), loop('measures')])
-  await troubles.during(notEvaluated, () => share.release())
+  await Promise.all([coordinating, renewLeases(), loop('events'), loop('measures')])
+  await failureLog.during(evaluationFailure, () => share.release())
 }

@@ -5,7 +5,7 @@ import type { AlertReader, RecordReader } from '../../store'
 type Watched = Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'> & Pick<AlertReader, 'alertEngine'>
 
 /** Waits for commits that affect the given topics, from any process. */
-export class Movements {
+export class CommitWatcher {
   readonly #reader: Watched
   readonly #clock: Clock
   readonly #topics: ReadonlySet<StreamTopic>

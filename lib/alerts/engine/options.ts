@@ -22,9 +22,9 @@ export interface EngineOptions {
   readonly settings: () => EngineSettings
   readonly openView: (cluster: ClusterRef) => ClusterView
   /** Runs while this process is the coordinator. It sends the notifications. */
-  readonly alongside?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>
+  readonly runAsCoordinator?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>
   /** Called after state transitions were stored. */
-  readonly onSteps?: () => void
+  readonly onTransitions?: () => void
   readonly log: Log
 }
 

@@ -78,7 +78,7 @@ export function openAlert(
     annotations,
     runbookUrl: rule.runbookUrl,
     groupKey: groupKeyOf(subject, labels),
-    supersededBy: graverId(subject, state, all),
+    supersededBy: inhibitingAlertId(subject, state, all),
     leaderChangeTerm: termOf(state),
     state,
   }
@@ -90,12 +90,12 @@ export function endedAlert(last: AlertInput, atMs: number): AlertInput {
   return { ...last, phase, endsMs: atMs, evaluatedMs: atMs, supersededBy: null }
 }
 
-export function stepOf(alert: AlertInput, kind: AlertStepInput['kind'], atMs: number): AlertStepInput {
+export function transitionRow(alert: AlertInput, kind: AlertStepInput['kind'], atMs: number): AlertStepInput {
   return { alertId: alert.id, kind, atMs, value: alert.value, summary: alert.summary }
 }
 
 /** Restores a rule's state from its open alerts. Returns null if it has none. */
-export function rememberedState(alerts: readonly AlertInput[]): RuleState | null {
+export function restoreRuleState(alerts: readonly AlertInput[]): RuleState | null {
   const states = alerts.flatMap(({ state }) => (isAlertState(state) ? [state] : []))
   if (states.length === 0) return null
   return { evaluatedMs: Math.max(...alerts.map((alert) => alert.evaluatedMs)), alerts: states, known: [] }
@@ -121,11 +121,11 @@ function groupKeyOf({ effective, cluster }: AlertSubject, labels: AlertInput['la
   return JSON.stringify([effective.rule.name, cluster.name, ...by])
 }
 
-function graverId(subject: AlertSubject, state: AlertState, all: readonly AlertState[]): string | null {
+function inhibitingAlertId(subject: AlertSubject, state: AlertState, all: readonly AlertState[]): string | null {
   if (state.supersededBy === null) return null
   const key = labelsKey(state.labels)
-  const graver = all.find((one) => one.severity === state.supersededBy && labelsKey(one.labels) === key)
-  return graver === undefined ? null : alertIdOf(subject, graver)
+  const inhibiting = all.find((one) => one.severity === state.supersededBy && labelsKey(one.labels) === key)
+  return inhibiting === undefined ? null : alertIdOf(subject, inhibiting)
 }
 
 function termOf({ details, labels }: AlertState): bigint | null {

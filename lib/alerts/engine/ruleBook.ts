@@ -1,6 +1,6 @@
 import type { AlertRuleInput } from '../../contract'
 import type { AlertReader, ClusterRef } from '../../store'
-import { needsOf } from '../evaluation/needs'
+import { ruleDependencies } from '../evaluation/needs'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 
@@ -8,12 +8,12 @@ import { expressionOf } from '../rules/expressionOf'
 export type RuleGroup = 'events' | 'measures'
 
 /** Caches the effective rules and reloads them when a rule changes. */
-export class RuleBook {
+export class RuleCache {
   readonly #reader: Pick<AlertReader, 'alertRules' | 'alertEngine'>
   readonly #builtins: readonly AlertRuleInput[]
   #revision: number | null = null
   #rules: readonly EffectiveRule[] = []
-  readonly #chosen = new Map<string, readonly EffectiveRule[]>()
+  readonly #selections = new Map<string, readonly EffectiveRule[]>()
 
   constructor(reader: Pick<AlertReader, 'alertRules' | 'alertEngine'>, builtins: readonly AlertRuleInput[]) {
     this.#reader = reader
@@ -26,14 +26,14 @@ export class RuleBook {
     if (rulesRevision !== this.#revision) {
       this.#rules = effectiveRules(this.#builtins, await this.#reader.alertRules())
       this.#revision = rulesRevision
-      this.#chosen.clear()
+      this.#selections.clear()
     }
     const key = `${group} ${cluster.id}`
-    const known = this.#chosen.get(key)
-    if (known !== undefined) return known
-    const chosen = this.#rules.filter((one) => appliesTo(one, cluster.name) && groupOf(one.rule) === group)
-    this.#chosen.set(key, chosen)
-    return chosen
+    const cached = this.#selections.get(key)
+    if (cached !== undefined) return cached
+    const selected = this.#rules.filter((one) => appliesTo(one, cluster.name) && groupOf(one.rule) === group)
+    this.#selections.set(key, selected)
+    return selected
   }
 }
 
@@ -42,6 +42,6 @@ export function appliesTo({ rule, unused }: EffectiveRule, cluster: string): boo
 }
 
 export function groupOf(rule: AlertRuleInput): RuleGroup {
-  const { metrics, states, changes } = needsOf([expressionOf(rule.measure)])
+  const { metrics, states, changes } = ruleDependencies([expressionOf(rule.measure)])
   return changes.length > 0 && metrics.size === 0 && states.length === 0 ? 'events' : 'measures'
 }

@@ -9,7 +9,7 @@ import { MeasuredPoints } from './measuredPoints'
 import { prepareRule, stepOptionsAt } from './preparedRule'
 import { openClusterView } from './recordView'
 import type { RuleState } from './ruleState'
-import { maxStepOf, type StepOptions, type SteppedRule, step } from './step'
+import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } from './step'
 
 /**
  * A backtest replays a rule over a stored range with the live engine's evaluator and state machine, at multiples of the
@@ -33,12 +33,12 @@ export interface BacktestOptions {
 }
 
 /** Samples are prefetched for this many evaluations, but for no longer than `maxPrefetchMs`. */
-const evaluationsAhead = 360
-const aheadMostMs = 12 * 3_600_000
+const prefetchEvaluations = 360
+const maxPrefetchMs = 12 * 3_600_000
 /** Caps the warm-up, because a pending period of a month would double the work of a one-month backtest. */
-const warmUpMostMs = 86_400_000
+const maxWarmUpMs = 86_400_000
 /** The backtest yields to the event loop this often. */
-const stepBudgetMs = 15
+const yieldEveryMs = 15
 
 /** Rejects with BAD_REQUEST when there are too many evaluations, or the rule cannot be evaluated. */
 export async function backtest(options: BacktestOptions): Promise<BacktestAnswer> {
@@ -48,28 +48,28 @@ export async function backtest(options: BacktestOptions): Promise<BacktestAnswer
   const lastMs = Math.floor(options.toMs / intervalMs) * intervalMs
   const evaluations = Math.max(0, (lastMs - firstMs) / intervalMs + 1)
   if (evaluations > backtestPointsLimit) {
-    const sentence = `The range needs ${evaluations} evaluations, but the limit is ${backtestPointsLimit}. Use a shorter range or a longer interval.`
-    throw new ScopeError('BAD_REQUEST', sentence, { subject: 'intervalMs' })
+    const message = `The range needs ${evaluations} evaluations, but the limit is ${backtestPointsLimit}. Use a shorter range or a longer interval.`
+    throw new ScopeError('BAD_REQUEST', message, { subject: 'intervalMs' })
   }
   const prepared = prepareRule(rule)
-  const view = openClusterView(reader, cluster, { aheadMs: Math.min(aheadMostMs, intervalMs * evaluationsAhead) })
-  view.cover([prepared.needs])
+  const view = openClusterView(reader, cluster, { aheadMs: Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations) })
+  view.setDependencies([prepared.dependencies])
   const runs = [
-    new Run(rule, options),
-    ...options.thresholds.map((value) => new Run(atThreshold(rule, value), options)),
+    new RuleReplay(rule, options),
+    ...options.thresholds.map((value) => new RuleReplay(atThreshold(rule, value), options)),
   ]
   const points = options.series ? new MeasuredPoints(rule.comparison, evaluations) : null
-  let yieldAtMs = elapsedMs() + stepBudgetMs
+  let yieldAtMs = elapsedMs() + yieldEveryMs
   for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs; nowMs += intervalMs) {
     const now = await view.at(nowMs, signal)
     const measured = evaluate(prepared.expression, now)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
-    for (const run of runs) run.take(measured, nowMs, stepOptions)
-    if (nowMs >= firstMs) points?.take(measured, nowMs)
+    for (const run of runs) run.advance(measured, nowMs, stepOptions)
+    if (nowMs >= firstMs) points?.record(measured, nowMs)
     if (elapsedMs() < yieldAtMs) continue
     await new Promise(setImmediate)
     signal?.throwIfAborted()
-    yieldAtMs = elapsedMs() + stepBudgetMs
+    yieldAtMs = elapsedMs() + yieldEveryMs
   }
   const [own, ...others] = runs.map((run) => run.log)
   return {
@@ -82,10 +82,10 @@ export async function backtest(options: BacktestOptions): Promise<BacktestAnswer
     longestMs: own?.longestMs() ?? 0,
     unit: prepared.unit,
     ...(points === null ? {} : { series: points.series() }),
-    atThresholds: options.thresholds.map((value, at) => ({
+    atThresholds: options.thresholds.map((value, index) => ({
       value,
-      firings: others[at]?.firings().length ?? 0,
-      openMs: others[at]?.openMs() ?? 0,
+      firings: others[index]?.firings().length ?? 0,
+      openMs: others[index]?.openMs() ?? 0,
     })),
     tookMs: Math.round(elapsedMs() - startedMs),
   }
@@ -93,21 +93,23 @@ export async function backtest(options: BacktestOptions): Promise<BacktestAnswer
 
 /** The warm-up is a multiple of the interval, so that it does not shift the evaluation times. */
 function warmUpMs(rule: AlertRuleInput, intervalMs: number): number {
-  const holdMs = Math.min(warmUpMostMs, Math.max(...rule.thresholds.map(({ forMs }) => forMs)))
-  return Math.ceil(holdMs / intervalMs) * intervalMs
+  const pendingMs = Math.min(maxWarmUpMs, Math.max(...rule.thresholds.map(({ forMs }) => forMs)))
+  return Math.ceil(pendingMs / intervalMs) * intervalMs
 }
 
-const gravity: readonly Severity[] = ['info', 'warning', 'critical']
+const severitiesAscending: readonly Severity[] = ['info', 'warning', 'critical']
 
 function atThreshold(rule: AlertRuleInput, value: number): AlertRuleInput {
-  const least = [...rule.thresholds].sort((a, b) => gravity.indexOf(a.severity) - gravity.indexOf(b.severity))[0]
-  return { ...rule, thresholds: [{ severity: least?.severity ?? 'warning', forMs: least?.forMs ?? 0, value }] }
+  const lowest = [...rule.thresholds].sort(
+    (a, b) => severitiesAscending.indexOf(a.severity) - severitiesAscending.indexOf(b.severity),
+  )[0]
+  return { ...rule, thresholds: [{ severity: lowest?.severity ?? 'warning', forMs: lowest?.forMs ?? 0, value }] }
 }
 
 /** Runs the state machine of one rule over the range. */
-class Run {
+class RuleReplay {
   readonly log: FiringLog
-  readonly #rule: SteppedRule
+  readonly #rule: RuleCondition
   #state: RuleState | null = null
 
   constructor(rule: AlertRuleInput, { fromMs, toMs }: Pick<BacktestOptions, 'fromMs' | 'toMs'>) {
@@ -115,9 +117,9 @@ class Run {
     this.log = new FiringLog(rule, { fromMs, toMs })
   }
 
-  take(measured: readonly Measured[], nowMs: number, options: StepOptions): void {
-    const { state, steps } = step(this.#rule, measured, this.#state, nowMs, options)
+  advance(measured: readonly Measured[], nowMs: number, options: StepOptions): void {
+    const { state, steps } = advanceRuleState(this.#rule, measured, this.#state, nowMs, options)
     this.#state = state
-    this.log.take(state, steps)
+    this.log.record(state, steps)
   }
 }

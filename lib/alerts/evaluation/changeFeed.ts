@@ -9,7 +9,7 @@ import type { ChangesRead } from './states/state'
 
 const pageLimit = 1_000
 /** Limits one live read. A large backfill is spread over several evaluations, so that it blocks none of them. */
-const pagesPerLook = 50
+const maxPagesPerRead = 50
 
 export interface FedTally {
   readonly tally: ChangeTally
@@ -22,7 +22,7 @@ export class ChangeFeed {
   readonly #tallies: readonly FedTally[]
   readonly #filter: ChangeFilter
   #after: ChangePosition | null = null
-  #begun = false
+  #started = false
   #newestMs = Number.NEGATIVE_INFINITY
   /** Caps change times in live mode. A stored change has already happened, even if a fast clock dated it later. */
   #latestMs = Number.POSITIVE_INFINITY
@@ -40,24 +40,29 @@ export class ChangeFeed {
   }
 
   /** Reads the changes up to `nowMs`. With `isBacktest`, there is no page limit and change times are not capped. */
-  async readThrough(nowMs: number, all: boolean, signal?: AbortSignal): Promise<void> {
+  async readThrough(nowMs: number, isBacktest: boolean, signal?: AbortSignal): Promise<void> {
     if (this.#tallies.length === 0 || this.#newestMs > nowMs) return
-    this.#latestMs = all ? Number.POSITIVE_INFINITY : nowMs
-    const [head] = all ? [] : await this.#page({}, 'desc', 1)
+    this.#latestMs = isBacktest ? Number.POSITIVE_INFINITY : nowMs
+    const [head] = isBacktest ? [] : await this.#page({}, 'desc', 1)
     const fromMs = Math.max(0, nowMs - Math.max(...this.#tallies.map(({ windowMs }) => windowMs)))
-    const filter = this.#begun ? this.#filter : { ...this.#filter, fromMs }
-    const ended = await this.#read(filter, nowMs, all || !this.#begun, signal)
+    const filter = this.#started ? this.#filter : { ...this.#filter, fromMs }
+    const reachedEnd = await this.#read(filter, nowMs, isBacktest || !this.#started, signal)
     // Skips the changes up to the head that the filter excluded, so that the next read starts after them.
-    if (head !== undefined && ended && isBehind(head, this.#after)) this.#after = positionOf(head)
-    this.#begun = this.#after !== null
+    if (head !== undefined && reachedEnd && isAfter(head, this.#after)) this.#after = positionOf(head)
+    this.#started = this.#after !== null
   }
 
   /** Returns true if it reached the end of the history. */
-  async #read(filter: ChangeFilter, nowMs: number, all: boolean, signal: AbortSignal | undefined): Promise<boolean> {
-    for (let page = 0; all || page < pagesPerLook; page++) {
+  async #read(
+    filter: ChangeFilter,
+    nowMs: number,
+    unlimited: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    for (let page = 0; unlimited || page < maxPagesPerRead; page++) {
       signal?.throwIfAborted()
       const rows = await this.#page(filter, 'asc', pageLimit)
-      for (const row of rows) await this.#take(row)
+      for (const row of rows) await this.#feed(row)
       if (rows.length < pageLimit) return true
       if (this.#newestMs > nowMs) return false
     }
@@ -69,7 +74,7 @@ export class ChangeFeed {
     return await this.#reader.changes(this.#cluster, filter, { order, limit, after })
   }
 
-  async #take(row: ChangeRow): Promise<void> {
+  async #feed(row: ChangeRow): Promise<void> {
     const atMs = Math.min(row.atMs, this.#latestMs)
     this.#after = positionOf(row)
     this.#newestMs = Math.max(this.#newestMs, atMs)
@@ -81,7 +86,7 @@ function positionOf({ epoch, revision, ordinal }: ChangeRow): ChangePosition {
   return { epoch, revision, ordinal }
 }
 
-function isBehind(change: ChangeRow, position: ChangePosition | null): boolean {
+function isAfter(change: ChangeRow, position: ChangePosition | null): boolean {
   if (position === null || change.epoch !== position.epoch) return position === null || change.epoch > position.epoch
   return change.revision > position.revision
 }

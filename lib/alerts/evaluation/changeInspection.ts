@@ -19,26 +19,31 @@ export function changedPath(
 ): (change: ChangeRow) => Promise<boolean> {
   const bare = path.replace(/^\.+/, '')
   return async (change) => {
-    const [before, after] = await bothSides(reader, cluster, change)
-    return structuralDiff(before, after).some((step) => {
+    const [before, after] = await valuesBeforeAndAfter(reader, cluster, change)
+    return structuralDiff(before, after).some((difference) => {
       // The whole object was created or deleted, so the change matches if the object contains the path.
-      if (step.path === '') return holdsPath(step.before ?? step.after, bare)
-      if (!step.path.startsWith(bare)) return bare.startsWith(step.path) && /^[.[]/.test(bare.slice(step.path.length))
-      return step.path.length === bare.length || /^[.[]/.test(step.path.slice(bare.length))
+      if (difference.path === '') return containsPath(difference.before ?? difference.after, bare)
+      if (!difference.path.startsWith(bare))
+        return bare.startsWith(difference.path) && /^[.[]/.test(bare.slice(difference.path.length))
+      return difference.path.length === bare.length || /^[.[]/.test(difference.path.slice(bare.length))
     })
   }
 }
 
-export function widened(reader: Reader, cluster: ClusterRef): (change: ChangeRow) => Promise<boolean> {
+export function widenedAccess(reader: Reader, cluster: ClusterRef): (change: ChangeRow) => Promise<boolean> {
   return async (change) => {
     if (change.op === 'delete') return false
-    const [before, after] = await bothSides(reader, cluster, change)
+    const [before, after] = await valuesBeforeAndAfter(reader, cluster, change)
     return isJsonObject(after) && widensAccess(isJsonObject(before) ? before : null, after)
   }
 }
 
-async function bothSides(reader: Reader, cluster: ClusterRef, change: ChangeRow): Promise<[unknown, unknown]> {
-  const side = async (revision: bigint) => {
+async function valuesBeforeAndAfter(
+  reader: Reader,
+  cluster: ClusterRef,
+  change: ChangeRow,
+): Promise<[unknown, unknown]> {
+  const valueAtRevision = async (revision: bigint) => {
     const row = await reader.valueAt(cluster, change.epoch, change.key, revision)
     if (row === null || row.value === null || row.op === 'delete') return undefined
     const shown = presentValue(row.key, row.value, row.revision)
@@ -49,15 +54,15 @@ async function bothSides(reader: Reader, cluster: ClusterRef, change: ChangeRow)
     delete metadata.resourceVersion
     return { ...shown.object, metadata }
   }
-  return await Promise.all([side(change.revision - 1n), side(change.revision)])
+  return await Promise.all([valueAtRevision(change.revision - 1n), valueAtRevision(change.revision)])
 }
 
-function holdsPath(object: unknown, path: string): boolean {
-  let at: unknown = object
+function containsPath(object: unknown, path: string): boolean {
+  let current: unknown = object
   for (const name of path.split('.')) {
     const field = name.replace(/\[.*$/, '')
-    if (!isJsonObject(at) || !Object.hasOwn(at, field)) return false
-    at = at[field]
+    if (!isJsonObject(current) || !Object.hasOwn(current, field)) return false
+    current = current[field]
   }
   return true
 }

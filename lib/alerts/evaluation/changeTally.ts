@@ -12,14 +12,14 @@ import { type Labels, labelsKey, type Measured } from './measured'
 /** Each change stays in memory until it leaves the window. A selector that matches more than this is rejected. */
 export const tallyLimit = 200_000
 
-export interface TallyOf {
-  readonly means: (change: ChangeRow) => boolean
+export interface TallyOptions {
+  readonly matches: (change: ChangeRow) => boolean
   /** A second test that reads the change's values. It only runs for changes that `matches` accepts. */
   readonly inspect?: (change: ChangeRow) => Promise<boolean>
   readonly groupOf: (change: ChangeRow) => Labels
   readonly windowMs: number
   /** If true, an empty window gives the value 0 without labels instead of no series. */
-  readonly zero: boolean
+  readonly zeroIfEmpty: boolean
 }
 
 interface Entry {
@@ -29,7 +29,7 @@ interface Entry {
 }
 
 export class ChangeTally {
-  readonly #of: TallyOf
+  readonly #options: TallyOptions
   readonly #entries: Entry[] = []
   /** Entries before `#first` have left the window. Entries from `#next` on have not entered it yet. */
   #first = 0
@@ -37,14 +37,14 @@ export class ChangeTally {
   readonly #counts = new Map<string, { readonly labels: Labels; count: number; details: Labels }>()
   readonly #labels = new Map<string, Labels>()
 
-  constructor(of: TallyOf) {
-    this.#of = of
+  constructor(options: TallyOptions) {
+    this.#options = options
   }
 
   async add(change: ChangeRow): Promise<void> {
-    if (change.origin !== 'watch' || !this.#of.means(change)) return
-    if (this.#of.inspect !== undefined && !(await this.#of.inspect(change))) return
-    const labels = this.#of.groupOf(change)
+    if (change.origin !== 'watch' || !this.#options.matches(change)) return
+    if (this.#options.inspect !== undefined && !(await this.#options.inspect(change))) return
+    const labels = this.#options.groupOf(change)
     const group = labelsKey(labels)
     if (!this.#labels.has(group)) this.#labels.set(group, labels)
     if (this.#entries.length <= tallyLimit) this.#entries.push({ atMs: change.atMs, group, details: detailsOf(change) })
@@ -52,7 +52,7 @@ export class ChangeTally {
 
   /** Returns the counts at `nowMs`, which must not decrease. Throws BAD_REQUEST if too many changes match. */
   at(nowMs: number): readonly Measured[] {
-    this.#move(nowMs)
+    this.#advance(nowMs)
     if (this.#entries.length > tallyLimit) {
       throw new ScopeError(
         'BAD_REQUEST',
@@ -63,10 +63,10 @@ export class ChangeTally {
       )
     }
     const found = [...this.#counts.values()].map(({ labels, count, details }) => ({ labels, value: count, details }))
-    return found.length === 0 && this.#of.zero ? [{ labels: {}, value: 0 }] : found
+    return found.length === 0 && this.#options.zeroIfEmpty ? [{ labels: {}, value: 0 }] : found
   }
 
-  #move(nowMs: number): void {
+  #advance(nowMs: number): void {
     for (let entry = this.#entries[this.#next]; entry !== undefined && entry.atMs <= nowMs; ) {
       const known = this.#counts.get(entry.group)
       if (known === undefined) {
@@ -78,8 +78,8 @@ export class ChangeTally {
       }
       entry = this.#entries[++this.#next]
     }
-    const gone = nowMs - this.#of.windowMs
-    for (let entry = this.#entries[this.#first]; entry !== undefined && entry.atMs <= gone; ) {
+    const windowStartMs = nowMs - this.#options.windowMs
+    for (let entry = this.#entries[this.#first]; entry !== undefined && entry.atMs <= windowStartMs; ) {
       if (this.#first >= this.#next) break
       const known = this.#counts.get(entry.group)
       if (known !== undefined && --known.count === 0) {
@@ -116,7 +116,7 @@ function detailsOf(change: ChangeRow): Labels {
 const textDecoder = new TextDecoder()
 
 /** Compiles a rule's selector to a predicate. `changedPath` tests `path` separately, because it needs the values. */
-export function selectorTest(where: ChangeSelector): (change: ChangeRow) => boolean {
+export function compileSelector(where: ChangeSelector): (change: ChangeRow) => boolean {
   const within = (list: readonly string[] | undefined, value: string | null) =>
     list === undefined || (value !== null && list.includes(value))
   const prefix = where.prefix === undefined ? null : Buffer.from(where.prefix)

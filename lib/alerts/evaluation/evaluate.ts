@@ -20,8 +20,8 @@ export const seriesLimit = 1_000
 
 /** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */
 export function evaluate(expression: AlertExpression, view: View): readonly Measured[] {
-  const answer = operandOf(expression, view)
-  const values = 'scalar' in answer ? [{ labels: {}, value: answer.scalar }] : answer.vector
+  const operand = operandOf(expression, view)
+  const values = 'scalar' in operand ? [{ labels: {}, value: operand.scalar }] : operand.vector
   if (values.length > seriesLimit) {
     throw new ScopeError(
       'BAD_REQUEST',
@@ -43,7 +43,7 @@ function operandOf(node: AlertExpression, view: View): Operand {
     case 'quantile':
     case 'changes':
     case 'state':
-      return { vector: shared(node, view) }
+      return { vector: readMemoized(node, view) }
     case 'aggregate':
       return { vector: aggregate(node, vectorOf(node.of, view)) }
     case 'arithmetic':
@@ -56,25 +56,25 @@ function operandOf(node: AlertExpression, view: View): Operand {
 }
 
 function vectorOf(node: AlertExpression, view: View): readonly Measured[] {
-  const answer = operandOf(node, view)
-  return 'scalar' in answer ? [{ labels: {}, value: answer.scalar }] : answer.vector
+  const operand = operandOf(node, view)
+  return 'scalar' in operand ? [{ labels: {}, value: operand.scalar }] : operand.vector
 }
 
 type Leaf = Extract<AlertExpression, { op: 'latest' | 'window' | 'quantile' | 'changes' | 'state' }>
 
-const texts = new WeakMap<Leaf, string>()
+const memoKeys = new WeakMap<Leaf, string>()
 
-function shared(leaf: Leaf, view: View): readonly Measured[] {
-  const text = texts.get(leaf) ?? JSON.stringify(leaf)
-  texts.set(leaf, text)
-  const known = view.memo.get(text)
-  if (known !== undefined) return known
-  const values = read(leaf, view)
-  view.memo.set(text, values)
+function readMemoized(leaf: Leaf, view: View): readonly Measured[] {
+  const key = memoKeys.get(leaf) ?? JSON.stringify(leaf)
+  memoKeys.set(leaf, key)
+  const cached = view.memo.get(key)
+  if (cached !== undefined) return cached
+  const values = readLeaf(leaf, view)
+  view.memo.set(key, values)
   return values
 }
 
-function read(leaf: Leaf, view: View): readonly Measured[] {
+function readLeaf(leaf: Leaf, view: View): readonly Measured[] {
   const { nowMs } = view
   switch (leaf.op) {
     case 'latest':
@@ -131,11 +131,11 @@ function latestOf(series: SampleSeries, view: View): number | null {
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
   // A removed member's alarm is still sampled, so only samples older than the latest poll are dropped.
   if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
-  return silentSince(view, series.labels.member_id) > newest.atMs ? null : newest.value
+  return lastSeenDownMs(view, series.labels.member_id) > newest.atMs ? null : newest.value
 }
 
 /** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
-function silentSince(view: View, memberId: string | undefined): number {
+function lastSeenDownMs(view: View, memberId: string | undefined): number {
   if (memberId === undefined) return Number.NEGATIVE_INFINITY
   for (const up of view.series('up')) {
     if (up.labels.member_id !== memberId) continue

@@ -1,23 +1,23 @@
 import type { AlertRuleInput, BacktestAnswer } from '../../contract'
 import { labelsKey } from './measured'
-import type { AlertState, AlertStep, RuleState } from './ruleState'
+import type { AlertState, AlertTransition, RuleState } from './ruleState'
 
 /** Collects the firings of a rule within a range from the transitions of its state machine. */
 
-interface Open {
+interface OpenFiring {
   readonly alert: AlertState
   readonly firedMs: number
 }
 
 /** The maximum number of firings that `firings` returns. */
-const keptMost = 5_000
+const maxFirings = 5_000
 
 type Firing = BacktestAnswer['firings'][number]
 
 export class FiringLog {
   readonly #rule: Pick<AlertRuleInput, 'labels'>
   readonly #range: { readonly fromMs: number; readonly toMs: number }
-  readonly #open = new Map<string, Open>()
+  readonly #open = new Map<string, OpenFiring>()
   readonly #ended: { readonly alert: AlertState; readonly firedMs: number; readonly endMs: number }[] = []
 
   constructor(rule: Pick<AlertRuleInput, 'labels'>, range: { readonly fromMs: number; readonly toMs: number }) {
@@ -25,7 +25,7 @@ export class FiringLog {
     this.#range = range
   }
 
-  take(state: RuleState, steps: readonly AlertStep[]): void {
+  record(state: RuleState, steps: readonly AlertTransition[]): void {
     for (const { kind, alert, atMs } of steps) {
       const key = keyOf(alert)
       if (kind === 'firing') this.#open.set(key, { alert, firedMs: atMs })
@@ -45,7 +45,7 @@ export class FiringLog {
   firings(): Firing[] {
     const ended = this.#ended.map(({ alert, firedMs, endMs }) => this.#firing(alert, firedMs, endMs))
     const open = [...this.#open.values()].map(({ alert, firedMs }) => this.#firing(alert, firedMs, null))
-    return [...ended, ...open].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0)).slice(0, keptMost)
+    return [...ended, ...open].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0)).slice(0, maxFirings)
   }
 
   /** Returns the total time during which at least one alert fired. */

@@ -11,14 +11,14 @@ export interface Measured {
   readonly details?: Labels
 }
 
-const texts = new WeakMap<Labels, string>()
+const keys = new WeakMap<Labels, string>()
 
 /** Returns a canonical key for a label set, independent of the order of the labels. */
 export function labelsKey(labels: Labels): string {
-  const known = texts.get(labels)
-  if (known !== undefined) return known
+  const cached = keys.get(labels)
+  if (cached !== undefined) return cached
   const names = Object.keys(labels).sort()
-  const text = JSON.stringify(names.map((name) => [name, labels[name]]))
-  texts.set(labels, text)
-  return text
+  const key = JSON.stringify(names.map((name) => [name, labels[name]]))
+  keys.set(labels, key)
+  return key
 }

@@ -6,42 +6,42 @@ import { type Labels, labelsKey, type Measured } from './measured'
  * closest to firing, so that no peak is lost.
  */
 
-const pointsMost = 2_000
+const maxPoints = 2_000
 /** Only the first series are charted. Firings are still reported for all of them. */
-const seriesMost = 100
+const maxSeries = 100
 
-interface Growing {
+interface ChartSeries {
   readonly labels: Labels
   /** Maps a bucket index to its value. */
   readonly values: Map<number, number>
 }
 
 export class MeasuredPoints {
-  readonly #below: boolean
+  readonly #firesBelow: boolean
   readonly #perPoint: number
   readonly #starts: number[] = []
-  readonly #series = new Map<string, Growing>()
-  #taken = 0
+  readonly #series = new Map<string, ChartSeries>()
+  #evaluations = 0
 
   constructor(comparison: Comparison, evaluations: number) {
-    this.#below = comparison === '<' || comparison === '<='
-    this.#perPoint = Math.max(1, Math.ceil(evaluations / pointsMost))
+    this.#firesBelow = comparison === '<' || comparison === '<='
+    this.#perPoint = Math.max(1, Math.ceil(evaluations / maxPoints))
   }
 
-  take(measured: readonly Measured[], nowMs: number): void {
-    const bucket = Math.floor(this.#taken++ / this.#perPoint)
+  record(measured: readonly Measured[], nowMs: number): void {
+    const bucket = Math.floor(this.#evaluations++ / this.#perPoint)
     if (bucket === this.#starts.length) this.#starts.push(nowMs)
     for (const { labels, value } of measured) {
       if (Number.isNaN(value)) continue
       const key = labelsKey(labels)
       let series = this.#series.get(key)
       if (series === undefined) {
-        if (this.#series.size >= seriesMost) continue
+        if (this.#series.size >= maxSeries) continue
         series = { labels, values: new Map() }
         this.#series.set(key, series)
       }
       const known = series.values.get(bucket)
-      const nearer = known === undefined || (this.#below ? value < known : value > known)
+      const nearer = known === undefined || (this.#firesBelow ? value < known : value > known)
       if (nearer) series.values.set(bucket, value)
     }
   }

@@ -2,7 +2,7 @@ import type { AlertExpression, AlertStateName, ChangeSelector } from '../../cont
 import { metricEquivalents } from '../rules/metricEquivalents'
 
 /** The data that an expression reads. It is loaded in bulk before evaluation. */
-export interface Needs {
+export interface Dependencies {
   /** Maps a metric name to how far back its samples are needed. */
   readonly metrics: Map<string, number>
   readonly changes: { readonly where: ChangeSelector; readonly by: readonly string[]; readonly windowMs: number }[]
@@ -13,15 +13,15 @@ export interface Needs {
 export const lookbackMs = 300_000
 export const defaultStateWindowMs = 900_000
 
-export function needsOf(expressions: readonly AlertExpression[]): Needs {
-  const needs: Needs = { metrics: new Map(), changes: [], states: [] }
-  for (const expression of expressions) add(needs, expression)
-  return needs
+export function ruleDependencies(expressions: readonly AlertExpression[]): Dependencies {
+  const dependencies: Dependencies = { metrics: new Map(), changes: [], states: [] }
+  for (const expression of expressions) add(dependencies, expression)
+  return dependencies
 }
 
-function add(needs: Needs, node: AlertExpression): void {
+function add(dependencies: Dependencies, node: AlertExpression): void {
   const metric = (name: string, windowMs: number) =>
-    needs.metrics.set(name, Math.max(windowMs, needs.metrics.get(name) ?? 0))
+    dependencies.metrics.set(name, Math.max(windowMs, dependencies.metrics.get(name) ?? 0))
   switch (node.op) {
     case 'number':
       return
@@ -33,19 +33,19 @@ function add(needs: Needs, node: AlertExpression): void {
       metric(node.metric, node.windowMs)
       return
     case 'changes':
-      needs.changes.push({ where: node.where, by: node.by, windowMs: node.windowMs })
+      dependencies.changes.push({ where: node.where, by: node.by, windowMs: node.windowMs })
       return
     case 'state': {
-      needs.states.push({ state: node.state, windowMs: node.windowMs ?? defaultStateWindowMs })
+      dependencies.states.push({ state: node.state, windowMs: node.windowMs ?? defaultStateWindowMs })
       const equivalent = metricEquivalents[node.state]
-      if (equivalent !== undefined) add(needs, equivalent)
+      if (equivalent !== undefined) add(dependencies, equivalent)
       return
     }
     case 'aggregate':
-      add(needs, node.of)
+      add(dependencies, node.of)
       return
     default:
-      add(needs, node.left)
-      add(needs, node.right)
+      add(dependencies, node.left)
+      add(dependencies, node.right)
   }
 }

@@ -4,41 +4,41 @@ import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
 import { evaluate } from './evaluate'
 import type { Measured } from './measured'
-import { type Needs, needsOf } from './needs'
-import type { RuleState, Stepped } from './ruleState'
-import { type StepOptions, step } from './step'
+import { type Dependencies, ruleDependencies } from './needs'
+import type { RuleState, RuleUpdate } from './ruleState'
+import { advanceRuleState, type StepOptions } from './step'
 import type { View } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
 export interface PreparedRule {
   readonly rule: AlertRuleInput
   readonly expression: AlertExpression
-  readonly needs: Needs
+  readonly dependencies: Dependencies
   /** The unit of the value and the thresholds. */
   readonly unit: string
 }
 
 export function prepareRule(rule: AlertRuleInput): PreparedRule {
   const expression = expressionOf(rule.measure)
-  return { rule, expression, needs: needsOf([expression]), unit: unitOf(expression) }
+  return { rule, expression, dependencies: ruleDependencies([expression]), unit: unitOf(expression) }
 }
 
-export interface Evaluated extends Stepped {
+export interface Evaluated extends RuleUpdate {
   readonly measured: readonly Measured[]
 }
 
 /** Members count as unobserved when no sample has arrived for this long and for several scrape intervals. */
 const unobservedAfterMs = 15_000
 const unobservedAfterScrapes = 2.5
-const paceSamples = 10
+const intervalSamples = 10
 
 /**
  * Decides whether the time since the last evaluation counts toward the pending period. Samples stay valid for minutes,
  * so that a slow scrape does not end an alert. Time during which no member is scraped must still not bring a pending
  * alert closer to firing.
  */
-export function stepOptionsAt({ needs }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
-  const readsMembers = [...needs.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
+export function stepOptionsAt({ dependencies }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
+  const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
   return { maxStepMs: readsMembers && !isObserved(view) ? 0 : maxStepMs }
 }
 
@@ -46,19 +46,21 @@ export function stepOptionsAt({ needs }: PreparedRule, view: View, { maxStepMs }
 const observed = new WeakMap<View, boolean>()
 
 function isObserved(view: View): boolean {
-  const known = observed.get(view) ?? looksObserved(view)
+  const known = observed.get(view) ?? hasRecentScrape(view)
   observed.set(view, known)
   return known
 }
 
-function looksObserved(view: View): boolean {
-  const silencesMs = view.series('up').flatMap((series) => {
+function hasRecentScrape(view: View): boolean {
+  const overdueMs = view.series('up').flatMap((series) => {
     const end = series.firstAfter(view.nowMs)
-    const times = series.rows.slice(Math.max(0, end - paceSamples), end).map(({ atMs }) => atMs)
-    const pace = median(times.slice(1).map((atMs, at) => atMs - (times[at] ?? atMs))) ?? 0
-    return times.slice(-1).map((atMs) => view.nowMs - atMs - Math.max(unobservedAfterMs, unobservedAfterScrapes * pace))
+    const times = series.rows.slice(Math.max(0, end - intervalSamples), end).map(({ atMs }) => atMs)
+    const scrapeIntervalMs = median(times.slice(1).map((atMs, index) => atMs - (times[index] ?? atMs))) ?? 0
+    return times
+      .slice(-1)
+      .map((atMs) => view.nowMs - atMs - Math.max(unobservedAfterMs, unobservedAfterScrapes * scrapeIntervalMs))
   })
-  return silencesMs.length === 0 || silencesMs.some((beyondMs) => beyondMs <= 0)
+  return overdueMs.length === 0 || overdueMs.some((beyondMs) => beyondMs <= 0)
 }
 
 /**
@@ -72,5 +74,8 @@ export function evaluateRule(
   options: StepOptions,
 ): Evaluated {
   const measured = evaluate(prepared.expression, view)
-  return { measured, ...step(prepared.rule, measured, previous, view.nowMs, stepOptionsAt(prepared, view, options)) }
+  return {
+    measured,
+    ...advanceRuleState(prepared.rule, measured, previous, view.nowMs, stepOptionsAt(prepared, view, options)),
+  }
 }

@@ -1,6 +1,6 @@
 import { type Labels, labelsKey, type Measured } from './measured'
 import type { SampleSeries } from './view'
-import { spansWithin, type Within } from './windowFunctions'
+import { spansWithin, type TimeWindow } from './windowFunctions'
 
 /**
  * Implements Prometheus' histogram_quantile over bucket rates. The increase of each bucket within the window is
@@ -18,7 +18,7 @@ export function quantiles(
   quantile: number,
   found: readonly SampleSeries[],
   groupOf: (labels: Labels) => Labels,
-  within: Within,
+  within: TimeWindow,
 ): Measured[] {
   const groups = new Map<string, Group>()
   for (const series of found) {
@@ -29,20 +29,20 @@ export function quantiles(
     const group = groups.get(key) ?? { labels, cumulative: new Map<number, number>() }
     groups.set(key, group)
     let below = 0
-    for (const [at, bound] of series.bounds.entries()) {
-      below += counts[at] ?? 0
+    for (const [index, bound] of series.bounds.entries()) {
+      below += counts[index] ?? 0
       group.cumulative.set(bound, (group.cumulative.get(bound) ?? 0) + below)
     }
   }
   return [...groups.values()].map(({ labels, cumulative }) => ({ labels, value: quantileOf(quantile, cumulative) }))
 }
 
-function countsWithin(series: SampleSeries, within: Within): number[] | null {
+function countsWithin(series: SampleSeries, within: TimeWindow): number[] | null {
   const spans = spansWithin(series, within)
   if (spans === null) return null
   const counts = new Array<number>(series.bounds.length).fill(0)
-  for (let at = spans.from; at < spans.to; at++) {
-    const row = series.rows[at]
+  for (let index = spans.from; index < spans.to; index++) {
+    const row = series.rows[index]
     // Most scrapes of an idle member have no observations.
     if (row?.counts === undefined || row.value === 0) continue
     const buckets = row.counts
@@ -65,13 +65,13 @@ function quantileOf(quantile: number, cumulative: ReadonlyMap<number, number>): 
   })
   if (highest === 0) return Number.NaN
   const rank = quantile * highest
-  const at = Math.max(
+  const index = Math.max(
     0,
     monotonic.slice(0, -1).findIndex(([, count]) => count >= rank),
   )
-  const [upper, count] = monotonic[at] ?? [Number.NaN, 0]
+  const [upper, count] = monotonic[index] ?? [Number.NaN, 0]
   if (count < rank) return monotonic[monotonic.length - 2]?.[0] ?? Number.NaN
-  if (at === 0 && upper <= 0) return upper
-  const [lower, below] = at === 0 ? [0, 0] : (monotonic[at - 1] ?? [0, 0])
+  if (index === 0 && upper <= 0) return upper
+  const [lower, below] = index === 0 ? [0, 0] : (monotonic[index - 1] ?? [0, 0])
   return lower + (upper - lower) * ((rank - below) / (count - below))
 }

@@ -7,7 +7,7 @@ import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObj
  */
 export function widensAccess(before: JsonObject | null, after: JsonObject): boolean {
   if (Array.isArray(after.rules) || isJsonObject(after.aggregationRule)) {
-    if (before === null) return isAddedToOthers(after)
+    if (before === null) return aggregatesIntoOthers(after)
     // The rules of a built-in aggregated role are copies. The change is reported for the role that they come from.
     if (isJsonObject(after.aggregationRule) && hasLabel(after, isBuiltIn)) return false
     return rulesWidened(permissionsOf(before), permissionsOf(after))
@@ -20,14 +20,14 @@ export function widensAccess(before: JsonObject | null, after: JsonObject): bool
 }
 
 /** Kubernetes operators use these labels to give roles such as `edit` access to their resources. */
-const isAddedToOthers = (role: JsonObject) =>
+const aggregatesIntoOthers = (role: JsonObject) =>
   hasLabel(role, (label, value) => label.startsWith('rbac.authorization.k8s.io/aggregate-to-') && value === 'true')
 
 const isBuiltIn = (label: string) => label === 'kubernetes.io/bootstrapping'
 
-function hasLabel(role: JsonObject, means: (label: string, value: unknown) => boolean): boolean {
+function hasLabel(role: JsonObject, matches: (label: string, value: unknown) => boolean): boolean {
   const labels = isJsonObject(role.metadata) && isJsonObject(role.metadata.labels) ? role.metadata.labels : {}
-  return Object.entries(labels).some(([label, value]) => means(label, value))
+  return Object.entries(labels).some(([label, value]) => matches(label, value))
 }
 
 interface Permission {
@@ -42,39 +42,39 @@ interface Permission {
 function permissionsOf(role: JsonObject): Permission[] {
   const rules = Array.isArray(role.rules) ? role.rules.filter(isJsonObject) : []
   return rules.flatMap((rule) => {
-    const verbs = textsOf(rule.verbs)
-    const urls = textsOf(rule.nonResourceURLs)
-    const names = textsOf(rule.resourceNames)
-    const resources = textsOf(rule.resources).flatMap((resource) =>
-      textsOf(rule.apiGroups).flatMap((group) =>
+    const verbs = stringsOf(rule.verbs)
+    const urls = stringsOf(rule.nonResourceURLs)
+    const names = stringsOf(rule.resourceNames)
+    const resources = stringsOf(rule.resources).flatMap((resource) =>
+      stringsOf(rule.apiGroups).flatMap((group) =>
         (names.length === 0 ? ['*'] : names).map((name) => ({ group, resource, name, url: '' })),
       ),
     )
-    const places = [...resources, ...urls.map((url) => ({ group: '', resource: '', name: '', url }))]
-    return places.flatMap((place) => verbs.map((verb) => ({ ...place, verb })))
+    const targets = [...resources, ...urls.map((url) => ({ group: '', resource: '', name: '', url }))]
+    return targets.flatMap((target) => verbs.map((verb) => ({ ...target, verb })))
   })
 }
 
 function rulesWidened(before: readonly Permission[], after: readonly Permission[]): boolean {
-  return after.some((wanted) => !before.some((given) => covers(given, wanted)))
+  return after.some((wanted) => !before.some((granted) => covers(granted, wanted)))
 }
 
-function covers(given: Permission, wanted: Permission): boolean {
+function covers(granted: Permission, wanted: Permission): boolean {
   return (
-    allows(given.verb, wanted.verb) &&
-    allows(given.group, wanted.group) &&
-    resourceAllows(given.resource, wanted.resource) &&
-    allows(given.name, wanted.name) &&
-    (given.url === wanted.url || (given.url.endsWith('*') && wanted.url.startsWith(given.url.slice(0, -1))))
+    allows(granted.verb, wanted.verb) &&
+    allows(granted.group, wanted.group) &&
+    resourceAllows(granted.resource, wanted.resource) &&
+    allows(granted.name, wanted.name) &&
+    (granted.url === wanted.url || (granted.url.endsWith('*') && wanted.url.startsWith(granted.url.slice(0, -1))))
   )
 }
 
-const allows = (given: string, wanted: string) => given === '*' || given === wanted
+const allows = (granted: string, wanted: string) => granted === '*' || granted === wanted
 
 /** `*` matches every resource. A wildcard followed by a slash and a name matches that subresource of every resource. */
-function resourceAllows(given: string, wanted: string): boolean {
-  if (allows(given, wanted)) return wanted !== '' || given === ''
-  return given.startsWith('*/') && wanted.endsWith(given.slice(1))
+function resourceAllows(granted: string, wanted: string): boolean {
+  if (allows(granted, wanted)) return wanted !== '' || granted === ''
+  return granted.startsWith('*/') && wanted.endsWith(granted.slice(1))
 }
 
 function subjectsOf(binding: JsonObject): Set<string> {
@@ -82,6 +82,6 @@ function subjectsOf(binding: JsonObject): Set<string> {
   return new Set(subjects.map(({ kind, namespace, name }) => JSON.stringify([kind, namespace, name])))
 }
 
-function textsOf(list: unknown): string[] {
+function stringsOf(list: unknown): string[] {
   return Array.isArray(list) ? list.filter((one) => typeof one === 'string') : []
 }

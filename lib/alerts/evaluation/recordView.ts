@@ -3,12 +3,12 @@ import { ScopeError } from '../../core/errors'
 import type { ClusterRef, RecordReader } from '../../store'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
-import { ChangeTally, groupingBy, selectorTest } from './changeTally'
+import { ChangeTally, compileSelector, groupingBy } from './changeTally'
 import { membershipMetrics } from './currentMembers'
 import type { Measured } from './measured'
-import { lookbackMs, type Needs } from './needs'
+import { type Dependencies, lookbackMs } from './needs'
 import { SampleStore } from './sampleStore'
-import type { ChangesRead, MomentReader } from './states/state'
+import type { ChangesRead, StateEvaluator } from './states/state'
 import { stateTable } from './states/stateTable'
 import type { ClusterView, View } from './view'
 
@@ -35,34 +35,34 @@ export function openClusterView(
   let needs = collect([])
   let changeFeed = new ChangeFeed(reader, cluster, [], needs.reads)
   let tallies = new Map<string, ChangeTally>()
-  const moments = new Map<string, { readonly untilMs: number; readonly read: MomentReader }>()
+  const stateReaders = new Map<string, { readonly untilMs: number; readonly read: StateEvaluator }>()
 
   async function readStates(nowMs: number): Promise<void> {
     for (const { state, windowMs } of needs.states.values()) {
       const source = stateTable[state]
       const id = stateId(state, windowMs)
-      const known = moments.get(id)
+      const known = stateReaders.get(id)
       if (source.kind !== 'record' || (known !== undefined && nowMs <= known.untilMs)) continue
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
       const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
       const read = await source.read(reader, cluster, range)
-      moments.set(id, { untilMs: range.toMs, read })
+      stateReaders.set(id, { untilMs: range.toMs, read })
     }
   }
 
   return {
-    cover(wanted) {
-      needs = collect(wanted)
-      samples.cover(needs.metrics)
+    setDependencies(dependencies) {
+      needs = collect(dependencies)
+      samples.setRequiredMetrics(needs.metrics)
       // Rules rarely change, so all tallies are rebuilt if the set of required tallies has changed.
       if (sameKeys(tallies, needs.tallies)) return
       const fed: FedTally[] = []
       tallies = new Map()
-      for (const [id, make] of needs.tallies) {
-        const of = make(reader, cluster)
-        const tally = new ChangeTally(of)
+      for (const [id, create] of needs.tallies) {
+        const options = create(reader, cluster)
+        const tally = new ChangeTally(options)
         tallies.set(id, tally)
-        fed.push({ tally, windowMs: of.windowMs })
+        fed.push({ tally, windowMs: options.windowMs })
       }
       changeFeed = new ChangeFeed(reader, cluster, fed, needs.reads)
     },
@@ -80,7 +80,7 @@ export function openClusterView(
           const source = stateTable[state]
           if (source.kind === 'samples') return source.at(view, windowMs)
           if (source.kind === 'changes') return tallyOf(stateId(state, windowMs)).at(nowMs)
-          const read = moments.get(stateId(state, windowMs))?.read
+          const read = stateReaders.get(stateId(state, windowMs))?.read
           if (read === undefined) throw notCovered(state)
           return read(view)
         },
@@ -104,30 +104,30 @@ const changesId = (where: ChangeSelector, by: readonly string[], windowMs: numbe
   JSON.stringify([where, by, windowMs])
 const stateId = (state: AlertStateName, windowMs: number) => `${state} ${windowMs}`
 
-type MakeTally = (reader: RecordReader, cluster: ClusterRef) => ConstructorParameters<typeof ChangeTally>[0]
+type TallyFactory = (reader: RecordReader, cluster: ClusterRef) => ConstructorParameters<typeof ChangeTally>[0]
 
 interface Collected {
   readonly metrics: Map<string, number>
-  readonly states: Map<string, Needs['states'][number]>
-  readonly tallies: Map<string, MakeTally>
+  readonly states: Map<string, Dependencies['states'][number]>
+  readonly tallies: Map<string, TallyFactory>
   readonly reads: ChangesRead
 }
 
-function collect(wanted: readonly Needs[]): Collected {
+function collect(dependencies: readonly Dependencies[]): Collected {
   const metrics = new Map<string, number>()
-  const states = new Map<string, Needs['states'][number]>()
-  const tallies = new Map<string, MakeTally>()
+  const states = new Map<string, Dependencies['states'][number]>()
+  const tallies = new Map<string, TallyFactory>()
   const reads: ChangesRead[] = []
   const metric = (name: string, windowMs: number) => metrics.set(name, Math.max(windowMs, metrics.get(name) ?? 0))
-  for (const needs of wanted) {
+  for (const needs of dependencies) {
     for (const [name, windowMs] of needs.metrics) metric(name, windowMs)
     for (const { where, by, windowMs } of needs.changes) {
       reads.push({ resources: where.resources ?? null })
       tallies.set(changesId(where, by, windowMs), (reader, cluster) => ({
-        means: selectorTest(where),
+        matches: compileSelector(where),
         groupOf: groupingBy(by),
         windowMs,
-        zero: by.length === 0,
+        zeroIfEmpty: by.length === 0,
         ...(where.path === undefined ? {} : { inspect: changedPath(reader, cluster, where.path) }),
       }))
     }
@@ -145,13 +145,13 @@ function collect(wanted: readonly Needs[]): Collected {
     }
   }
   // Member health and membership determine whether the last samples of a member are still valid.
-  const isOfChanges =
+  const readsOnlyChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
-  if (!isOfChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
-  return { metrics, states, tallies, reads: together(reads) }
+  if (!readsOnlyChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
+  return { metrics, states, tallies, reads: mergeReads(reads) }
 }
 
-function together(reads: readonly ChangesRead[]): ChangesRead {
+function mergeReads(reads: readonly ChangesRead[]): ChangesRead {
   if (reads.some(({ resources }) => resources === null)) return { resources: null }
   return {
     resources: [...new Set(reads.flatMap(({ resources }) => resources ?? []))],

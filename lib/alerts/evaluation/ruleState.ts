@@ -35,13 +35,13 @@ export interface RuleState {
 }
 
 /** A pending alert ends as `cancelled`, and a firing one as `resolved`. `alert` is then its last state. */
-export interface AlertStep {
+export interface AlertTransition {
   readonly kind: 'pending' | 'firing' | 'resolved' | 'cancelled'
   readonly atMs: number
   readonly alert: AlertState
 }
 
-export interface Stepped {
+export interface RuleUpdate {
   readonly state: RuleState
-  readonly steps: readonly AlertStep[]
+  readonly steps: readonly AlertTransition[]
 }

@@ -15,9 +15,9 @@ export class SampleStore {
   readonly #reader: Pick<RecordReader, 'samples'>
   readonly #cluster: ClusterRef
   readonly #aheadMs: number
-  #wanted: ReadonlyMap<string, number> = new Map()
+  #required: ReadonlyMap<string, number> = new Map()
   /** For each metric, the time up to which it is loaded and the length of its window. */
-  readonly #read = new Map<string, { throughMs: number; windowMs: number; series: Map<number, SampleSeries> }>()
+  readonly #loaded = new Map<string, { throughMs: number; windowMs: number; series: Map<number, SampleSeries> }>()
   /** Caches the results of `of`. Every rule calls it, but the series only change when samples are loaded. */
   #lists = new Map<string, readonly SampleSeries[]>()
 
@@ -28,17 +28,17 @@ export class SampleStore {
   }
 
   /** Sets the required metrics. The map gives how far back the samples of each are needed. */
-  cover(wanted: ReadonlyMap<string, number>): void {
-    this.#wanted = wanted
+  setRequiredMetrics(required: ReadonlyMap<string, number>): void {
+    this.#required = required
     this.#lists = new Map()
-    for (const [metric, { windowMs }] of this.#read) {
-      const needed = wanted.get(metric)
-      if (needed === undefined || needed > windowMs) this.#read.delete(metric)
+    for (const [metric, { windowMs }] of this.#loaded) {
+      const needed = required.get(metric)
+      if (needed === undefined || needed > windowMs) this.#loaded.delete(metric)
     }
   }
 
   of(metric: string): readonly SampleSeries[] {
-    const list = this.#lists.get(metric) ?? [...(this.#read.get(metric)?.series.values() ?? [])]
+    const list = this.#lists.get(metric) ?? [...(this.#loaded.get(metric)?.series.values() ?? [])]
     this.#lists.set(metric, list)
     return list
   }
@@ -48,8 +48,8 @@ export class SampleStore {
     const toMs = nowMs + this.#aheadMs
     // Metrics that are loaded up to the same time share one query.
     const due = new Map<number, string[]>()
-    for (const [metric, windowMs] of this.#wanted) {
-      const read = this.#read.get(metric)
+    for (const [metric, windowMs] of this.#required) {
+      const read = this.#loaded.get(metric)
       if (read !== undefined && read.throughMs >= nowMs && this.#aheadMs > 0) continue
       const afterMs =
         read === undefined ? nowMs - windowMs - marginMs : read.throughMs - (this.#aheadMs > 0 ? 0 : overlapMs)
@@ -58,34 +58,34 @@ export class SampleStore {
     for (const [afterMs, metrics] of due) {
       const held = new Map<number, number>()
       for (const metric of metrics) {
-        for (const [id, { rows }] of this.#read.get(metric)?.series ?? []) {
+        for (const [id, { rows }] of this.#loaded.get(metric)?.series ?? []) {
           const newest = rows.at(-1)
           if (newest !== undefined) held.set(id, newest.atMs)
         }
       }
       const found = await this.#reader.samples(this.#cluster, { metrics, afterMs, toMs, held }, signal)
       for (const metric of metrics) {
-        const windowMs = this.#wanted.get(metric) ?? 0
-        const read = this.#read.get(metric) ?? { throughMs: toMs, windowMs, series: new Map() }
-        this.#read.set(metric, read)
+        const windowMs = this.#required.get(metric) ?? 0
+        const read = this.#loaded.get(metric) ?? { throughMs: toMs, windowMs, series: new Map() }
+        this.#loaded.set(metric, read)
         read.throughMs = toMs
       }
       for (const { id, metric, labels, kind, bounds, samples } of found) {
-        const series = this.#read.get(metric)?.series
+        const series = this.#loaded.get(metric)?.series
         if (series === undefined) continue
-        const own = series.get(id) ?? new SampleSeries(labels, kind, bounds)
-        series.set(id, own)
-        for (const sample of samples) own.push(sample)
+        const cached = series.get(id) ?? new SampleSeries(labels, kind, bounds)
+        series.set(id, cached)
+        for (const sample of samples) cached.push(sample)
       }
     }
-    this.#forget(nowMs)
+    this.#evict(nowMs)
   }
 
-  #forget(nowMs: number): void {
-    for (const { windowMs, series } of this.#read.values()) {
-      for (const [id, own] of series) {
-        own.dropThrough(nowMs - windowMs - marginMs)
-        const newest = own.rows.at(-1)
+  #evict(nowMs: number): void {
+    for (const { windowMs, series } of this.#loaded.values()) {
+      for (const [id, cached] of series) {
+        cached.dropThrough(nowMs - windowMs - marginMs)
+        const newest = cached.rows.at(-1)
         if (newest !== undefined && newest.atMs < nowMs - windowMs - marginMs) series.delete(id)
       }
     }

@@ -1,6 +1,6 @@
 import type { AlertRuleInput, Comparison } from '../../contract'
 import { type Labels, labelsKey, type Measured } from './measured'
-import type { AlertState, AlertStep, RuleState, Stepped } from './ruleState'
+import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleState'
 
 /**
  * The alert state machine (inactive → pending → firing → resolved) as a pure function. The live engine and backtests
@@ -10,7 +10,7 @@ import type { AlertState, AlertStep, RuleState, Stepped } from './ruleState'
  * a clock jump, adds no time. A step backwards is ignored. Neither can make an alert fire.
  */
 
-export type SteppedRule = Pick<AlertRuleInput, 'comparison' | 'thresholds' | 'missingData'>
+export type RuleCondition = Pick<AlertRuleInput, 'comparison' | 'thresholds' | 'missingData'>
 
 export interface StepOptions {
   /** The longest interval between two evaluations that still counts as observed time. */
@@ -21,13 +21,13 @@ export interface StepOptions {
 export const outageToleranceMs = 3_600_000
 /** A series that has been absent for this long is forgotten and no longer counts as missing. */
 export const knownForMs = 86_400_000
-const knownMost = 1_000
+const maxKnownSeries = 1_000
 
-const gravity = { critical: 2, warning: 1, info: 0 } as const
+const severityRank = { critical: 2, warning: 1, info: 0 } as const
 
-type Threshold = SteppedRule['thresholds'][number]
+type Threshold = RuleCondition['thresholds'][number]
 
-interface Subject {
+interface SeriesInput {
   readonly labels: Labels
   /** Null while the series has no data. */
   readonly measured: Measured | null
@@ -39,49 +39,50 @@ export function maxStepOf(intervalMs: number): number {
 }
 
 /** Advances a rule's state by one evaluation. `previous` is null for the first evaluation on a cluster. */
-export function step(
-  rule: SteppedRule,
+export function advanceRuleState(
+  rule: RuleCondition,
   measured: readonly Measured[],
   previous: RuleState | null,
   nowMs: number,
   { maxStepMs }: StepOptions,
-): Stepped {
+): RuleUpdate {
   const sinceMs = previous === null ? 0 : nowMs - previous.evaluatedMs
   if (previous !== null && sinceMs <= 0) return { state: { ...previous, evaluatedMs: nowMs }, steps: [] }
-  const watchedMs = sinceMs <= maxStepMs ? sinceMs : 0
+  const observedMs = sinceMs <= maxStepMs ? sinceMs : 0
   const before = new Map((previous?.alerts ?? []).map((alert) => [alertKey(alert), alert]))
-  const known = rule.missingData === 'fire' ? knownNow(measured, previous, nowMs) : []
-  const steps: AlertStep[] = []
+  const known = rule.missingData === 'fire' ? updateKnownSeries(measured, previous, nowMs) : []
+  const transitions: AlertTransition[] = []
   const alerts: AlertState[] = []
-  const thresholds = gravestFirst(rule)
-  for (const subject of subjectsOf(rule, measured, previous, known)) {
+  const thresholds = mostSevereFirst(rule)
+  for (const series of seriesInputs(rule, measured, previous, known)) {
     let supersededBy: AlertState['supersededBy'] = null
     for (const threshold of thresholds) {
-      const key = alertKey({ severity: threshold.severity, labels: subject.labels })
-      const was = stillRemembered(before.get(key), sinceMs)
-      const next = nextOf(rule, threshold, subject, was, { nowMs, watchedMs })
+      const key = alertKey({ severity: threshold.severity, labels: series.labels })
+      const previousAlert = unlessExpired(before.get(key), sinceMs)
+      const next = nextAlertState(rule, threshold, series, previousAlert, { nowMs, observedMs })
       if (next === null) continue
-      if (was !== undefined) before.delete(key)
-      if (was?.phase !== next.phase) steps.push({ kind: next.phase, atMs: nowMs, alert: { ...next, supersededBy } })
+      if (previousAlert !== undefined) before.delete(key)
+      if (previousAlert?.phase !== next.phase)
+        transitions.push({ kind: next.phase, atMs: nowMs, alert: { ...next, supersededBy } })
       alerts.push({ ...next, supersededBy })
       if (next.phase === 'firing') supersededBy ??= threshold.severity
     }
   }
   // The remaining alerts have ended. Their condition is no longer true, or their severity was removed from the rule.
-  const ended = [...before.values()].map((alert): AlertStep => {
+  const ended = [...before.values()].map((alert): AlertTransition => {
     return { kind: alert.phase === 'firing' ? 'resolved' : 'cancelled', atMs: nowMs, alert }
   })
-  return { state: { evaluatedMs: nowMs, alerts, known }, steps: [...ended, ...steps] }
+  return { state: { evaluatedMs: nowMs, alerts, known }, steps: [...ended, ...transitions] }
 }
 
-const inOrder = new WeakMap<SteppedRule['thresholds'], SteppedRule['thresholds']>()
+const sortedThresholds = new WeakMap<RuleCondition['thresholds'], RuleCondition['thresholds']>()
 
 /** Sorts the thresholds, most severe first. The result is cached, because every evaluation needs it. */
-function gravestFirst({ thresholds }: SteppedRule): SteppedRule['thresholds'] {
-  const known = inOrder.get(thresholds)
+function mostSevereFirst({ thresholds }: RuleCondition): RuleCondition['thresholds'] {
+  const known = sortedThresholds.get(thresholds)
   if (known !== undefined) return known
-  const sorted = [...thresholds].sort((a, b) => gravity[b.severity] - gravity[a.severity])
-  inOrder.set(thresholds, sorted)
+  const sorted = [...thresholds].sort((a, b) => severityRank[b.severity] - severityRank[a.severity])
+  sortedThresholds.set(thresholds, sorted)
   return sorted
 }
 
@@ -89,63 +90,64 @@ function alertKey({ severity, labels }: Pick<AlertState, 'severity' | 'labels'>)
   return `${severity} ${labelsKey(labels)}`
 }
 
-function stillRemembered(alert: AlertState | undefined, sinceMs: number): AlertState | undefined {
+function unlessExpired(alert: AlertState | undefined, sinceMs: number): AlertState | undefined {
   return alert?.phase === 'pending' && sinceMs > outageToleranceMs ? undefined : alert
 }
 
-function nextOf(
-  { comparison, missingData }: SteppedRule,
+function nextAlertState(
+  { comparison, missingData }: RuleCondition,
   threshold: Threshold,
-  { labels, measured }: Subject,
-  was: AlertState | undefined,
-  { nowMs, watchedMs }: { nowMs: number; watchedMs: number },
+  { labels, measured }: SeriesInput,
+  previousAlert: AlertState | undefined,
+  { nowMs, observedMs }: { nowMs: number; observedMs: number },
 ): AlertState | null {
   if (measured === null && missingData === 'resolve') return null
   // With `keep`, the alert is frozen. It neither ends nor gets closer to firing.
-  if (measured === null && missingData === 'keep') return was === undefined ? null : { ...was, value: null }
-  if (measured !== null && !holds(comparison, measured.value, threshold.value)) return null
+  if (measured === null && missingData === 'keep')
+    return previousAlert === undefined ? null : { ...previousAlert, value: null }
+  if (measured !== null && !comparisonHolds(comparison, measured.value, threshold.value)) return null
   // The time since an evaluation without data was not observed, so it does not count.
-  const watched = was?.value === null && missingData === 'keep' ? 0 : watchedMs
-  const heldMs = was === undefined ? 0 : was.heldMs + watched
-  const firing = was?.phase === 'firing' || heldMs >= threshold.forMs
+  const countedMs = previousAlert?.value === null && missingData === 'keep' ? 0 : observedMs
+  const heldMs = previousAlert === undefined ? 0 : previousAlert.heldMs + countedMs
+  const firing = previousAlert?.phase === 'firing' || heldMs >= threshold.forMs
   const value = measured === null ? null : measured.value
   return {
     severity: threshold.severity,
     labels,
-    details: measured?.details ?? was?.details ?? {},
+    details: measured?.details ?? previousAlert?.details ?? {},
     phase: firing ? 'firing' : 'pending',
     threshold: threshold.value,
     value,
-    peak: farther(comparison, was?.peak ?? null, value),
+    peak: moreExtreme(comparison, previousAlert?.peak ?? null, value),
     heldMs,
-    activeMs: was?.activeMs ?? nowMs,
-    firedMs: firing ? (was?.firedMs ?? nowMs) : null,
+    activeMs: previousAlert?.activeMs ?? nowMs,
+    firedMs: firing ? (previousAlert?.firedMs ?? nowMs) : null,
     supersededBy: null,
   }
 }
 
 /** Lists the series that have data, and the missing ones that have an alert or were seen before. */
-function subjectsOf(
-  rule: SteppedRule,
+function seriesInputs(
+  rule: RuleCondition,
   measured: readonly Measured[],
   previous: RuleState | null,
   known: RuleState['known'],
-): Subject[] {
-  const subjects = new Map<string, Subject>()
-  for (const one of measured) subjects.set(labelsKey(one.labels), { labels: one.labels, measured: one })
+): SeriesInput[] {
+  const inputs = new Map<string, SeriesInput>()
+  for (const one of measured) inputs.set(labelsKey(one.labels), { labels: one.labels, measured: one })
   const missing = [...(previous?.alerts ?? []), ...known].map(({ labels }) => labels)
   // Like Prometheus' absent(), a rule that has never seen a series gets one missing series without labels.
   if (rule.missingData === 'fire' && measured.length === 0 && known.length === 0) missing.push({})
   for (const labels of missing) {
     const key = labelsKey(labels)
-    if (!subjects.has(key) && stillMissing(rule, labels, measured, known)) subjects.set(key, { labels, measured: null })
+    if (!inputs.has(key) && stillMissing(rule, labels, measured, known)) inputs.set(key, { labels, measured: null })
   }
-  return [...subjects.values()]
+  return [...inputs.values()]
 }
 
 /** If a rule fires on missing data, the alert lasts only as long as its series is remembered. */
 function stillMissing(
-  rule: SteppedRule,
+  rule: RuleCondition,
   labels: Labels,
   measured: readonly Measured[],
   known: RuleState['known'],
@@ -156,7 +158,11 @@ function stillMissing(
   return key === labelsKey({}) && measured.length === 0 && known.length === 0
 }
 
-function knownNow(measured: readonly Measured[], previous: RuleState | null, nowMs: number): RuleState['known'] {
+function updateKnownSeries(
+  measured: readonly Measured[],
+  previous: RuleState | null,
+  nowMs: number,
+): RuleState['known'] {
   const seen = new Set(measured.map(({ labels }) => labelsKey(labels)))
   const gone = (previous?.known ?? []).filter(
     ({ labels, seenMs }) => !seen.has(labelsKey(labels)) && Math.abs(nowMs - seenMs) < knownForMs,
@@ -165,11 +171,11 @@ function knownNow(measured: readonly Measured[], previous: RuleState | null, now
   const restored = previous !== null && previous.known.length === 0 ? previous.alerts : []
   const firing = new Map(restored.map(({ labels }) => [labelsKey(labels), { labels, seenMs: nowMs }]))
   const absent = [...firing].flatMap(([key, one]) => (seen.has(key) || key === labelsKey({}) ? [] : [one]))
-  return [...measured.map(({ labels }) => ({ labels, seenMs: nowMs })), ...gone, ...absent].slice(0, knownMost)
+  return [...measured.map(({ labels }) => ({ labels, seenMs: nowMs })), ...gone, ...absent].slice(0, maxKnownSeries)
 }
 
 /** Every comparison with NaN is false. */
-export function holds(comparison: Comparison, value: number, threshold: number): boolean {
+export function comparisonHolds(comparison: Comparison, value: number, threshold: number): boolean {
   if (Number.isNaN(value) || Number.isNaN(threshold)) return false
   switch (comparison) {
     case '>':
@@ -187,7 +193,7 @@ export function holds(comparison: Comparison, value: number, threshold: number):
   }
 }
 
-function farther(comparison: Comparison, a: number | null, b: number | null): number | null {
+function moreExtreme(comparison: Comparison, a: number | null, b: number | null): number | null {
   if (a === null || b === null) return a ?? b
   return comparison === '<' || comparison === '<=' ? Math.min(a, b) : Math.max(a, b)
 }

@@ -1,27 +1,27 @@
 import type { AlertExpression, Comparison } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { type Labels, labelsKey, type Measured } from './measured'
-import { holds } from './step'
+import { comparisonHolds } from './step'
 
 /** Vector operators: aggregation, label matching and set operations. They follow PromQL, without group_left. */
 
-const picks = new Map<string, WeakMap<Labels, Labels>>()
+const pickCache = new Map<string, WeakMap<Labels, Labels>>()
 /** Label lists come from rules, so there are normally few. The cache is cleared if it reaches this size anyway. */
-const pickLimit = 5_000
+const maxPickCacheSize = 5_000
 
 /** Keeps or drops the named labels. Results are cached by identity, so that `labelsKey` computes each key only once. */
 export function pick(labels: Labels, names: readonly string[], keep: boolean): Labels {
   const id = `${keep ? '+' : '-'}${names.join(',')}`
-  let known = picks.get(id)
-  if (known === undefined) {
-    if (picks.size >= pickLimit) picks.clear()
-    known = new WeakMap()
-    picks.set(id, known)
+  let cache = pickCache.get(id)
+  if (cache === undefined) {
+    if (pickCache.size >= maxPickCacheSize) pickCache.clear()
+    cache = new WeakMap()
+    pickCache.set(id, cache)
   }
-  const found = known.get(labels)
+  const found = cache.get(labels)
   if (found !== undefined) return found
   const picked = Object.fromEntries(Object.entries(labels).filter(([name]) => names.includes(name) === keep))
-  known.set(labels, picked)
+  cache.set(labels, picked)
   return picked
 }
 
@@ -85,9 +85,9 @@ export function compare(
   bool: boolean,
   on: readonly string[] | undefined,
 ): Operand {
-  if (bool) return combine(left, right, on, (a, b) => (holds(fn, a, b) ? 1 : 0))
+  if (bool) return combine(left, right, on, (a, b) => (comparisonHolds(fn, a, b) ? 1 : 0))
   return combine(left, right, on, (a, b) => {
-    if (!holds(fn, a, b)) return null
+    if (!comparisonHolds(fn, a, b)) return null
     return 'scalar' in left ? b : a
   })
 }
@@ -96,23 +96,23 @@ function combine(
   left: Operand,
   right: Operand,
   on: readonly string[] | undefined,
-  of: (a: number, b: number) => number | null,
+  operator: (a: number, b: number) => number | null,
 ): Operand {
-  if ('scalar' in left && 'scalar' in right) return { scalar: of(left.scalar, right.scalar) ?? Number.NaN }
+  if ('scalar' in left && 'scalar' in right) return { scalar: operator(left.scalar, right.scalar) ?? Number.NaN }
   if ('scalar' in left) {
     const { scalar } = left
-    return { vector: 'vector' in right ? mapped(right.vector, (value) => of(scalar, value)) : [] }
+    return { vector: 'vector' in right ? mapped(right.vector, (value) => operator(scalar, value)) : [] }
   }
   if ('scalar' in right) {
     const { scalar } = right
-    return { vector: mapped(left.vector, (value) => of(value, scalar)) }
+    return { vector: mapped(left.vector, (value) => operator(value, scalar)) }
   }
-  return { vector: matched(left.vector, right.vector, on, of) }
+  return { vector: matched(left.vector, right.vector, on, operator) }
 }
 
-function mapped(values: readonly Measured[], of: (value: number) => number | null): Measured[] {
+function mapped(values: readonly Measured[], operator: (value: number) => number | null): Measured[] {
   return values.flatMap((one) => {
-    const value = of(one.value)
+    const value = operator(one.value)
     return value === null ? [] : [{ ...one, value }]
   })
 }
@@ -121,7 +121,7 @@ function matched(
   left: readonly Measured[],
   right: readonly Measured[],
   on: readonly string[] | undefined,
-  of: (a: number, b: number) => number | null,
+  operator: (a: number, b: number) => number | null,
 ): Measured[] {
   const labelsOf = (one: Measured) => (on === undefined ? one.labels : pick(one.labels, on, true))
   const byKey = new Map<string, Measured>()
@@ -138,7 +138,7 @@ function matched(
     if (other === undefined) return []
     if (used.has(key)) throw manyToMany('left', key)
     used.add(key)
-    const value = of(one.value, other.value)
+    const value = operator(one.value, other.value)
     return value === null ? [] : [{ ...one, labels, value }]
   })
 }
@@ -159,9 +159,9 @@ export function setOperation(
 ): readonly Measured[] {
   const keyOf = (one: Measured) => labelsKey(on === undefined ? one.labels : pick(one.labels, on, true))
   if (op === 'or') {
-    const there = new Set(left.map(keyOf))
-    return [...left, ...right.filter((one) => !there.has(keyOf(one)))]
+    const keys = new Set(left.map(keyOf))
+    return [...left, ...right.filter((one) => !keys.has(keyOf(one)))]
   }
-  const there = new Set(right.map(keyOf))
-  return left.filter((one) => there.has(keyOf(one)) === (op === 'and'))
+  const keys = new Set(right.map(keyOf))
+  return left.filter((one) => keys.has(keyOf(one)) === (op === 'and'))
 }

@@ -1,7 +1,7 @@
 import type { AlertStateName, ChangeSelector } from '../../contract'
 import type { StoredSample } from '../../store'
 import type { Labels, Measured } from './measured'
-import type { Needs } from './needs'
+import type { Dependencies } from './needs'
 
 /**
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
@@ -73,7 +73,7 @@ export class SampleSeries {
 /** Loads the data of one cluster incrementally. It is kept between evaluations. */
 export interface ClusterView {
   /** Sets the data that the rules will read, replacing the previous set. */
-  cover(needs: readonly Needs[]): void
+  setDependencies(dependencies: readonly Dependencies[]): void
   /** Loads what was stored since the last call. The first call reads as far back as the rules need. */
   at(nowMs: number, signal?: AbortSignal): Promise<View>
 }

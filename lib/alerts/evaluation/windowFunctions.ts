@@ -8,14 +8,14 @@ import type { SampleSeries } from './view'
  * adds nothing, whereas Prometheus adds the new process's total. Extrapolation is not clamped at the counter's zero.
  */
 
-export interface Within {
+export interface TimeWindow {
   readonly nowMs: number
   readonly windowMs: number
   /** The forecast horizon of predict-linear. */
   readonly aheadMs?: number | undefined
 }
 
-export function windowValue(fn: WindowFunction, series: SampleSeries, within: Within): number | null {
+export function windowValue(fn: WindowFunction, series: SampleSeries, within: TimeWindow): number | null {
   if (fn === 'rate' || fn === 'increase') {
     const increase = increaseOf(series, within)
     return increase === null ? null : fn === 'rate' ? (increase * 1000) / within.windowMs : increase
@@ -37,8 +37,8 @@ export function windowValue(fn: WindowFunction, series: SampleSeries, within: Wi
       return reduce(rows, from, to, Number.NEGATIVE_INFINITY, (m, row) => Math.max(m, row.bucket?.max ?? row.value))
     case 'avg': {
       let [count, sum] = [0, 0]
-      for (let at = from; at < to; at++) {
-        const row = rows[at]
+      for (let index = from; index < to; index++) {
+        const row = rows[index]
         count += row?.bucket?.count ?? 1
         sum += row?.bucket?.sum ?? row?.value ?? 0
       }
@@ -47,11 +47,11 @@ export function windowValue(fn: WindowFunction, series: SampleSeries, within: Wi
     case 'delta':
       return delta(rows, from, to, within)
     case 'deriv': {
-      const line = lineThrough(rows, from, to, within.nowMs)
+      const line = linearRegression(rows, from, to, within.nowMs)
       return line === null ? null : line.slope
     }
     case 'predict-linear': {
-      const line = lineThrough(rows, from, to, within.nowMs)
+      const line = linearRegression(rows, from, to, within.nowMs)
       return line === null ? null : line.atNow + (line.slope * (within.aheadMs ?? 0)) / 1000
     }
   }
@@ -62,14 +62,14 @@ function reduce(
   from: number,
   to: number,
   start: number,
-  take: (so: number, row: StoredSample) => number,
+  combine: (accumulator: number, row: StoredSample) => number,
 ): number {
-  let so = start
-  for (let at = from; at < to; at++) {
-    const row = rows[at]
-    if (row !== undefined) so = take(so, row)
+  let accumulator = start
+  for (let index = from; index < to; index++) {
+    const row = rows[index]
+    if (row !== undefined) accumulator = combine(accumulator, row)
   }
-  return so
+  return accumulator
 }
 
 export interface Spans {
@@ -84,20 +84,20 @@ export interface Spans {
  * Selects the increases within the window and computes their extrapolation factor. One stored row corresponds to the
  * increase between two Prometheus samples, so it only counts if its span starts inside the window.
  */
-export function spansWithin(series: SampleSeries, { nowMs, windowMs }: Within): Spans | null {
+export function spansWithin(series: SampleSeries, { nowMs, windowMs }: TimeWindow): Spans | null {
   const { rows } = series
   const startMs = nowMs - windowMs
   let from = series.firstAfter(startMs)
   const to = series.firstAfter(nowMs)
-  while (from < to && beginOf(rows[from]) <= startMs) from += 1
+  while (from < to && spanStartMs(rows[from]) <= startMs) from += 1
   const first = rows[from]
   const last = rows[to - 1]
   if (from >= to || first === undefined || last === undefined) return null
-  const firstMs = beginOf(first)
+  const firstMs = spanStartMs(first)
   return { from, to, factor: extrapolation(firstMs, last.atMs, to - from, { nowMs, windowMs }) }
 }
 
-function beginOf(row: StoredSample | undefined): number {
+function spanStartMs(row: StoredSample | undefined): number {
   return row === undefined ? Number.POSITIVE_INFINITY : row.atMs - row.spanMs
 }
 
@@ -105,22 +105,25 @@ function beginOf(row: StoredSample | undefined): number {
  * Computes Prometheus' extrapolation factor. It extends to a window edge that is within 1.1 sample intervals, and
  * otherwise by half an interval. Returns 0 if the samples cover no time.
  */
-function extrapolation(firstMs: number, lastMs: number, intervals: number, { nowMs, windowMs }: Within): number {
+function extrapolation(firstMs: number, lastMs: number, intervals: number, { nowMs, windowMs }: TimeWindow): number {
   const measuredMs = lastMs - firstMs
   if (measuredMs <= 0 || intervals === 0) return 0
-  const usualMs = measuredMs / intervals
-  return (measuredMs + reach(firstMs - (nowMs - windowMs), usualMs) + reach(nowMs - lastMs, usualMs)) / measuredMs
+  const intervalMs = measuredMs / intervals
+  return (
+    (measuredMs + extensionMs(firstMs - (nowMs - windowMs), intervalMs) + extensionMs(nowMs - lastMs, intervalMs)) /
+    measuredMs
+  )
 }
 
-const reach = (gapMs: number, usualMs: number) => (gapMs >= usualMs * 1.1 ? usualMs / 2 : gapMs)
+const extensionMs = (gapMs: number, intervalMs: number) => (gapMs >= intervalMs * 1.1 ? intervalMs / 2 : gapMs)
 
-function increaseOf(series: SampleSeries, within: Within): number | null {
+function increaseOf(series: SampleSeries, within: TimeWindow): number | null {
   const spans = spansWithin(series, within)
   if (spans === null) return null
   return series.sum(spans.from, spans.to) * spans.factor
 }
 
-function delta(rows: readonly StoredSample[], from: number, to: number, within: Within): number | null {
+function delta(rows: readonly StoredSample[], from: number, to: number, within: TimeWindow): number | null {
   const first = rows[from]
   const last = rows[to - 1]
   if (first === undefined || last === undefined || to - from < 2) return null
@@ -128,14 +131,14 @@ function delta(rows: readonly StoredSample[], from: number, to: number, within: 
 }
 
 /** Fits a line by least squares. Returns its slope per second and its value now, or null for fewer than two samples. */
-function lineThrough(rows: readonly StoredSample[], from: number, to: number, nowMs: number) {
+function linearRegression(rows: readonly StoredSample[], from: number, to: number, nowMs: number) {
   const count = to - from
   if (count < 2) return null
   let [sumX, sumY, sumXX, sumXY] = [0, 0, 0, 0]
   // Values are taken relative to the first one, to preserve precision for large sizes.
   const origin = rows[from]?.value ?? 0
-  for (let at = from; at < to; at++) {
-    const row = rows[at]
+  for (let index = from; index < to; index++) {
+    const row = rows[index]
     if (row === undefined) continue
     const x = (row.atMs - nowMs) / 1000
     const y = row.value - origin

@@ -12,7 +12,7 @@ export interface TargetPolicy {
 }
 
 /** Special-purpose networks, from IANA's IPv4 registry. */
-const refusedV4: readonly (readonly [string, number])[] = [
+const blockedV4: readonly (readonly [string, number])[] = [
   ['0.0.0.0', 8],
   ['10.0.0.0', 8],
   ['100.64.0.0', 10],
@@ -33,16 +33,16 @@ const refusedV4: readonly (readonly [string, number])[] = [
  * The public IPv6 range. The blocked parts of it are protocol assignments, documentation and 6to4, which embeds IPv4.
  */
 const publicV6 = ['2000::', 3] as const
-const refusedV6: readonly (readonly [string, number])[] = [
+const blockedV6: readonly (readonly [string, number])[] = [
   ['2001::', 23],
   ['2001:db8::', 32],
   ['2002::', 16],
   ['3fff::', 20],
 ]
 
-const refused = new BlockList()
-for (const [network, bits] of refusedV4) refused.addSubnet(network, bits, 'ipv4')
-for (const [network, bits] of refusedV6) refused.addSubnet(network, bits, 'ipv6')
+const blocked = new BlockList()
+for (const [network, bits] of blockedV4) blocked.addSubnet(network, bits, 'ipv4')
+for (const [network, bits] of blockedV6) blocked.addSubnet(network, bits, 'ipv6')
 const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
@@ -61,12 +61,12 @@ export function compilePolicy(policy: TargetPolicy): AddressCheck {
   }
   return (host, given) => {
     if (given !== null && isIP(given) === 0) return false
-    if (hosts.some((pattern) => isHost(pattern, host.toLowerCase().replace(/\.$/, '')))) return true
+    if (hosts.some((pattern) => matchesHost(pattern, host.toLowerCase().replace(/\.$/, '')))) return true
     if (given === null) return false
     const address = withoutMapping(given)
     const family = isIP(address) === 4 ? 'ipv4' : 'ipv6'
     if (allowed.check(address, family)) return true
-    if (refused.check(address, family)) return false
+    if (blocked.check(address, family)) return false
     return family === 'ipv4' || global.check(address, family)
   }
 }
@@ -76,13 +76,13 @@ export function networkOf(entry: string): { address: string; bits: number; famil
   const [address = '', bits] = entry.split('/')
   const version = isIP(address)
   if (version === 0) return null
-  const most = version === 4 ? 32 : 128
-  const length = bits === undefined ? most : /^\d{1,3}$/.test(bits) ? Number(bits) : Number.NaN
-  if (!(length <= most)) return null
+  const maxBits = version === 4 ? 32 : 128
+  const length = bits === undefined ? maxBits : /^\d{1,3}$/.test(bits) ? Number(bits) : Number.NaN
+  if (!(length <= maxBits)) return null
   return { address, bits: length, family: version === 4 ? 'ipv4' : 'ipv6' }
 }
 
-function isHost(pattern: string, host: string): boolean {
+function matchesHost(pattern: string, host: string): boolean {
   return pattern.startsWith('*.') ? host.endsWith(pattern.slice(1)) : host === pattern
 }
 

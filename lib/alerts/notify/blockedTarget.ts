@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { ChannelTarget } from '../../contract'
 import { proxyFor } from '../../core/outbound/proxyFor'
 import { type AddressCheck, compilePolicy, type TargetPolicy } from './addressRules'
-import { checkedAddresses, checkProxiedTarget, type Resolve, TargetRefusal } from './checkedTarget'
+import { BlockedTargetError, checkedAddresses, checkProxiedTarget, type Resolve } from './checkedTarget'
 
 /** An API request waits for this check. A slow or failed lookup is reported by the first delivery instead. */
 const lookupTimeoutMs = 1_000
@@ -16,7 +16,7 @@ export async function blockedTarget(
   if (policy.allowPrivate) return null
   const checked = checkTarget(target, compilePolicy(policy), resolve).then(
     () => null,
-    (error: unknown) => (error instanceof TargetRefusal ? error.message : null),
+    (error: unknown) => (error instanceof BlockedTargetError ? error.message : null),
   )
   return Promise.race([checked, delay(lookupTimeoutMs, null, { ref: false })])
 }

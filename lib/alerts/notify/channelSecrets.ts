@@ -74,11 +74,11 @@ function receiverOf(target: ReadonlyMap<string, unknown>): string {
 
 /** Lists the strings to redact from a receiver's response, which may echo the request. */
 export function secretsIn(target: ChannelTarget): string[] {
-  const held = secretNames(target.kind).map((name) => Reflect.get(target, name))
+  const values = secretNames(target.kind).map((name) => Reflect.get(target, name))
   const url = 'url' in target && target.url !== undefined ? new URL(target.url) : null
   const parts = url === null ? [] : [url.search.slice(1), url.pathname.slice(1), ...url.searchParams.values()]
-  return [...held, ...parts].filter((text) => typeof text === 'string' && text.length >= secretLength)
+  return [...values, ...parts].filter((text) => typeof text === 'string' && text.length >= minSecretLength)
 }
 
 /** Redacting shorter strings would remove ordinary words. */
-const secretLength = 4
+const minSecretLength = 4

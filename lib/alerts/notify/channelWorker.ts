@@ -3,8 +3,8 @@ import type { Log } from '../../core/log'
 import type { NotificationRow, NotifyWriter, RecordReader } from '../../store'
 import type { Deliver } from './deliver'
 import { notification } from './notification'
-import type { OpenChannel } from './openChannel'
-import { longestRestMs, notSent, type SendOutcome } from './sendOutcome'
+import type { DecryptedChannel } from './openChannel'
+import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
 
 /**
  * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
@@ -14,7 +14,7 @@ import { longestRestMs, notSent, type SendOutcome } from './sendOutcome'
  * keeps failing while others succeed gets its own backoff. After repeated failures that may be specific to a message,
  * the next message of its group is tried. If that one succeeds, the older one is dropped as outdated.
  */
-export interface WorkerParts {
+export interface WorkerOptions {
   readonly reader: Pick<RecordReader, 'channelHealth'>
   readonly writer: NotifyWriter
   readonly deliver: Deliver
@@ -22,62 +22,62 @@ export interface WorkerParts {
   readonly random: () => number
   readonly externalUrl: string
   /** Returns false while another process is the coordinator. */
-  readonly owns: () => boolean
+  readonly isCoordinator: () => boolean
   readonly log: Log
 }
 
-const sideBySide = 4
+const maxConcurrentSends = 4
 const firstRetryMs = 1_000
-const retryLimitMs = 15_000
+const maxChannelBackoffMs = 15_000
 /** The maximum backoff of a message that fails while the channel works. */
-const asideLimitMs = 10 * 60_000
+const maxMessageBackoffMs = 10 * 60_000
 /** How many waiting messages are read at once. The query returns at most two per group. */
-const waitingRead = 200
+const waitingPageSize = 200
 /** After this many failures, the next message of the group may overtake a message. */
-const triesInOrder = 5
+const maxAttemptsInOrder = 5
 /** Statuses that may be caused by one message. Other statuses indicate a problem with the receiver or the network. */
-const aboutMessage: ReadonlySet<number | null> = new Set([403, 500])
+const messageSpecificStatuses: ReadonlySet<number | null> = new Set([403, 500])
 /** A message that is still undelivered after this time is outdated, and is marked as failed. */
 export const giveUpAfterMs = 24 * 3_600_000
 /** How often an idle worker checks whether a user has reset the channel's backoff. */
-const lookMs = 1_000
+const pollIntervalMs = 1_000
 
-interface Failed {
+interface MessageFailure {
   readonly atMs: number
   /** The earliest time of the next attempt. */
   readonly nextMs: number
-  readonly isItsOwn: boolean
+  readonly isMessageSpecific: boolean
 }
 
 /** A message that is due, and the next message of its group, which may overtake it. */
-interface Turn {
+interface DueMessage {
   readonly row: NotificationRow
   readonly next: NotificationRow | undefined
 }
 
 export class ChannelWorker {
-  readonly #parts: WorkerParts
+  readonly #options: WorkerOptions
   readonly #stop = new AbortController()
-  #channel: OpenChannel
+  #channel: DecryptedChannel
   #wake: () => void = () => {}
   #kicked = false
   #lastSentMs = Number.NEGATIVE_INFINITY
   /** The failed messages by ID. */
-  readonly #failed = new Map<number, Failed>()
+  readonly #failed = new Map<number, MessageFailure>()
   readonly #running: Promise<void>
 
-  constructor(channel: OpenChannel, parts: WorkerParts) {
+  constructor(channel: DecryptedChannel, options: WorkerOptions) {
     this.#channel = channel
-    this.#parts = parts
+    this.#options = options
     this.#running = this.#run()
   }
 
-  get channel(): OpenChannel {
+  get channel(): DecryptedChannel {
     return this.#channel
   }
 
   /** Wakes the worker after a message was queued or the channel changed. */
-  kick(channel: OpenChannel): void {
+  kick(channel: DecryptedChannel): void {
     this.#channel = channel
     this.#kicked = true
     this.#wake()
@@ -96,65 +96,66 @@ export class ChannelWorker {
       this.#kicked = false
       let waitMs: number | null
       try {
-        waitMs = await this.#round()
+        waitMs = await this.#sendBatch()
       } catch (error) {
         // The database is busy or unavailable. The messages stay in the outbox.
-        this.#parts.log(
+        this.#options.log(
           `Notifications to ${this.#channel.name} are delayed: ${error instanceof Error ? error.message : error}`,
           'warn',
         )
-        waitMs = lookMs
+        waitMs = pollIntervalMs
       }
-      if (waitMs !== null && !this.#kicked) await this.#rest(waitMs)
+      if (waitMs !== null && !this.#kicked) await this.#sleep(waitMs)
     }
   }
 
-  async #rest(ms: number): Promise<void> {
+  async #sleep(ms: number): Promise<void> {
     const woken = new AbortController()
     this.#wake = () => woken.abort()
-    if (!this.#stop.signal.aborted) await this.#parts.clock.sleep(ms, woken.signal)
+    if (!this.#stop.signal.aborted) await this.#options.clock.sleep(ms, woken.signal)
     this.#wake = () => {}
   }
 
   /** Sends one batch. Returns how long to sleep, or null to continue immediately. */
-  async #round(): Promise<number | null> {
-    const { reader, writer, clock, owns } = this.#parts
-    if (!owns()) return lookMs
+  async #sendBatch(): Promise<number | null> {
+    const { reader, writer, clock, isCoordinator } = this.#options
+    if (!isCoordinator()) return pollIntervalMs
     const health = (await reader.channelHealth()).find(({ channelId }) => channelId === this.#channel.id)
     const failures = health?.failures ?? 0
-    const restMs = (health?.nextTryMs ?? 0) - clock.nowMs()
+    const backoffMs = (health?.nextTryMs ?? 0) - clock.nowMs()
     // A wait longer than `maxRetryDelayMs` means that the clock was set back, so it is ignored.
-    if (restMs > 0 && restMs <= longestRestMs) return Math.min(restMs, lookMs)
-    const waiting = await writer.waiting(this.#channel.id, waitingRead)
+    if (backoffMs > 0 && backoffMs <= maxRetryDelayMs) return Math.min(backoffMs, pollIntervalMs)
+    const waiting = await writer.waiting(this.#channel.id, waitingPageSize)
     const ids = new Set(waiting.map(({ id }) => id))
     for (const id of this.#failed.keys()) if (!ids.has(id)) this.#failed.delete(id)
     const due = [...new Set(waiting.map(({ groupKey }) => groupKey))]
-      .flatMap((group) => this.#turnOf(waiting.filter(({ groupKey }) => groupKey === group)) ?? [])
+      .flatMap((group) => this.#nextDue(waiting.filter(({ groupKey }) => groupKey === group)) ?? [])
       .sort((a, b) => a.row.attempts - b.row.attempts || a.row.id - b.row.id)
-      .slice(0, failures > 0 ? 1 : sideBySide)
-    if (due.length === 0) return lookMs
-    await Promise.all(due.map((turn) => this.#take(turn, failures + 1)))
+      .slice(0, failures > 0 ? 1 : maxConcurrentSends)
+    if (due.length === 0) return pollIntervalMs
+    await Promise.all(due.map((message) => this.#sendDue(message, failures + 1)))
     return null
   }
 
   /** Picks the message to send from one group, given oldest first. Returns null if none is due. */
-  #turnOf([oldest, next]: readonly NotificationRow[]): Turn | null {
+  #nextDue([oldest, next]: readonly NotificationRow[]): DueMessage | null {
     if (oldest === undefined) return null
-    const isDue = ({ id }: NotificationRow) => (this.#failed.get(id)?.nextMs ?? 0) <= this.#parts.clock.nowMs()
+    const isDue = ({ id }: NotificationRow) => (this.#failed.get(id)?.nextMs ?? 0) <= this.#options.clock.nowMs()
     if (isDue(oldest)) return { row: oldest, next }
-    const isAside = oldest.attempts >= triesInOrder && this.#failed.get(oldest.id)?.isItsOwn === true
-    return isAside && next !== undefined && isDue(next) ? { row: next, next: undefined } : null
+    const canOvertake = oldest.attempts >= maxAttemptsInOrder && this.#failed.get(oldest.id)?.isMessageSpecific === true
+    return canOvertake && next !== undefined && isDue(next) ? { row: next, next: undefined } : null
   }
 
-  async #take({ row, next }: Turn, failures: number): Promise<void> {
-    const outcome = await this.#try(row, failures)
-    if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !aboutMessage.has(outcome.status)) return
+  async #sendDue({ row, next }: DueMessage, failures: number): Promise<void> {
+    const outcome = await this.#attempt(row, failures)
+    if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
+      return
     // The next message is tried immediately, so that a receiver that recovers in between does not cause a drop.
-    if (next !== undefined && row.attempts + 1 >= triesInOrder) await this.#try(next, failures)
+    if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures)
   }
 
-  async #try(row: NotificationRow, failures: number): Promise<SendOutcome> {
-    const { writer, clock } = this.#parts
+  async #attempt(row: NotificationRow, failures: number): Promise<SendOutcome> {
+    const { writer, clock } = this.#options
     const outcome = await this.#send(row)
     const atMs = clock.nowMs()
     if (outcome.ok) {
@@ -165,30 +166,33 @@ export class ChannelWorker {
     }
     const before = this.#failed.get(row.id)
     // If other messages were sent since this one last failed, the channel works and only this message backs off.
-    const isItsOwn = before !== undefined && this.#lastSentMs > before.atMs
+    const isMessageSpecific = before !== undefined && this.#lastSentMs > before.atMs
     const giveUp = outcome.refused || atMs - row.createdMs >= giveUpAfterMs
     const error = outcome.detail
     if (giveUp) this.#failed.delete(row.id)
     else {
-      const restMs = isItsOwn ? Math.min(asideLimitMs, firstRetryMs * 2 ** Math.min(row.attempts, 20)) : 0
-      this.#failed.set(row.id, { atMs, nextMs: atMs + restMs, isItsOwn })
+      const backoffMs = isMessageSpecific
+        ? Math.min(maxMessageBackoffMs, firstRetryMs * 2 ** Math.min(row.attempts, 20))
+        : 0
+      this.#failed.set(row.id, { atMs, nextMs: atMs + backoffMs, isMessageSpecific })
     }
-    const nextTryMs = isItsOwn || outcome.refused ? null : atMs + (outcome.retryAfterMs ?? this.#backoffMs(failures))
-    await writer.recordFailure(row, { atMs, error, giveUp, failures: isItsOwn ? 0 : failures, nextTryMs })
+    const nextTryMs =
+      isMessageSpecific || outcome.refused ? null : atMs + (outcome.retryAfterMs ?? this.#backoffMs(failures))
+    await writer.recordFailure(row, { atMs, error, giveUp, failures: isMessageSpecific ? 0 : failures, nextTryMs })
     return outcome
   }
 
   async #send(row: NotificationRow): Promise<SendOutcome> {
-    const { deliver, externalUrl } = this.#parts
+    const { deliver, externalUrl } = this.#options
     if (this.#channel.fault !== null) return notSent(this.#channel.fault)
-    const told = notification.safeParse(row.document)
-    if (!told.success) return notSent('The stored message cannot be read.', { refused: true })
-    return deliver(this.#channel, { key: row.key, notification: told.data, externalUrl })
+    const parsed = notification.safeParse(row.document)
+    if (!parsed.success) return notSent('The stored message cannot be read.', { refused: true })
+    return deliver(this.#channel, { key: row.key, notification: parsed.data, externalUrl })
   }
 
   /** Exponential backoff with 50% jitter, so that retries do not synchronize. */
   #backoffMs(failures: number): number {
-    const ceilingMs = Math.min(retryLimitMs, firstRetryMs * 2 ** Math.min(failures - 1, 20))
-    return Math.round(ceilingMs / 2 + this.#parts.random() * (ceilingMs / 2))
+    const ceilingMs = Math.min(maxChannelBackoffMs, firstRetryMs * 2 ** Math.min(failures - 1, 20))
+    return Math.round(ceilingMs / 2 + this.#options.random() * (ceilingMs / 2))
   }
 }

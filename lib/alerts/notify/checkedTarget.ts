@@ -12,7 +12,7 @@ export type Resolve = (host: string) => Promise<readonly ResolvedAddress[]>
 export const systemResolve: Resolve = (host) => lookup(host, { all: true, verbatim: true })
 
 /** The host is not allowed or has no address. The message is shown to the user. */
-export class TargetRefusal extends Error {}
+export class BlockedTargetError extends Error {}
 
 /**
  * Resolves the host once and checks all of its addresses. The caller pins the connection to them, which prevents DNS
@@ -28,12 +28,12 @@ export async function checkedAddresses(
   const addresses = version === 0 ? await resolve(bare) : [{ address: bare, family: version }]
   const bad = addresses.find(({ address }) => !check(bare, address))
   if (bad !== undefined) {
-    throw new TargetRefusal(
+    throw new BlockedTargetError(
       `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so notifications to it are blocked. ` +
         'Add it to alerts.allowTargets, or set alerts.allowPrivateTargets or ETCDSCOPE_ALLOW_PRIVATE_TARGETS=1.',
     )
   }
-  if (addresses.length === 0) throw new TargetRefusal(`${bare} does not resolve to an IP address.`)
+  if (addresses.length === 0) throw new BlockedTargetError(`${bare} does not resolve to an IP address.`)
   return addresses
 }
 
@@ -64,25 +64,25 @@ export async function checkProxiedTarget(target: URL, check: AddressCheck, resol
   const host = bareHost(target.hostname)
   const isTls = target.protocol === 'https:'
   if (check(host, null) || (isTls && isHostedService(host, null))) return
-  const refusal = (reason: string) =>
-    new TargetRefusal(
+  const blockedError = (reason: string) =>
+    new BlockedTargetError(
       `${host} ${reason}, so the proxy might connect to a private address. Add the name to alerts.allowTargets.`,
     )
   await checkedAddresses(host, check, resolve).catch((error: unknown) => {
-    throw error instanceof TargetRefusal ? error : refusal('cannot be resolved on this machine')
+    throw error instanceof BlockedTargetError ? error : blockedError('cannot be resolved on this machine')
   })
-  if (!isTls && isIP(host) === 0) throw refusal('does not use HTTPS')
+  if (!isTls && isIP(host) === 0) throw blockedError('does not use HTTPS')
 }
 
 /** Returns a lookup function that resolves only to the checked addresses. */
-export function pinned(addresses: readonly ResolvedAddress[]): LookupFunction {
-  return (_host, options, answer) => {
+export function pinnedLookup(addresses: readonly ResolvedAddress[]): LookupFunction {
+  return (_host, options, callback) => {
     const family = options.family === 'IPv4' ? 4 : options.family === 'IPv6' ? 6 : (options.family ?? 0)
-    const fitting = addresses.filter((one) => family === 0 || one.family === family)
-    const first = fitting[0]
+    const matching = addresses.filter((one) => family === 0 || one.family === family)
+    const first = matching[0]
     if (first === undefined)
-      return answer(new Error('The host has no allowed address in the requested IP family.'), '', 0)
-    if (options.all === true) answer(null, [...fitting])
-    else answer(null, first.address, first.family)
+      return callback(new Error('The host has no allowed address in the requested IP family.'), '', 0)
+    if (options.all === true) callback(null, [...matching])
+    else callback(null, first.address, first.family)
   }
 }

@@ -1,7 +1,7 @@
 import type { ChannelKind } from '../../contract'
 import { traced } from '../../core/tracing'
 import { secretsIn } from './channelSecrets'
-import type { ChannelOf, Delivery, OpenChannel, Sender } from './openChannel'
+import type { ChannelOf, DecryptedChannel, Delivery, Sender } from './openChannel'
 import type { Network } from './postJson'
 import { sendAlertmanager } from './senders/alertmanager'
 import { sendDiscord } from './senders/discord'
@@ -19,7 +19,7 @@ import type { SendOutcome } from './sendOutcome'
 export const sendTimeoutMs = 10_000
 
 /** Makes one delivery attempt. It never throws, and the outcome contains none of the channel's secrets. */
-export type Deliver = (channel: OpenChannel, delivery: Delivery) => Promise<SendOutcome>
+export type Deliver = (channel: DecryptedChannel, delivery: Delivery) => Promise<SendOutcome>
 
 export function createDeliver(network: Network): Deliver {
   return (channel, delivery) =>
@@ -27,7 +27,7 @@ export function createDeliver(network: Network): Deliver {
       const outcome = await send(channel, delivery, network)
       span.add({ 'etcdscope.sent': outcome.ok })
       // A receiver may echo the request in its response.
-      return { ...outcome, detail: without(secretsIn(channel.target), outcome.detail) }
+      return { ...outcome, detail: redact(secretsIn(channel.target), outcome.detail) }
     })
 }
 
@@ -45,7 +45,7 @@ const senders: { readonly [K in ChannelKind]: Sender<K> } = {
 }
 
 function send<K extends ChannelKind>(
-  channel: OpenChannel & { readonly target: { readonly kind: K } },
+  channel: DecryptedChannel & { readonly target: { readonly kind: K } },
   delivery: Delivery,
   network: Network,
 ): Promise<SendOutcome> {
@@ -54,6 +54,6 @@ function send<K extends ChannelKind>(
   return sender(channel as ChannelOf<K>, delivery, network)
 }
 
-function without(secrets: readonly string[], text: string): string {
-  return secrets.reduce((left, secret) => left.replaceAll(secret, '…'), text)
+function redact(secrets: readonly string[], text: string): string {
+  return secrets.reduce((redacted, secret) => redacted.replaceAll(secret, '…'), text)
 }

@@ -4,7 +4,7 @@ import type { Log } from '../../core/log'
 import { compileMatchers } from '../rules/labelMatch'
 import type { Deliver } from './deliver'
 import type { Notification } from './notification'
-import type { OpenChannel } from './openChannel'
+import type { DecryptedChannel } from './openChannel'
 import { resendMs } from './senders/alertmanager'
 
 export interface DirectAlert {
@@ -21,7 +21,7 @@ interface Options {
   readonly log: Log
 }
 
-interface Open {
+interface OpenAlert {
   alert: DirectAlert
   readonly startsMs: number
   endsMs: number | null
@@ -35,12 +35,12 @@ const resolveWithinMs = 3_600_000
 
 /** Sends alerts about the database itself. Their state is in memory, because the outbox is in that database. */
 export class DirectAlerts {
-  readonly #open = new Map<string, Open>()
+  readonly #open = new Map<string, OpenAlert>()
 
   constructor(private readonly options: Options) {}
 
   /** Call it regularly with all firing alerts. A failed delivery is retried in the next call. */
-  async update(firing: readonly DirectAlert[], channels: readonly OpenChannel[], nowMs: number): Promise<void> {
+  async update(firing: readonly DirectAlert[], channels: readonly DecryptedChannel[], nowMs: number): Promise<void> {
     for (const open of this.#open.values()) {
       if (!firing.some(({ rule }) => rule === open.alert.rule)) open.endsMs ??= nowMs
     }
@@ -61,7 +61,7 @@ export class DirectAlerts {
     }
   }
 
-  async #send(open: Open, channel: OpenChannel, nowMs: number): Promise<void> {
+  async #send(open: OpenAlert, channel: DecryptedChannel, nowMs: number): Promise<void> {
     const { alert, startsMs, endsMs, sentMs } = open
     const { instance, externalUrl, deliver } = this.options
     const labels = { alertname: alert.rule, severity: alert.severity, instance }

@@ -9,7 +9,7 @@ import { windowMsOf } from '../rules/ruleWindow'
 import { topicOf } from '../rules/topicOf'
 import { isoOf, type NotifiedAlert } from './notification'
 
-interface Subject {
+interface ExplainInput {
   readonly reader: RecordReader
   readonly row: ClusterRow
   readonly cluster: Cluster
@@ -26,15 +26,15 @@ const rankedChangesLimit = 10
 export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
 /** Returns one line of evidence on the rule's topic, or null. A database alert never mentions a leader change. */
-export async function explain(subject: Subject): Promise<string | null> {
-  const { cluster, rule } = subject
+export async function explain(input: ExplainInput): Promise<string | null> {
+  const { cluster, rule } = input
   switch (topicOf(rule.measure)) {
     case 'leadership':
-      return leaderChurnCause(subject)
+      return leaderChurnCause(input)
     case 'members':
-      return memberEvents(subject)
+      return memberEvents(input)
     case 'database':
-      return databaseUsage(subject)
+      return databaseUsage(input)
     case 'recording':
       return cluster.error === null ? null : `Cause: ${cluster.error}`
     default:
@@ -43,13 +43,13 @@ export async function explain(subject: Subject): Promise<string | null> {
 }
 
 /** The most frequent cause in the rule's window. Planned changes are the explanation only if there are no others. */
-async function leaderChurnCause(subject: Subject): Promise<string | null> {
-  const changes = await changesBetween(subject, subject.nowMs - windowMsOf(subject.rule.measure), subject.nowMs)
+async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
+  const changes = await changesBetween(input, input.nowMs - windowMsOf(input.rule.measure), input.nowMs)
   const latest = changes.at(-1)
   if (latest === undefined) return null
   const notPlanned = changes.filter(({ planned }) => !planned)
   const candidates = (notPlanned.length > 0 ? notPlanned : changes).slice(-rankedChangesLimit).reverse()
-  const causes = (await Promise.all(candidates.map((change) => firstCause(subject, change)))).filter(
+  const causes = (await Promise.all(candidates.map((change) => firstCause(input, change)))).filter(
     (one) => one !== null,
   )
   const unknown = changes.filter((change) => classificationOf(change) === 'unknown').length
@@ -59,30 +59,30 @@ async function leaderChurnCause(subject: Subject): Promise<string | null> {
     `Likely cause: ${cause?.evidence ?? 'unknown'}.`,
     ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
     ...(unknown > 0 ? [`Changes that could not be classified: ${unknown}.`] : []),
-    `Latest change: ${changeSentence(latest)}`,
+    `Latest change: ${describeLeaderChange(latest)}`,
   ].join(' ')
 }
 
 /** These events coincide with the start of the alert. They may be its cause or its effect. */
-async function memberEvents(subject: Subject): Promise<string | null> {
-  const { reader, row, rule, alert, nowMs } = subject
+async function memberEvents(input: ExplainInput): Promise<string | null> {
+  const { reader, row, rule, alert, nowMs } = input
   const pendingMs = rule.thresholds.find(({ severity }) => severity === alert.severity)?.forMs ?? 0
   const fromMs = alert.startsMs - pendingMs - detectionLagMs
-  const change = (await changesBetween(subject, fromMs, alert.startsMs)).at(-1)
-  const cause = change === undefined ? null : await firstCause(subject, change)
+  const change = (await changesBetween(input, fromMs, alert.startsMs)).at(-1)
+  const cause = change === undefined ? null : await firstCause(input, change)
   const states = (await reader.memberStates(row, fromMs, nowMs)).toSorted((a, b) => a.fromMs - b.fromMs)
   const down = [...new Map(states.map((one) => [one.memberId, one])).values()].filter(
     (one) => one.state === 'down' && one.fromMs > fromMs && one.fromMs <= alert.startsMs,
   )
   const sentences = [
     ...down.map((one) => `${one.name} stopped responding at ${utcTime(one.fromMs)}.`),
-    ...(change === undefined ? [] : [changeSentence(change)]),
+    ...(change === undefined ? [] : [describeLeaderChange(change)]),
     ...(cause === null ? [] : [`${cause.evidence}.`]),
   ]
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }
 
-async function databaseUsage({ reader, row, cluster }: Subject): Promise<string | null> {
+async function databaseUsage({ reader, row, cluster }: ExplainInput): Promise<string | null> {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   if (dbSizeBytes === null || quotaBytes === null) return null
   // The forecast's prefix is cached, so it can predate the burst of writes that filled the database.
@@ -95,16 +95,20 @@ async function databaseUsage({ reader, row, cluster }: Subject): Promise<string 
   ].join(' ')
 }
 
-async function changesBetween({ reader, row }: Subject, fromMs: number, toMs: number): Promise<LeaderChangeInput[]> {
+async function changesBetween(
+  { reader, row }: ExplainInput,
+  fromMs: number,
+  toMs: number,
+): Promise<LeaderChangeInput[]> {
   return (await reader.leaderChanges(row, fromMs, toMs)).toSorted((a, b) => a.atMs - b.atMs)
 }
 
-async function firstCause({ reader, row, nowMs }: Subject, change: LeaderChangeInput) {
+async function firstCause({ reader, row, nowMs }: ExplainInput, change: LeaderChangeInput) {
   const [cause] = await causesOf(reader, row, change, nowMs)
   return cause === undefined || cause.kind === 'unknown' ? null : cause
 }
 
-function changeSentence({ fromName, toName, atMs }: LeaderChangeInput): string {
+function describeLeaderChange({ fromName, toName, atMs }: LeaderChangeInput): string {
   const event = fromName === null || fromName === toName ? 'was elected' : `replaced ${fromName} as`
   return `${toName} ${event} leader at ${utcTime(atMs)}.`
 }

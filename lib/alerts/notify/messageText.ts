@@ -1,6 +1,6 @@
 import { fillTemplate, valueText } from '../rules/template'
-import { commonOf, detailLines, isoOf, type NotifiedAlert } from './notification'
-import { alertUrl, type Delivery, type OpenChannel, runbookUrlOf } from './openChannel'
+import { commonLabels, detailLines, isoOf, type NotifiedAlert } from './notification'
+import { alertUrl, type DecryptedChannel, type Delivery, runbookUrlOf } from './openChannel'
 
 /** A notification as plain text, for receivers that display text. */
 export interface MessageText {
@@ -9,7 +9,7 @@ export interface MessageText {
   /** One text per alert. */
   readonly parts: readonly string[]
   /** The number of alerts that the title counts but `parts` omits. */
-  readonly leftOut: number
+  readonly omitted: number
 }
 
 /** A message lists at most this many alerts, and only counts the rest. */
@@ -17,7 +17,7 @@ const partsLimit = 20
 const titleLimit = 250
 
 /** The placeholders of a channel template, in addition to `labels.NAME`. */
-export const templateNames = [
+export const channelPlaceholders = [
   'value',
   'threshold',
   'cluster',
@@ -34,17 +34,17 @@ export const templateNames = [
   'runbookUrl',
 ] as const
 
-export function messageText(channel: OpenChannel, { notification, externalUrl }: Delivery): MessageText {
+export function messageText(channel: DecryptedChannel, { notification, externalUrl }: Delivery): MessageText {
   const { alerts, reason } = notification
   const firing = alerts.filter((alert) => alert.firing).length
   const state = reason === 'test' ? 'TEST' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
   const [first] = alerts
   const { title, body } = channel.template
   const filled = (text: string, alert: NotifiedAlert) =>
-    fillTemplate(text, { plain: plainOf(alert, alerts.length, externalUrl), labels: alert.labels })
-  const words = title === undefined || first === undefined ? `[${state}] ${subjectOf(alerts)}` : filled(title, first)
+    fillTemplate(text, { plain: templateValues(alert, alerts.length, externalUrl), labels: alert.labels })
+  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subjectOf(alerts)}` : filled(title, first)
   // Line breaks would end an e-mail header, and bidirectional control characters could disguise the text.
-  const line = words
+  const line = rawTitle
     .replace(/[\p{Cc}\s\u202a-\u202e\u2066-\u2069]+/gu, ' ')
     .trim()
     .slice(0, titleLimit)
@@ -60,7 +60,7 @@ export function messageText(channel: OpenChannel, { notification, externalUrl }:
   return {
     title: line,
     parts: shown.map((alert) => (body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
-    leftOut: alerts.length - shown.length,
+    omitted: alerts.length - shown.length,
   }
 }
 
@@ -71,7 +71,7 @@ function subjectOf(alerts: readonly NotifiedAlert[]): string {
     const others = alerts.filter(({ firing }) => firing === lead.firing).length - 1
     return others === 0 ? lead.summary : `${lead.summary} (and ${others} more)`
   }
-  const { alertname, cluster } = commonOf(alerts.map((alert) => alert.labels))
+  const { alertname, cluster } = commonLabels(alerts.map((alert) => alert.labels))
   const rules = new Set(alerts.map((alert) => alert.rule)).size
   const subject = alertname ?? `${rules} rules`
   const where = cluster === undefined ? '' : ` on ${cluster}`
@@ -95,11 +95,11 @@ function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
   ]
 }
 
-function plainOf(
+function templateValues(
   alert: NotifiedAlert,
   count: number,
   externalUrl: string,
-): Record<(typeof templateNames)[number], string> {
+): Record<(typeof channelPlaceholders)[number], string> {
   return {
     value: valueText(alert.value, alert.unit),
     threshold: valueText(alert.threshold, alert.unit),

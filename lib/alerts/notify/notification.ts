@@ -112,7 +112,7 @@ export function annotationsOf(alert: NotifiedAlert): Record<string, string> {
 }
 
 /** Returns the labels that have the same value in all sets. */
-export function commonOf(sets: readonly Readonly<Record<string, string>>[]): Record<string, string> {
+export function commonLabels(sets: readonly Readonly<Record<string, string>>[]): Record<string, string> {
   const [first = {}, ...others] = sets
   return Object.fromEntries(Object.entries(first).filter(([name, value]) => others.every((set) => set[name] === value)))
 }

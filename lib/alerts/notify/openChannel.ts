@@ -6,13 +6,13 @@ import type { Network } from './postJson'
 import type { SendOutcome } from './sendOutcome'
 
 /** A channel with its secrets in plain text. It exists only in memory. */
-export interface OpenChannel extends ChannelInput {
+export interface DecryptedChannel extends ChannelInput {
   readonly id: string
   /** The reason why the channel cannot send, or null if it can. */
   readonly fault: string | null
 }
 
-export type ChannelOf<K extends ChannelTarget['kind']> = OpenChannel & {
+export type ChannelOf<K extends ChannelTarget['kind']> = DecryptedChannel & {
   readonly target: Extract<ChannelTarget, { kind: K }>
 }
 

@@ -30,7 +30,7 @@ export const groupDocument = z.object({
 export type GroupDocument = z.infer<typeof groupDocument>
 
 /** Why an alert is muted, and when to check again. */
-export interface Hold {
+export interface Mute {
   readonly by: 'silence' | 'quiet hours' | 'graver alert'
   readonly untilMs: number
 }
@@ -43,12 +43,12 @@ export interface GroupRules {
   /** The receiver expires alerts that are not resent, so repeats continue for muted and acknowledged alerts. */
   readonly keepAlive: boolean
   /** The receiver is notified when all firing alerts are acknowledged. */
-  readonly tellsAcknowledged: boolean
+  readonly sendAcknowledged: boolean
 }
 
-export interface GroupSurroundings {
+export interface GroupContext {
   readonly nowMs: number
-  readonly holdOf: (member: GroupMember) => Hold | null
+  readonly muteOf: (member: GroupMember) => Mute | null
   /** True if a message of this group is still in the outbox, which makes a repeat redundant. */
   readonly waiting: boolean
   /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
@@ -63,44 +63,44 @@ export interface GroupPlan {
   readonly message: Pick<Notification, 'reason' | 'alerts' | 'stillFiring' | 'firingSeverities'> | null
 }
 
-const gravity = { info: 0, warning: 1, critical: 2 }
-const endedToldMs = 15 * 60_000
+const severityRank = { info: 0, warning: 1, critical: 2 }
+const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
-const busyMs = 5_000
+const outboxRetryMs = 5_000
 
-export function planGroup(stored: GroupDocument, rules: GroupRules, around: GroupSurroundings): GroupPlan {
-  const { nowMs } = around
-  const group = notAhead(stored, nowMs)
-  const held = new Map<GroupMember, Hold>()
+export function planGroup(stored: GroupDocument, rules: GroupRules, context: GroupContext): GroupPlan {
+  const { nowMs } = context
+  const group = clampTimes(stored, nowMs)
+  const muted = new Map<GroupMember, Mute>()
   const members = group.members.filter((one) => {
-    const hold = around.holdOf(one)
-    if (hold !== null) held.set(one, hold)
+    const mute = context.muteOf(one)
+    if (mute !== null) muted.set(one, mute)
     if (one.alert.firing) return true
     if (one.told) return rules.sendResolved
     // The alert ended before it was sent. It is still sent after quiet hours, but not if it was silenced or inhibited.
-    return hold === null || hold.by === 'quiet hours'
+    return mute === null || mute.by === 'quiet hours'
   })
-  const open = members.filter((one) => !held.has(one))
-  const news = open.filter((one) => (one.alert.firing ? !one.told : !one.endTold))
-  const newsSinceMs = news.length === 0 ? null : (group.newsSinceMs ?? nowMs)
+  const unmuted = members.filter((one) => !muted.has(one))
+  const unsent = unmuted.filter((one) => (one.alert.firing ? !one.told : !one.endTold))
+  const newsSinceMs = unsent.length === 0 ? null : (group.newsSinceMs ?? nowMs)
   // An escalation to a higher severity does not wait for the group interval.
-  const lastMs = isGraver(news, members) ? null : group.lastMs
+  const lastMs = isEscalation(unsent, members) ? null : group.lastMs
   const flushMs = flushTime(newsSinceMs, lastMs, rules)
   const next = { ...group, members, newsSinceMs }
 
-  if (flushMs !== null && flushMs <= nowMs && !around.full)
-    return tell(next, reasonOf(news, members), held, rules, nowMs)
-  const acknowledged = rules.tellsAcknowledged && news.length === 0 && isNewlyAcknowledged(open)
-  if (acknowledged && !around.full) return tell(next, 'acknowledged', held, rules, nowMs)
-  const repeatMs = repeatTime(next, open, rules)
-  if (repeatMs !== null && repeatMs <= nowMs && !around.waiting && !around.full && news.length === 0) {
-    return tell(next, 'repeat', held, rules, nowMs)
+  if (flushMs !== null && flushMs <= nowMs && !context.full)
+    return planMessage(next, reasonOf(unsent, members), muted, rules, nowMs)
+  const acknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
+  if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, nowMs)
+  const repeatMs = repeatTime(next, unmuted, rules)
+  if (repeatMs !== null && repeatMs <= nowMs && !context.waiting && !context.full && unsent.length === 0) {
+    return planMessage(next, 'repeat', muted, rules, nowMs)
   }
-  return wait(next, [flushMs, repeatMs, acknowledged ? nowMs : null], held, rules, nowMs)
+  return planWait(next, [flushMs, repeatMs, acknowledged ? nowMs : null], muted, rules, nowMs)
 }
 
 /** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
-function notAhead(group: GroupDocument, nowMs: number): GroupDocument {
+function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
   const limited = (ms: number | null) => (ms === null ? null : Math.min(ms, nowMs))
   return { ...group, newsSinceMs: limited(group.newsSinceMs), lastMs: limited(group.lastMs) }
 }
@@ -112,47 +112,47 @@ function flushTime(newsSinceMs: number | null, lastMs: number | null, rules: Gro
 }
 
 /** Tests whether a new alert is more severe than all that the channel considers firing. A recurrence is not. */
-function isGraver(news: readonly GroupMember[], members: readonly GroupMember[]): boolean {
-  const grave = ({ alert }: GroupMember) => gravity[alert.severity]
-  const believed = members.filter((one) => one.told && !one.endTold).map(grave)
-  const begun = news.filter((one) => one.alert.firing).map(grave)
-  return believed.length > 0 && Math.max(...begun, -1) > Math.max(...believed)
+function isEscalation(unsent: readonly GroupMember[], members: readonly GroupMember[]): boolean {
+  const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]
+  const notifiedRanks = members.filter((one) => one.told && !one.endTold).map(rankOf)
+  const newRanks = unsent.filter((one) => one.alert.firing).map(rankOf)
+  return notifiedRanks.length > 0 && Math.max(...newRanks, -1) > Math.max(...notifiedRanks)
 }
 
-function repeatTime(group: GroupDocument, open: readonly GroupMember[], rules: GroupRules): number | null {
+function repeatTime(group: GroupDocument, unmuted: readonly GroupMember[], rules: GroupRules): number | null {
   const fires = (one: GroupMember) => one.told && one.alert.firing
   const due = rules.keepAlive
     ? group.members.some((one) => fires(one) || one.endTold)
-    : open.some((one) => fires(one) && one.alert.acknowledged === null)
+    : unmuted.some((one) => fires(one) && one.alert.acknowledged === null)
   return due && group.lastMs !== null ? group.lastMs + rules.repeatIntervalMs : null
 }
 
-function isNewlyAcknowledged(open: readonly GroupMember[]): boolean {
-  const firing = open.filter((one) => one.told && one.alert.firing)
+function isNewlyAcknowledged(unmuted: readonly GroupMember[]): boolean {
+  const firing = unmuted.filter((one) => one.told && one.alert.firing)
   return firing.every((one) => one.alert.acknowledged !== null) && firing.some((one) => !one.toldAcknowledged)
 }
 
-function reasonOf(news: readonly GroupMember[], members: readonly GroupMember[]): NotificationReason {
-  if (news.some((one) => one.alert.firing)) return 'firing'
+function reasonOf(unsent: readonly GroupMember[], members: readonly GroupMember[]): NotificationReason {
+  if (unsent.some((one) => one.alert.firing)) return 'firing'
   return members.some((one) => one.alert.firing && one.told) ? 'changed' : 'resolved'
 }
 
-function tell(
+function planMessage(
   group: GroupDocument,
   reason: NotificationReason,
-  held: ReadonlyMap<GroupMember, Hold>,
+  muted: ReadonlyMap<GroupMember, Mute>,
   rules: GroupRules,
   nowMs: number,
 ): GroupPlan {
   const kept = (one: GroupMember) => rules.keepAlive && one.told && one.alert.firing
   // Like Prometheus, resends a resolution for a while, in case the receiver was down.
-  const endsAgain = ({ alert }: GroupMember) =>
-    rules.keepAlive && !alert.firing && nowMs - (alert.endsMs ?? 0) < endedToldMs
-  const about = group.members.filter((one) => !held.has(one) || kept(one))
-  const left = group.members
-    .filter((one) => held.has(one) || one.alert.firing || endsAgain(one))
+  const resendsResolution = ({ alert }: GroupMember) =>
+    rules.keepAlive && !alert.firing && nowMs - (alert.endsMs ?? 0) < resendResolvedForMs
+  const included = group.members.filter((one) => !muted.has(one) || kept(one))
+  const remaining = group.members
+    .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
     .map((one) =>
-      held.has(one)
+      muted.has(one)
         ? one
         : {
             ...one,
@@ -161,39 +161,39 @@ function tell(
             toldAcknowledged: reason === 'acknowledged' ? true : one.toldAcknowledged,
           },
     )
-  const next = { ...group, members: left, newsSinceMs: null, lastMs: nowMs }
+  const next = { ...group, members: remaining, newsSinceMs: null, lastMs: nowMs }
   // Muted members were not copied above, so they are still keys of `muted`.
-  const open = left.filter((one) => !held.has(one))
-  const planned = wait(next, [repeatTime(next, open, rules)], held, rules, nowMs)
-  const still = left.filter((one) => one.told && one.alert.firing)
+  const unmuted = remaining.filter((one) => !muted.has(one))
+  const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)
+  const stillFiring = remaining.filter((one) => one.told && one.alert.firing)
   return {
     ...planned,
     message: {
       reason,
-      stillFiring: still.length > 0,
-      firingSeverities: [...new Set(still.map(({ alert }) => alert.severity))],
+      stillFiring: stillFiring.length > 0,
+      firingSeverities: [...new Set(stillFiring.map(({ alert }) => alert.severity))],
       // Firing alerts come first, then higher severities.
-      alerts: about.map((one) => one.alert).toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
+      alerts: included.map((one) => one.alert).toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
     },
   }
 }
 
 function rank({ firing, severity }: GroupMember['alert']): number {
-  return (firing ? 0 : 10) - gravity[severity]
+  return (firing ? 0 : 10) - severityRank[severity]
 }
 
-function wait(
+function planWait(
   group: GroupDocument,
-  moments: readonly (number | null)[],
-  held: ReadonlyMap<GroupMember, Hold>,
+  times: readonly (number | null)[],
+  muted: ReadonlyMap<GroupMember, Mute>,
   rules: GroupRules,
   nowMs: number,
 ): GroupPlan {
   const forgetMs = group.lastMs === null ? nowMs : group.lastMs + rules.groupIntervalMs
   if (group.members.length === 0 && forgetMs <= nowMs) return { group: null, dueMs: null, message: null }
   const due = [
-    ...moments.filter((moment) => moment !== null).map((moment) => (moment <= nowMs ? nowMs + busyMs : moment)),
-    ...[...held.values()].map((hold) => hold.untilMs),
+    ...times.filter((timeMs) => timeMs !== null).map((timeMs) => (timeMs <= nowMs ? nowMs + outboxRetryMs : timeMs)),
+    ...[...muted.values()].map((mute) => mute.untilMs),
     // An empty group is kept until its group interval has passed, because the interval still delays the next message.
     ...(group.members.length === 0 ? [forgetMs] : []),
   ]

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, RecordReader } from '../../store'
 import { firingAlerts } from '../answers/firingAlerts'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
-import { commonOf, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import type { OpenChannel } from './openChannel'
-import { type GroupDocument, type GroupMember, type GroupRules, groupDocument, type Hold, planGroup } from './planGroup'
+import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
+import type { DecryptedChannel } from './openChannel'
+import { type GroupDocument, type GroupMember, type GroupRules, groupDocument, type Mute, planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { resendMs } from './senders/alertmanager'
 import { compileSilences, type Silencing } from './silencing'
@@ -16,20 +16,20 @@ import type { WithContext } from './withContext'
  * reconciles all firing alerts with each channel's state, so that a new channel receives them.
  */
 
-export interface PlannerParts {
+export interface PlannerOptions {
   readonly reader: Pick<
     RecordReader,
     'alerts' | 'alert' | 'alertStepsAfter' | 'silences' | 'notifyState' | 'outboxCounts'
   >
   readonly writer: NotifyWriter
   /** Loads the current channels with their secrets, sorted by name. */
-  readonly loadChannels: () => Promise<readonly OpenChannel[]>
+  readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   /** Generates a unique idempotency key. */
   readonly newKey: () => string
   readonly contextAt: (nowMs: number) => WithContext
 }
 
-export interface Planned {
+export interface PlanResult {
   /** True if more transitions are waiting, so the caller should plan again immediately. */
   readonly more: boolean
   readonly dueMs: number | null
@@ -37,66 +37,66 @@ export interface Planned {
   readonly channelIds: ReadonlySet<string>
 }
 
-const stepsAtOnce = 500
+const transitionsPerCycle = 500
 /** The maximum number of waiting messages per channel. Further changes are merged into later messages. */
 export const outboxLimit = 500
 /** How often an inhibited alert is checked again, because the end of an inhibition causes no transition. */
-const supersededMs = 15_000
+const inhibitionCheckMs = 15_000
 
 interface Route {
-  readonly channel: OpenChannel
+  readonly channel: DecryptedChannel
   readonly rules: GroupRules
   readonly matches: LabelMatch
 }
 
-interface Touched {
+interface TouchedGroup {
   readonly route: Route
   readonly groupKey: string
   document: GroupDocument
 }
 
 export class Planner {
-  readonly #parts: PlannerParts
+  readonly #options: PlannerOptions
   #revision: number | null = null
   #routes: readonly Route[] = []
   #silencing: Silencing = compileSilences([])
   /** The group key of each alert, per channel. An alert stays in its group even if the grouping is reconfigured. */
-  readonly #places = new Map<string, string>()
+  readonly #groupKeys = new Map<string, string>()
 
-  constructor(parts: PlannerParts) {
-    this.#parts = parts
+  constructor(options: PlannerOptions) {
+    this.#options = options
   }
 
   /** The enabled channels. They are new objects after every configuration change. */
-  get channels(): readonly OpenChannel[] {
+  get channels(): readonly DecryptedChannel[] {
     return this.#routes.map((route) => route.channel)
   }
 
   /** Rejects with NOT_OWNER if another process is the coordinator. */
-  async plan(nowMs: number, ownership: Ownership): Promise<Planned> {
-    const { reader, writer } = this.#parts
+  async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
+    const { reader, writer } = this.#options
     const { cursor, revision: before } = await reader.notifyState()
-    const steps = await reader.alertStepsAfter(cursor, stepsAtOnce)
-    if (steps.length === 0 && before === this.#revision && this.#routes.length === 0) {
+    const transitions = await reader.alertStepsAfter(cursor, transitionsPerCycle)
+    if (transitions.length === 0 && before === this.#revision && this.#routes.length === 0) {
       return { more: false, dueMs: null, channelIds: new Set() }
     }
     // The revision is read after the transitions, so that a silence created before an alert always applies to it.
     const { revision } = await reader.notifyState()
-    const touched = new Map<string, Touched>()
+    const touched = new Map<string, TouchedGroup>()
     if (revision !== this.#revision) {
       await this.#reload(nowMs)
-      await this.#compare(touched)
+      await this.#reconcile(touched)
     }
-    for (const { kind, alert } of steps) {
-      if (kind !== 'pending' && kind !== 'cancelled') await this.#take(touched, alert)
+    for (const { kind, alert } of transitions) {
+      if (kind !== 'pending' && kind !== 'cancelled') await this.#routeAlert(touched, alert)
     }
     await this.#addDue(touched, nowMs)
-    const through = steps.at(-1)?.seq ?? cursor
+    const through = transitions.at(-1)?.seq ?? cursor
     const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
     // The revision is saved last, so that a failed cycle reconciles again.
     this.#revision = revision
     return {
-      more: steps.length === stepsAtOnce,
+      more: transitions.length === transitionsPerCycle,
       dueMs: await writer.nextDueMs(this.#channelIds()),
       channelIds: planned,
     }
@@ -107,99 +107,100 @@ export class Planner {
   }
 
   async #reload(nowMs: number): Promise<void> {
-    const channels = await this.#parts.loadChannels()
-    this.#places.clear()
-    await this.#parts.writer.dropOtherChannels(channels.map((channel) => channel.id))
-    this.#silencing = compileSilences(await this.#parts.reader.silences(nowMs))
+    const channels = await this.#options.loadChannels()
+    this.#groupKeys.clear()
+    await this.#options.writer.dropOtherChannels(channels.map((channel) => channel.id))
+    this.#silencing = compileSilences(await this.#options.reader.silences(nowMs))
     this.#routes = channels
       .filter((channel) => channel.enabled)
       .map((channel) => ({ channel, rules: rulesOf(channel), matches: compileMatchers(channel.matchers) }))
   }
 
   /** Reconciles the firing alerts with the stored groups of every channel. */
-  async #compare(touched: Map<string, Touched>): Promise<void> {
-    const firing = await firingAlerts(this.#parts.reader)
+  async #reconcile(touched: Map<string, TouchedGroup>): Promise<void> {
+    const firing = await firingAlerts(this.#options.reader)
     const ids = new Set(firing.map((alert) => alert.id))
     for (const route of this.#routes) {
-      for (const row of await this.#parts.writer.groupsOf(route.channel.id)) {
+      for (const row of await this.#options.writer.groupsOf(route.channel.id)) {
         const group = this.#touch(touched, route, row)
         for (const { alert } of group.document.members) {
-          this.#places.set(`${route.channel.id}\n${alert.id}`, row.groupKey)
+          this.#groupKeys.set(`${route.channel.id}\n${alert.id}`, row.groupKey)
           if (ids.has(alert.id)) continue
-          const ended = await this.#parts.reader.alert(alert.id)
+          const ended = await this.#options.reader.alert(alert.id)
           // An alert that is no longer in the database ended long ago.
-          if (ended !== null) await this.#take(touched, ended)
+          if (ended !== null) await this.#routeAlert(touched, ended)
           else merge(group, { ...alert, firing: false, endsMs: alert.endsMs ?? alert.startsMs }, null)
         }
       }
     }
-    for (const alert of firing) await this.#take(touched, alert)
+    for (const alert of firing) await this.#routeAlert(touched, alert)
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
-  async #take(touched: Map<string, Touched>, alert: AcknowledgeableAlert): Promise<void> {
+  async #routeAlert(touched: Map<string, TouchedGroup>, alert: AcknowledgeableAlert): Promise<void> {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
     for (const route of this.#routes) {
-      const groupKey = this.#places.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labels, route.channel)
+      const groupKey =
+        this.#groupKeys.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labels, route.channel)
       const known = await this.#group(touched, route, groupKey)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
-      const wanted = rank[alert.severity] >= rank[route.channel.minSeverity] && route.matches(labels)
+      const isRouted = severityRank[alert.severity] >= severityRank[route.channel.minSeverity] && route.matches(labels)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
-      if (!member && !wanted) continue
+      if (!member && !isRouted) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${groupKey}`, known)
     }
   }
 
-  async #group(touched: ReadonlyMap<string, Touched>, route: Route, groupKey: string): Promise<Touched> {
+  async #group(touched: ReadonlyMap<string, TouchedGroup>, route: Route, groupKey: string): Promise<TouchedGroup> {
     const known = touched.get(`${route.channel.id}\n${groupKey}`)
     if (known !== undefined) return known
-    const row = await this.#parts.writer.group(route.channel.id, groupKey)
+    const row = await this.#options.writer.group(route.channel.id, groupKey)
     const document = row === null ? emptyGroup : documentOf(row)
     return { route, groupKey, document }
   }
 
-  #touch(touched: Map<string, Touched>, route: Route, row: NotifyGroupRow): Touched {
-    const place = `${route.channel.id}\n${row.groupKey}`
-    const group = touched.get(place) ?? { route, groupKey: row.groupKey, document: documentOf(row) }
-    touched.set(place, group)
+  #touch(touched: Map<string, TouchedGroup>, route: Route, row: NotifyGroupRow): TouchedGroup {
+    const key = `${route.channel.id}\n${row.groupKey}`
+    const group = touched.get(key) ?? { route, groupKey: row.groupKey, document: documentOf(row) }
+    touched.set(key, group)
     return group
   }
 
   /** Adds the groups that are due, and refreshes their alerts. */
-  async #addDue(touched: Map<string, Touched>, nowMs: number): Promise<void> {
-    for (const row of await this.#parts.writer.dueGroups(this.#channelIds(), nowMs)) {
+  async #addDue(touched: Map<string, TouchedGroup>, nowMs: number): Promise<void> {
+    for (const row of await this.#options.writer.dueGroups(this.#channelIds(), nowMs)) {
       const route = this.#routes.find(({ channel }) => channel.id === row.channelId)
       if (route === undefined) continue
       const group = this.#touch(touched, route, row)
       for (const { alert } of group.document.members) {
-        const now = await this.#parts.reader.alert(alert.id)
+        const now = await this.#options.reader.alert(alert.id)
         if (now !== null) merge(group, notifiedAlertOf(now), now.supersededBy)
       }
     }
   }
 
   async #commit(
-    touched: ReadonlyMap<string, Touched>,
-    round: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership },
+    touched: ReadonlyMap<string, TouchedGroup>,
+    cycle: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership },
   ): Promise<ReadonlySet<string>> {
-    const { fromCursor, cursor, nowMs, ownership } = round
+    const { fromCursor, cursor, nowMs, ownership } = cycle
     if (touched.size === 0 && cursor === fromCursor) return new Set()
     const waiting = new Map<string, { groups: ReadonlySet<string>; notifications: number }>()
     const groups: NotifyGroupRow[] = []
     const removedGroups: { channelId: string; groupKey: string }[] = []
     const notifications = []
-    const withContext = this.#parts.contextAt(nowMs)
-    const plans = new Map<Touched, GroupDocument | null>()
+    const withContext = this.#options.contextAt(nowMs)
+    const plans = new Map<TouchedGroup, GroupDocument | null>()
     for (const one of touched.values()) {
       const { route, groupKey, document } = one
       const { channel, rules } = route
-      const outbox = waiting.get(channel.id) ?? (await this.#parts.writer.waitingGroups(channel.id))
+      const outbox = waiting.get(channel.id) ?? (await this.#options.writer.waitingGroups(channel.id))
       waiting.set(channel.id, outbox)
       const { group, dueMs, message } = planGroup(document, rules, {
         nowMs,
-        holdOf: (member) => this.#holdOf(member, channel, nowMs),
+        muteOf: (member) => this.#muteOf(member, channel, nowMs),
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       })
@@ -213,37 +214,37 @@ export class Planner {
       notifications.push({
         channelId: channel.id,
         groupKey,
-        key: this.#parts.newKey(),
+        key: this.#options.newKey(),
         createdMs: nowMs,
         document: notification,
         alertIds: message.alerts.map((alert) => alert.id),
       })
       waiting.set(channel.id, { ...outbox, notifications: outbox.notifications + 1 })
     }
-    await this.#parts.writer.commitPlan({ ownership, fromCursor, cursor, groups, removedGroups, notifications })
-    this.#remember(plans)
+    await this.#options.writer.commitPlan({ ownership, fromCursor, cursor, groups, removedGroups, notifications })
+    this.#saveGroupKeys(plans)
     return new Set(notifications.map(({ channelId }) => channelId))
   }
 
-  #remember(plans: ReadonlyMap<Touched, GroupDocument | null>): void {
+  #saveGroupKeys(plans: ReadonlyMap<TouchedGroup, GroupDocument | null>): void {
     for (const [{ route, groupKey, document }, group] of plans) {
-      for (const { alert } of document.members) this.#places.delete(`${route.channel.id}\n${alert.id}`)
-      for (const { alert } of group?.members ?? []) this.#places.set(`${route.channel.id}\n${alert.id}`, groupKey)
+      for (const { alert } of document.members) this.#groupKeys.delete(`${route.channel.id}\n${alert.id}`)
+      for (const { alert } of group?.members ?? []) this.#groupKeys.set(`${route.channel.id}\n${alert.id}`, groupKey)
     }
   }
 
-  #holdOf({ alert, told, supersededBy }: GroupMember, channel: OpenChannel, nowMs: number): Hold | null {
+  #muteOf({ alert, told, supersededBy }: GroupMember, channel: DecryptedChannel, nowMs: number): Mute | null {
     const silence = this.#silencing.of(alert.labels, nowMs)
     if (silence !== null) return { by: 'silence', untilMs: silence.endsMs }
     if (supersededBy !== null && (alert.firing || !told)) {
-      return { by: 'graver alert', untilMs: nowMs + supersededMs }
+      return { by: 'graver alert', untilMs: nowMs + inhibitionCheckMs }
     }
     if (!isQuiet(channel.quietHours, alert.severity, nowMs)) return null
     return { by: 'quiet hours', untilMs: (Math.floor(nowMs / quietStepMs) + 1) * quietStepMs }
   }
 }
 
-const rank = { info: 0, warning: 1, critical: 2 }
+const severityRank = { info: 0, warning: 1, critical: 2 }
 const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
 
 /** An unreadable document from another version is discarded. A duplicate notification is better than a lost one. */
@@ -252,7 +253,7 @@ function documentOf(row: NotifyGroupRow): GroupDocument {
 }
 
 /** Adds or updates a group member. An ended alert stays ended, so that a late transition cannot revive it. */
-function merge(group: Touched, alert: GroupMember['alert'], supersededBy: string | null): void {
+function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: string | null): void {
   const { members } = group.document
   const known = members.find((one) => one.alert.id === alert.id)
   const next: GroupMember = {
@@ -269,20 +270,20 @@ function merge(group: Touched, alert: GroupMember['alert'], supersededBy: string
 }
 
 /** Alertmanager does its own grouping and repeating, so it gets every change immediately and is refreshed regularly. */
-function rulesOf(channel: OpenChannel): GroupRules {
+function rulesOf(channel: DecryptedChannel): GroupRules {
   const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
   if (target.kind === 'alertmanager') {
-    const atOnce = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
-    return { ...atOnce, sendResolved, keepAlive: true, tellsAcknowledged: false }
+    const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
+    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false }
   }
-  const tellsAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
-  return { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, keepAlive: false, tellsAcknowledged }
+  const sendAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
+  return { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, keepAlive: false, sendAcknowledged }
 }
 
 function groupKeyOf(
   alert: AcknowledgeableAlert,
   labels: Readonly<Record<string, string>>,
-  { groupBy }: OpenChannel,
+  { groupBy }: DecryptedChannel,
 ): string {
   const values = groupBy.toSorted().map((name) => [name, labels[name] ?? ''])
   const key = values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values])
@@ -290,8 +291,8 @@ function groupKeyOf(
   return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 }
 
-function groupLabelsOf(alerts: Notification['alerts'], { groupBy }: OpenChannel): Record<string, string> {
-  const common = commonOf(alerts.map((alert) => alert.labels))
+function groupLabelsOf(alerts: Notification['alerts'], { groupBy }: DecryptedChannel): Record<string, string> {
+  const common = commonLabels(alerts.map((alert) => alert.labels))
   const names = ['alertname', 'cluster', ...groupBy]
   return Object.fromEntries(Object.entries(common).filter(([name]) => names.includes(name)))
 }

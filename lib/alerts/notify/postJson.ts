@@ -4,8 +4,8 @@ import { z } from 'zod'
 import { proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 import type { AddressCheck } from './addressRules'
-import { checkedAddresses, checkProxiedTarget, pinned, type Resolve, TargetRefusal } from './checkedTarget'
-import { connectionFault, longestRestMs, notSent, type SendOutcome, sent } from './sendOutcome'
+import { BlockedTargetError, checkedAddresses, checkProxiedTarget, pinnedLookup, type Resolve } from './checkedTarget'
+import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from './sendOutcome'
 
 /** The network dependencies of a sender. */
 export interface Network {
@@ -26,11 +26,11 @@ export interface PostRequest {
 }
 
 /** The rest of a response is not read, because only its start is quoted. */
-const answerBytesLimit = 64 * 1024
+const maxResponseBytes = 64 * 1024
 const quotedCharacters = 200
 
 /** Statuses that reject the message itself, so a retry cannot succeed. Other errors may be fixed at the receiver. */
-const refusedStatuses = new Set([400, 413, 414, 422])
+const permanentFailureStatuses = new Set([400, 413, 414, 422])
 
 /**
  * Sends one POST to a target that the address rules allow. Redirects are not followed, and the time and the response
@@ -50,14 +50,14 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
     if (proxy !== null) receiver += ` (through the proxy ${proxy.origin})`
     const checked =
       proxy === null
-        ? checkedAddresses(target.hostname, network.check, network.resolve).then(pinned)
+        ? checkedAddresses(target.hostname, network.check, network.resolve).then(pinnedLookup)
         : checkProxiedTarget(target, network.check, network.resolve).then(() => undefined)
     const response = await sendRequest(target, {
       method: 'POST',
       agent: false,
       lookup: await Promise.race([checked, timedOut]),
       proxy,
-      ...trusting(network.ca),
+      ...caOptions(network.ca),
       signal: timeout,
       headers: {
         'content-type': 'application/json',
@@ -69,31 +69,31 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
     })
     return outcomeOf(response, await textOf(response), receiver, network.nowMs())
   } catch (error) {
-    if (error instanceof TargetRefusal) return notSent(error.message)
+    if (error instanceof BlockedTargetError) return notSent(error.message)
     if (timeout.aborted) return notSent(`${receiver} did not respond within ${network.timeoutMs / 1_000} s.`)
-    return notSent(`${target.hostname} cannot be reached: ${connectionFault(error)}.`)
+    return notSent(`${target.hostname} cannot be reached: ${describeConnectionError(error)}.`)
   }
 }
 
 /** Returns TLS options that add a CA. Node's `ca` option replaces the public CAs, so they are listed too. */
-export function trusting(ca: string | null): { ca?: string[] } {
+export function caOptions(ca: string | null): { ca?: string[] } {
   return ca === null ? {} : { ca: [...rootCertificates, ca] }
 }
 
-async function textOf(answer: IncomingMessage): Promise<string> {
+async function textOf(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = []
   let size = 0
-  for await (const chunk of answer) {
+  for await (const chunk of response) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > answerBytesLimit) break
+    if (size > maxResponseBytes) break
   }
-  answer.destroy()
+  response.destroy()
   return Buffer.concat(chunks).toString('utf8')
 }
 
-function outcomeOf(answer: IncomingMessage, text: string, host: string, nowMs: number): SendOutcome {
-  const status = answer.statusCode ?? 0
+function outcomeOf(response: IncomingMessage, text: string, host: string, nowMs: number): SendOutcome {
+  const status = response.statusCode ?? 0
   if (status >= 200 && status < 300) return sent(status, `${host} returned HTTP ${status}.`)
   if (status >= 300 && status < 400) {
     return notSent(`${host} returned HTTP ${status}. Redirects are not followed, so use the final URL.`, { status })
@@ -104,30 +104,30 @@ function outcomeOf(answer: IncomingMessage, text: string, host: string, nowMs: n
     .slice(0, quotedCharacters)
   return notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
     status,
-    refused: refusedStatuses.has(status),
-    retryAfterMs: retryAfterMs(answer.headers['retry-after'], nowMs) ?? askedInBody(status, text),
+    refused: permanentFailureStatuses.has(status),
+    retryAfterMs: retryAfterMs(response.headers['retry-after'], nowMs) ?? retryAfterInBody(status, text),
   })
 }
 
 /** Parses a Retry-After header, which is a number of seconds or a date. */
-function retryAfterMs(written: string | undefined, nowMs: number): number | null {
-  if (written === undefined) return null
-  const ms = /^\d{1,9}$/.test(written) ? Number(written) * 1_000 : Date.parse(written) - nowMs
-  return Number.isNaN(ms) ? null : Math.min(Math.max(0, ms), longestRestMs)
+function retryAfterMs(header: string | undefined, nowMs: number): number | null {
+  if (header === undefined) return null
+  const ms = /^\d{1,9}$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - nowMs
+  return Number.isNaN(ms) ? null : Math.min(Math.max(0, ms), maxRetryDelayMs)
 }
 
-const tooMany = z.object({
+const rateLimitBody = z.object({
   retry_after: z.number().optional(),
   parameters: z.object({ retry_after: z.number().optional() }).optional(),
 })
 
 /** Discord and Telegram put the retry delay in the response body, in seconds. */
-function askedInBody(status: number, text: string): number | null {
+function retryAfterInBody(status: number, text: string): number | null {
   if (status !== 429) return null
   try {
-    const { retry_after, parameters } = tooMany.parse(JSON.parse(text))
+    const { retry_after, parameters } = rateLimitBody.parse(JSON.parse(text))
     const seconds = retry_after ?? parameters?.retry_after
-    return seconds === undefined ? null : Math.min(Math.max(0, seconds * 1_000), longestRestMs)
+    return seconds === undefined ? null : Math.min(Math.max(0, seconds * 1_000), maxRetryDelayMs)
   } catch {
     return null // The body has another format.
   }

@@ -14,7 +14,7 @@ export type SendOutcome =
     }
 
 /** Caps the retry delay that a receiver can request. */
-export const longestRestMs = 600_000
+export const maxRetryDelayMs = 600_000
 
 export function sent(status: number | null, detail: string): SendOutcome {
   return { ok: true, status, detail }
@@ -22,9 +22,9 @@ export function sent(status: number | null, detail: string): SendOutcome {
 
 export function notSent(
   detail: string,
-  more: { status?: number; refused?: boolean; retryAfterMs?: number | null } = {},
+  options: { status?: number; refused?: boolean; retryAfterMs?: number | null } = {},
 ): SendOutcome {
-  const { status = null, refused = false, retryAfterMs = null } = more
+  const { status = null, refused = false, retryAfterMs = null } = options
   return { ok: false, status, detail, refused, retryAfterMs }
 }
 
@@ -47,7 +47,7 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /** Describes a connection error as a clause. It avoids Node's messages, because they may quote the request. */
-export function connectionFault(error: unknown): string {
+export function describeConnectionError(error: unknown): string {
   if (error instanceof ProxyFailure) return error.message
   const inner = error instanceof AggregateError ? error.errors[0] : error
   const code = inner instanceof Error && 'code' in inner ? String(inner.code) : ''

@@ -5,17 +5,17 @@ import { Troubles } from '../../core/troubles'
 import type { NotifyWriter, Ownership, RecordReader } from '../../store'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
-import type { OpenChannel } from './openChannel'
-import { Planner, type PlannerParts } from './planner'
+import type { DecryptedChannel } from './openChannel'
+import { Planner, type PlannerOptions } from './planner'
 import { contextAt } from './withContext'
 
 export interface NotifierOptions {
   readonly reader: RecordReader
   readonly writer: NotifyWriter
-  readonly loadChannels: () => Promise<readonly OpenChannel[]>
+  readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   readonly deliver: Deliver
   /** Defaults to reading health and causes from the database. */
-  readonly contextAt?: PlannerParts['contextAt']
+  readonly contextAt?: PlannerOptions['contextAt']
   /** Returns the coordinator lease, or null while this process does not hold it. */
   readonly ownership: () => Ownership | null
   /** The public URL of etcdscope, without a trailing slash. */
@@ -36,8 +36,8 @@ export interface Notifier {
 }
 
 /** Users edit silences and channels in another process, so the notifier polls for changes. */
-const lookMs = 1_000
-const cleanEachMs = 3_600_000
+const pollIntervalMs = 1_000
+const cleanUpEveryMs = 3_600_000
 const sentKeptMs = 7 * 86_400_000
 const repeatsKeptMs = 3_600_000
 const silencesKeptMs = 30 * 86_400_000
@@ -45,35 +45,38 @@ const silencesKeptMs = 30 * 86_400_000
 /** Runs the planner, and one worker per channel that sends its messages. */
 export function startNotifier(options: NotifierOptions): Notifier {
   const { writer, clock, ownership, log } = options
-  const troubles = new Troubles(log)
-  const part = 'cannot queue notifications'
+  const failureLog = new Troubles(log)
+  const failureMessage = 'cannot queue notifications'
   const stop = new AbortController()
-  const newPlanner = () => new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, troubles), ...options })
+  const newPlanner = () =>
+    new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, failureLog), ...options })
   let planner = newPlanner()
   let isOutdated = false
   const workers = new Map<string, ChannelWorker>()
   let wake = () => {}
   let woken = false
-  let cleanMs = 0
+  let nextCleanUpMs = 0
 
-  const round = async (): Promise<number> => {
+  const runCycle = async (): Promise<number> => {
     const owner = ownership()
-    if (owner === null) return lookMs
+    if (owner === null) return pollIntervalMs
     const nowMs = clock.nowMs()
     if (isOutdated) planner = newPlanner()
     isOutdated = false
     const planned = await planner.plan(nowMs, owner)
-    keepWorkers(planned.channelIds)
+    syncWorkers(planned.channelIds)
     if (planned.more) return 0
-    if (nowMs >= cleanMs) {
+    if (nowMs >= nextCleanUpMs) {
       const before = { notificationsMs: nowMs - sentKeptMs, repeatsMs: nowMs - repeatsKeptMs }
       const dropped = await writer.dropEnded({ ...before, silencesMs: nowMs - silencesKeptMs })
-      if (dropped === 0) cleanMs = nowMs + cleanEachMs
+      if (dropped === 0) nextCleanUpMs = nowMs + cleanUpEveryMs
     }
-    return planned.dueMs === null ? lookMs : Math.max(0, Math.min(lookMs, planned.dueMs - clock.nowMs()))
+    return planned.dueMs === null
+      ? pollIntervalMs
+      : Math.max(0, Math.min(pollIntervalMs, planned.dueMs - clock.nowMs()))
   }
 
-  const keepWorkers = (kicked: ReadonlySet<string>): void => {
+  const syncWorkers = (kicked: ReadonlySet<string>): void => {
     const channels = planner.channels
     for (const [id, worker] of workers) {
       if (channels.some((channel) => channel.id === id)) continue
@@ -84,8 +87,8 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const channel of channels) {
       const worker = workers.get(channel.id)
       if (worker === undefined) {
-        const owns = () => ownership() !== null
-        workers.set(channel.id, new ChannelWorker(channel, { ...options, owns }))
+        const isCoordinator = () => ownership() !== null
+        workers.set(channel.id, new ChannelWorker(channel, { ...options, isCoordinator }))
       } else if (kicked.has(channel.id) || worker.channel !== channel) worker.kick(channel)
     }
   }
@@ -95,17 +98,17 @@ export function startNotifier(options: NotifierOptions): Notifier {
       woken = false
       let waitMs: number
       try {
-        waitMs = await round()
-        troubles.over(part)
+        waitMs = await runCycle()
+        failureLog.over(failureMessage)
       } catch (error) {
         const expected = error instanceof ScopeError && error.code === 'NOT_OWNER'
-        if (!expected) troubles.failed(part, error)
-        waitMs = lookMs
+        if (!expected) failureLog.failed(failureMessage, error)
+        waitMs = pollIntervalMs
       }
       if (woken || waitMs === 0) continue
-      const rest = new AbortController()
-      wake = () => rest.abort()
-      if (!stop.signal.aborted) await clock.sleep(waitMs, rest.signal)
+      const sleeping = new AbortController()
+      wake = () => sleeping.abort()
+      if (!stop.signal.aborted) await clock.sleep(waitMs, sleeping.signal)
       wake = () => {}
     }
     await Promise.all([...workers.values()].map((worker) => worker.stop()))

@@ -20,11 +20,11 @@ const readTimeoutMs = 15_000
  * is queued, so they are current for a repeat or a resolution too. A part that cannot be read in time is omitted,
  * because a notification without context is better than none.
  */
-export function contextAt(reader: RecordReader, nowMs: number, troubles: Troubles): WithContext {
+export function contextAt(reader: RecordReader, nowMs: number, failureLog: Troubles): WithContext {
   const scope = { reader, nowMs, version: '' }
   // A cycle can contain hundreds of alerts of the same rule and cluster.
-  const clusters = bestEffort<Cluster>(troubles, 'cannot add cluster health to a notification')
-  const explanations = bestEffort<string | null>(troubles, 'cannot add the cause to a notification')
+  const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
+  const explanations = bestEffort<string | null>(failureLog, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
   const explained = async (alert: NotifiedAlert, cluster: Cluster) => {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
@@ -52,7 +52,7 @@ function healthLine(cluster: Cluster, nowMs: number): string {
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */
-function bestEffort<T>(troubles: Troubles, failure: string) {
+function bestEffort<T>(failureLog: Troubles, failure: string) {
   const results = new Map<string, Promise<T | null>>()
   const attempt = async (read: () => Promise<T>): Promise<T | null> => {
     let timer: NodeJS.Timeout | undefined
@@ -60,7 +60,7 @@ function bestEffort<T>(troubles: Troubles, failure: string) {
       timer = setTimeout(() => reject(new Error('the database did not respond in time')), readTimeoutMs)
     })
     let value: T | null = null
-    await troubles.during(failure, async () => {
+    await failureLog.during(failure, async () => {
       value = await Promise.race([read(), timeout])
     })
     clearTimeout(timer)

@@ -2,7 +2,7 @@ import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metric
 import { ScopeError } from '../../core/errors'
 import { regexFault } from '../../core/linearRegex'
 import { expressionOf } from './expressionOf'
-import { unknownPlace } from './template'
+import { unknownPlaceholder } from './template'
 import { windowedStates } from './words'
 
 /**
@@ -11,10 +11,10 @@ import { windowedStates } from './words'
  */
 export function checkRule(rule: AlertRuleInput, recorded: ReadonlySet<string> = new Set()): void {
   checkThresholds(rule)
-  checkTexts(rule)
+  checkAnnotations(rule)
   const { measure } = rule
   if (measure.kind === 'metric' && measure.across === 'each' && measure.by !== undefined && !isQuantile(measure.agg)) {
-    refuse('measure.by', 'grouping labels require an aggregation across members')
+    reject('measure.by', 'grouping labels require an aggregation across members')
   }
   const path = measure.kind === 'expression' ? 'measure.expression' : 'measure'
   checkNode(expressionOf(measure), path, 1, recorded)
@@ -22,62 +22,65 @@ export function checkRule(rule: AlertRuleInput, recorded: ReadonlySet<string> = 
 
 const isQuantile = (agg: string) => /^p\d\d$/.test(agg)
 
-function refuse(subject: string, why: string): never {
-  throw new ScopeError('BAD_REQUEST', `${subject}: ${why}.`, { subject })
+function reject(subject: string, reason: string): never {
+  throw new ScopeError('BAD_REQUEST', `${subject}: ${reason}.`, { subject })
 }
 
-const gravity = { info: 0, warning: 1, critical: 2 } as const
+const severityRank = { info: 0, warning: 1, critical: 2 } as const
 
 function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
   for (const [at, { value }] of thresholds.entries()) {
-    if (!Number.isFinite(value)) refuse(`thresholds.${at}.value`, 'the threshold must be a finite number')
+    if (!Number.isFinite(value)) reject(`thresholds.${at}.value`, 'the threshold must be a finite number')
   }
-  const graver = thresholds.map((one, at) => ({ ...one, at })).sort((a, b) => gravity[a.severity] - gravity[b.severity])
-  for (const [index, next] of graver.entries()) {
-    const less = graver[index - 1]
-    if (less === undefined) continue
-    if (less.severity === next.severity) refuse(`thresholds.${next.at}.severity`, `${next.severity} has two thresholds`)
+  const bySeverity = thresholds
+    .map((one, at) => ({ ...one, at }))
+    .sort((a, b) => severityRank[a.severity] - severityRank[b.severity])
+  for (const [index, next] of bySeverity.entries()) {
+    const lower = bySeverity[index - 1]
+    if (lower === undefined) continue
+    if (lower.severity === next.severity)
+      reject(`thresholds.${next.at}.severity`, `${next.severity} has two thresholds`)
     if (comparison === '==' || comparison === '!=') {
-      if (less.value !== next.value || less.forMs !== next.forMs) continue
-      refuse(`thresholds.${next.at}.value`, `${next.severity} and ${less.severity} would always fire together`)
+      if (lower.value !== next.value || lower.forMs !== next.forMs) continue
+      reject(`thresholds.${next.at}.value`, `${next.severity} and ${lower.severity} would always fire together`)
     }
     const upward = comparison === '>' || comparison === '>='
-    const nearer = upward ? next.value < less.value : next.value > less.value
-    if (nearer) {
-      refuse(
+    const isLooser = upward ? next.value < lower.value : next.value > lower.value
+    if (isLooser) {
+      reject(
         `thresholds.${next.at}.value`,
-        `${next.severity} is more severe than ${less.severity}, so its threshold must be ${upward ? 'above' : 'below'} ${less.value}`,
+        `${next.severity} is more severe than ${lower.severity}, so its threshold must be ${upward ? 'above' : 'below'} ${lower.value}`,
       )
     }
-    if (next.value === less.value && next.forMs <= less.forMs) {
-      refuse(
+    if (next.value === lower.value && next.forMs <= lower.forMs) {
+      reject(
         `thresholds.${next.at}.value`,
-        `${less.severity} would never be sent, because ${next.severity} has the same threshold and fires at least as early`,
+        `${lower.severity} would never be sent, because ${next.severity} has the same threshold and fires at least as early`,
       )
     }
   }
 }
 
 /** The placeholders that annotations may use, in addition to labels. */
-export const templateNames = ['value', 'threshold', 'window', 'cluster', 'severity', 'rule'] as const
+export const annotationPlaceholders = ['value', 'threshold', 'window', 'cluster', 'severity', 'rule'] as const
 
-function checkTexts({ annotations }: AlertRuleInput): void {
+function checkAnnotations({ annotations }: AlertRuleInput): void {
   for (const [name, text] of Object.entries(annotations)) {
-    const place = unknownPlace(text, templateNames)
-    if (place !== null)
-      refuse(
+    const placeholder = unknownPlaceholder(text, annotationPlaceholders)
+    if (placeholder !== null)
+      reject(
         `annotations.${name}`,
-        `${place} is not a known placeholder. Use ${templateNames.join(', ')} or labels.NAME`,
+        `${placeholder} is not a known placeholder. Use ${annotationPlaceholders.join(', ')} or labels.NAME`,
       )
   }
 }
 
 function checkNode(node: AlertExpression, path: string, depth: number, recorded: ReadonlySet<string>): void {
-  if (depth > expressionDepthLimit) refuse(path, `an expression can have at most ${expressionDepthLimit} levels`)
-  const below = (child: AlertExpression, name: string) => checkNode(child, `${path}.${name}`, depth + 1, recorded)
+  if (depth > expressionDepthLimit) reject(path, `an expression can have at most ${expressionDepthLimit} levels`)
+  const checkChild = (child: AlertExpression, name: string) => checkNode(child, `${path}.${name}`, depth + 1, recorded)
   switch (node.op) {
     case 'number':
-      if (!Number.isFinite(node.value)) refuse(`${path}.value`, 'not a finite number')
+      if (!Number.isFinite(node.value)) reject(`${path}.value`, 'not a finite number')
       return
     case 'latest':
     case 'window':
@@ -92,29 +95,29 @@ function checkNode(node: AlertExpression, path: string, depth: number, recorded:
       return
     case 'aggregate':
       if (node.by !== undefined && node.without !== undefined)
-        refuse(`${path}.without`, 'set either by or without, not both')
-      below(node.of, 'of')
+        reject(`${path}.without`, 'set either by or without, not both')
+      checkChild(node.of, 'of')
       return
     case 'and':
     case 'or':
     case 'unless':
-      if (isScalar(node.left)) refuse(`${path}.left`, `${node.op} requires series on both sides, not a number`)
-      if (isScalar(node.right)) refuse(`${path}.right`, `${node.op} requires series on both sides, not a number`)
-      below(node.left, 'left')
-      below(node.right, 'right')
+      if (isScalar(node.left)) reject(`${path}.left`, `${node.op} requires series on both sides, not a number`)
+      if (isScalar(node.right)) reject(`${path}.right`, `${node.op} requires series on both sides, not a number`)
+      checkChild(node.left, 'left')
+      checkChild(node.right, 'right')
       return
     default:
       if (isScalar(node.left) && isScalar(node.right))
-        refuse(path, 'at least one operand must be a metric, a state or a change count')
-      below(node.left, 'left')
-      below(node.right, 'right')
+        reject(path, 'at least one operand must be a metric, a state or a change count')
+      checkChild(node.left, 'left')
+      checkChild(node.right, 'right')
       return
   }
 }
 
 const isScalar = (node: AlertExpression): boolean => node.op === 'number'
 
-const ofCounters: readonly string[] = ['rate', 'increase']
+const counterFunctions: readonly string[] = ['rate', 'increase']
 
 function checkMetric(
   node: Extract<AlertExpression, { op: 'latest' | 'window' | 'quantile' }>,
@@ -123,50 +126,50 @@ function checkMetric(
 ): void {
   const { metric } = node
   const known = metricCatalogue.get(metric)
-  if (known === undefined && !recorded.has(metric)) refuse(`${path}.metric`, `${metric} is not a recorded metric`)
+  if (known === undefined && !recorded.has(metric)) reject(`${path}.metric`, `${metric} is not a recorded metric`)
   for (const [at, { op, value }] of node.where.entries()) {
-    const fault = op === '=~' || op === '!~' ? regexFault(value) : null
-    if (fault !== null) refuse(`${path}.where.${at}.value`, fault)
+    const error = op === '=~' || op === '!~' ? regexFault(value) : null
+    if (error !== null) reject(`${path}.where.${at}.value`, error)
   }
   const field = path.endsWith('expression') || path.includes('expression.') ? 'fn' : 'agg'
   if (node.op === 'quantile') {
     if (known !== undefined && known.kind !== 'histogram')
-      refuse(`${path}.metric`, `${metric} is a ${known.kind}, but quantiles require a histogram`)
+      reject(`${path}.metric`, `${metric} is a ${known.kind}, but quantiles require a histogram`)
     return
   }
   if (known === undefined) return
   if (node.op === 'latest') {
     if (known.kind !== 'gauge')
-      refuse(
+      reject(
         `${path}.metric`,
         `${metric} is a ${known.kind}. Use rate or increase${known.kind === 'histogram' ? ', or a quantile' : ''}`,
       )
     return
   }
-  const counted = ofCounters.includes(node.fn)
-  if (known.kind === 'gauge' && counted)
-    refuse(`${path}.${field}`, `${metric} is a gauge, but ${node.fn} requires a counter`)
-  if (known.kind !== 'gauge' && !counted)
-    refuse(`${path}.${field}`, `${metric} is a ${known.kind}. Use rate or increase`)
+  const needsCounter = counterFunctions.includes(node.fn)
+  if (known.kind === 'gauge' && needsCounter)
+    reject(`${path}.${field}`, `${metric} is a gauge, but ${node.fn} requires a counter`)
+  if (known.kind !== 'gauge' && !needsCounter)
+    reject(`${path}.${field}`, `${metric} is a ${known.kind}. Use rate or increase`)
   if (node.fn === 'predict-linear' && node.aheadMs === undefined)
-    refuse(`${path}.aheadMs`, 'predict-linear requires aheadMs')
+    reject(`${path}.aheadMs`, 'predict-linear requires aheadMs')
   if (node.fn !== 'predict-linear' && node.aheadMs !== undefined)
-    refuse(`${path}.aheadMs`, 'aheadMs is only valid with predict-linear')
-  if (node.windowMs < leastWindowMs)
-    refuse(`${path}.windowMs`, `the window must be at least ${leastWindowMs / 1000} s to contain two scrapes`)
+    reject(`${path}.aheadMs`, 'aheadMs is only valid with predict-linear')
+  if (node.windowMs < minWindowMs)
+    reject(`${path}.windowMs`, `the window must be at least ${minWindowMs / 1000} s to contain two scrapes`)
 }
 
 /** Two scrapes at the usual interval. */
-const leastWindowMs = 10_000
+const minWindowMs = 10_000
 
 function checkChanges({ where }: Extract<AlertExpression, { op: 'changes' }>, path: string): void {
   for (const [name, value] of Object.entries(where)) {
     if (Array.isArray(value) && value.length === 0)
-      refuse(`${path}.where.${name}`, 'the list must not be empty. Omit it to match everything')
+      reject(`${path}.where.${name}`, 'the list must not be empty. Omit it to match everything')
   }
 }
 
 function checkState({ state, windowMs }: Extract<AlertExpression, { op: 'state' }>, path: string): void {
   if (windowMs !== undefined && !windowedStates.has(state))
-    refuse(`${path}.windowMs`, `${state} does not take a window`)
+    reject(`${path}.windowMs`, `${state} does not take a window`)
 }

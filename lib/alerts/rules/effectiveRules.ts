@@ -22,12 +22,14 @@ export const settingsId = (name: string) => `settings-${name}`
 
 /** Returns the rules sorted by name. Unreadable rows from other versions are skipped, so a built-in default applies. */
 export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readonly AlertRuleRow[]): EffectiveRule[] {
-  const read = rows.flatMap((row) => {
+  const parsedRows = rows.flatMap((row) => {
     const parsed = alertRuleInput.safeParse(row.document)
     return parsed.success ? [{ row, rule: parsed.data }] : []
   })
-  const inSettings = new Set(read.filter(({ row }) => row.source === 'settings').map(({ rule }) => rule.name))
-  const edits = new Map(read.flatMap(({ row, rule }) => (row.source === 'builtin' ? [[row.id, { row, rule }]] : [])))
+  const inSettings = new Set(parsedRows.filter(({ row }) => row.source === 'settings').map(({ rule }) => rule.name))
+  const edits = new Map(
+    parsedRows.flatMap(({ row, rule }) => (row.source === 'builtin' ? [[row.id, { row, rule }]] : [])),
+  )
   const found: EffectiveRule[] = builtins
     .filter((rule) => !inSettings.has(rule.name))
     .map((original) => {
@@ -44,7 +46,7 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
       }
     })
   const builtinNames = new Set(builtins.map((rule) => rule.name))
-  for (const { row, rule } of read) {
+  for (const { row, rule } of parsedRows) {
     if (row.source === 'builtin') continue
     found.push({
       id: row.id,
@@ -52,13 +54,13 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
       modified: false,
       rule,
       updatedMs: row.updatedMs,
-      unused: row.source === 'database' ? shadowOf(rule.name, inSettings, builtinNames) : null,
+      unused: row.source === 'database' ? shadowedReason(rule.name, inSettings, builtinNames) : null,
     })
   }
   return found.sort((a, b) => (a.rule.name < b.rule.name ? -1 : a.rule.name > b.rule.name ? 1 : 0))
 }
 
-function shadowOf(name: string, inSettings: ReadonlySet<string>, builtin: ReadonlySet<string>): string | null {
+function shadowedReason(name: string, inSettings: ReadonlySet<string>, builtin: ReadonlySet<string>): string | null {
   if (inSettings.has(name))
     return 'A rule in the configuration file has the same name and takes precedence. Rename this rule.'
   if (builtin.has(name)) return 'A built-in rule has the same name and takes precedence. Rename this rule.'

@@ -9,19 +9,19 @@ export function etcdLabelsOf(metrics: readonly string[], labels: readonly string
     if (label === 'member_id') return labels.includes('member') ? [] : ['instance']
     if (label === 'member') return ['instance']
     if (label === 'from') return ['From']
-    return label === 'to' ? metrics.map(farEndOf) : [label]
+    return label === 'to' ? metrics.map(peerLabelOf) : [label]
   })
   return [...new Set(named)]
 }
 
 /** Connection metrics have the labels `Local` and `Remote`. Other network metrics only have `To`. */
-const withBothEnds = /^etcd_network_(active|disconnected|known)_peers/
-const farEndOf = (metric: string) => (withBothEnds.test(metric) ? 'Remote' : 'To')
+const connectionMetrics = /^etcd_network_(active|disconnected|known)_peers/
+const peerLabelOf = (metric: string) => (connectionMetrics.test(metric) ? 'Remote' : 'To')
 
 /** Maps the labels of a `without` clause. It adds `Local`, which etcdscope does not store because it is the member. */
 export function etcdLabelsWithout(metrics: readonly string[], labels: readonly string[]): string[] {
-  const near = metrics.some((metric) => withBothEnds.test(metric)) ? ['Local'] : []
-  return [...etcdLabelsOf(metrics, labels), ...near]
+  const local = metrics.some((metric) => connectionMetrics.test(metric)) ? ['Local'] : []
+  return [...etcdLabelsOf(metrics, labels), ...local]
 }
 
 export function metricsIn(node: AlertExpression): string[] {
@@ -37,13 +37,13 @@ export function peersDiffer(node: Extract<AlertExpression, { left: AlertExpressi
   return left.length > 0 && right.length > 0 && new Set([...left, ...right]).size > 1
 }
 
-const byPeer = /^etcd_network_(active_|disconnected_|known_|peer_(sent|round_trip)|snapshot_send)/
+const perPeerMetrics = /^etcd_network_(active_|disconnected_|known_|peer_(sent|round_trip)|snapshot_send)/
 
 /** Returns the labels that identify the peer in the result of an expression. */
 function peerLabelsIn(node: AlertExpression): string[] {
   if ('metric' in node) {
     const isSummed = node.op === 'quantile' && node.by?.includes('to') === false
-    return byPeer.test(node.metric) && !isSummed ? [farEndOf(node.metric)] : []
+    return perPeerMetrics.test(node.metric) && !isSummed ? [peerLabelOf(node.metric)] : []
   }
   if (node.op === 'aggregate') {
     const isKept = node.without === undefined ? node.by?.includes('to') === true : !node.without.includes('to')

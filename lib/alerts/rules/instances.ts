@@ -17,7 +17,7 @@ export class UnknownMember extends Error {}
 /** Rewrites member and peer matchers for Prometheus. Throws {@link UnknownMember} if one selects no known member. */
 export function withInstances(node: AlertExpression, members: readonly KnownMember[]): AlertExpression {
   const where =
-    'where' in node && node.op !== 'changes' ? { where: node.where.map((one) => matcher(one, members)) } : {}
+    'where' in node && node.op !== 'changes' ? { where: node.where.map((one) => toInstanceMatcher(one, members)) } : {}
   const inner = (part: AlertExpression) => withInstances(part, members)
   const parts = {
     ...('of' in node ? { of: inner(node.of) } : {}),
@@ -26,29 +26,29 @@ export function withInstances(node: AlertExpression, members: readonly KnownMemb
   return { ...node, ...where, ...parts } as AlertExpression
 }
 
-function matcher(written: LabelMatcher, members: readonly KnownMember[]): LabelMatcher {
-  const isPeer = written.name === 'to' || written.name === 'from'
-  if (!isPeer && written.name !== 'member' && written.name !== 'member_id') return written
+function toInstanceMatcher(matcher: LabelMatcher, members: readonly KnownMember[]): LabelMatcher {
+  const isPeer = matcher.name === 'to' || matcher.name === 'from'
+  if (!isPeer && matcher.name !== 'member' && matcher.name !== 'member_id') return matcher
   // An empty value only tests whether the label exists.
-  if (written.value === '') return written
-  const isNegative = written.op.startsWith('!')
-  const matches = compileMatchers([written])
+  if (matcher.value === '') return matcher
+  const isNegative = matcher.op.startsWith('!')
+  const matches = compileMatchers([matcher])
   const labelsOf = ({ id, name }: KnownMember) =>
-    isPeer ? { [written.name]: name === '' ? id : name } : { member: name, member_id: id }
+    isPeer ? { [matcher.name]: name === '' ? id : name } : { member: name, member_id: id }
   // A negative matcher lists the excluded members, so that a member that joins later is included.
-  const meant = members.filter((one) => matches(labelsOf(one)) !== isNegative)
-  const patterns = isPeer ? meant.map(({ id }) => id) : placesOf(meant, members)
+  const selected = members.filter((one) => matches(labelsOf(one)) !== isNegative)
+  const patterns = isPeer ? selected.map(({ id }) => id) : instancePatterns(selected, members)
   if (patterns.length === 0) {
-    throw new UnknownMember(`no known member matches ${written.name}${written.op}${JSON.stringify(written.value)}`)
+    throw new UnknownMember(`no known member matches ${matcher.name}${matcher.op}${JSON.stringify(matcher.value)}`)
   }
   const value = [...new Set(patterns)].join('|')
-  return { name: isPeer ? written.name : 'instance', op: isNegative ? '!~' : '=~', value }
+  return { name: isPeer ? matcher.name : 'instance', op: isNegative ? '!~' : '=~', value }
 }
 
 /** Builds `instance` patterns. A member that has its own host matches on any port. A shared host needs the port. */
-function placesOf(meant: readonly KnownMember[], members: readonly KnownMember[]): string[] {
-  const others = members.filter((one) => !meant.includes(one)).flatMap(({ clientUrls }) => clientUrls.map(hostOf))
-  return meant.flatMap(({ clientUrls }) =>
+function instancePatterns(selected: readonly KnownMember[], members: readonly KnownMember[]): string[] {
+  const others = members.filter((one) => !selected.includes(one)).flatMap(({ clientUrls }) => clientUrls.map(hostOf))
+  return selected.flatMap(({ clientUrls }) =>
     clientUrls.map((url) => {
       const host = hostOf(url)
       return others.includes(host) ? escaped(new URL(url).host) : `${escaped(host)}(:[0-9]+)?`

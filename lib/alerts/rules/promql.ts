@@ -4,27 +4,27 @@ import { durationText } from './durationText'
 import { etcdLabelsOf, etcdLabelsWithout, metricsIn, peersDiffer } from './etcdLabels'
 import { expressionOf } from './expressionOf'
 import { metricEquivalents } from './metricEquivalents'
-import { wordsOf } from './words'
+import { describeExpression } from './words'
 
 /**
  * A rule's measure as PromQL, or as an English description if PromQL cannot express it. Members and peers use their
  * Prometheus labels, and the `job` label replaces the cluster.
  */
 
-export interface Printed {
+export interface PrintedExpression {
   readonly text: string
   /** Whether Prometheus can evaluate it. */
   readonly promql: boolean
 }
 
-export function printMeasure({ measure }: Pick<AlertRuleInput, 'measure'>): Printed {
+export function printMeasure({ measure }: Pick<AlertRuleInput, 'measure'>): PrintedExpression {
   return printExpression(expressionOf(measure))
 }
 
-export function printExpression(expression: AlertExpression): Printed {
+export function printExpression(expression: AlertExpression): PrintedExpression {
   return isExpressible(expression)
     ? { text: print(expression), promql: true }
-    : { text: wordsOf(expression), promql: false }
+    : { text: describeExpression(expression), promql: false }
 }
 
 /** Prometheus has no key changes and no `etcdscope_` metrics, and it can only approximate a few states. */
@@ -92,8 +92,8 @@ const matching = (node: Extract<AlertExpression, { left: AlertExpression }>) =>
 
 function operand(node: AlertExpression): string {
   const text = print(node)
-  const alone = ['number', 'latest', 'window', 'quantile', 'aggregate'].includes(node.op)
-  return alone ? text : `(${text})`
+  const isAtomic = ['number', 'latest', 'window', 'quantile', 'aggregate'].includes(node.op)
+  return isAtomic ? text : `(${text})`
 }
 
 const functions: Readonly<Record<string, string>> = {

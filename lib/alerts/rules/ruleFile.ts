@@ -4,7 +4,7 @@ import { durationText } from './durationText'
 import { etcdLabelsOf, metricsIn } from './etcdLabels'
 import { expressionOf } from './expressionOf'
 import { type KnownMember, UnknownMember, withInstances } from './instances'
-import { type Printed, printExpression } from './promql'
+import { type PrintedExpression, printExpression } from './promql'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'
 import { unitOf } from './unitOf'
@@ -15,28 +15,31 @@ import { unitOf } from './unitOf'
  */
 export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly KnownMember[]): string {
   const exported: unknown[] = []
-  const left: string[] = []
-  const wider: string[] = []
+  const skipped: string[] = []
+  const clusterScoped: string[] = []
   for (const rule of rules) {
     const { text, promql } = printed(rule, members)
-    if (!rule.enabled) left.push(`${rule.name}: disabled`)
-    else if (!promql) left.push(`${rule.name}: ${text}`)
+    if (!rule.enabled) skipped.push(`${rule.name}: disabled`)
+    else if (!promql) skipped.push(`${rule.name}: ${text}`)
     else {
       exported.push(...rule.thresholds.map((threshold) => alertOf(rule, text, threshold)))
-      if (rule.clusters.length > 0) wider.push(`${rule.name}: ${rule.clusters.join(', ')}`)
+      if (rule.clusters.length > 0) clusterScoped.push(`${rule.name}: ${rule.clusters.join(', ')}`)
     }
   }
   const notes: [string, string[]][] = [
-    ['Not in this file, because only etcdscope can evaluate them:', left],
-    ['These rules are limited to some clusters in etcdscope. Add a job matcher, or they apply to all clusters.', wider],
+    ['Not in this file, because only etcdscope can evaluate them:', skipped],
+    [
+      'These rules are limited to some clusters in etcdscope. Add a job matcher, or they apply to all clusters.',
+      clusterScoped,
+    ],
   ]
-  const head = notes
+  const header = notes
     .filter(([, lines]) => lines.length > 0)
     .map(([title, lines]) => [`# ${title}`, ...lines.map(comment), '', ''].join('\n'))
-  return head.join('') + printYaml({ groups: [{ name: 'etcdscope', rules: exported }] })
+  return header.join('') + printYaml({ groups: [{ name: 'etcdscope', rules: exported }] })
 }
 
-function printed(rule: AlertRuleInput, members: readonly KnownMember[]): Printed {
+function printed(rule: AlertRuleInput, members: readonly KnownMember[]): PrintedExpression {
   try {
     return printExpression(withInstances(expressionOf(rule.measure), members))
   } catch (error) {
@@ -56,14 +59,14 @@ function alertOf(rule: AlertRuleInput, measure: string, threshold: AlertRuleInpu
     expr: `${simple ? measure : `(${measure})`} ${rule.comparison} ${threshold.value}${ifMissing}`,
     ...(threshold.forMs > 0 ? { for: durationText(threshold.forMs) } : {}),
     labels: {
-      ...Object.fromEntries(ownLabels(rule).map(([name, text]) => [name, notTemplate(text)])),
+      ...Object.fromEntries(ownLabels(rule).map(([name, text]) => [name, escapeTemplate(text)])),
       severity: threshold.severity,
     },
     annotations: {
       ...Object.fromEntries(
         Object.entries(rule.annotations).map(([name, text]) => [name, goTemplate(text, rule, threshold)]),
       ),
-      ...(rule.runbookUrl === null ? {} : { runbook_url: notTemplate(rule.runbookUrl) }),
+      ...(rule.runbookUrl === null ? {} : { runbook_url: escapeTemplate(rule.runbookUrl) }),
     },
   }
 }
@@ -72,38 +75,39 @@ function alertOf(rule: AlertRuleInput, measure: string, threshold: AlertRuleInpu
 const ownLabels = ({ labels }: AlertRuleInput) => Object.entries(labels).filter(([name]) => name !== '__name__')
 
 /** Escapes braces, because Prometheus evaluates labels and annotations as Go templates. */
-function notTemplate(text: string): string {
+function escapeTemplate(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}')
 }
 
 /** Template actions that users commonly copy from Prometheus rules. They run no queries, so they are kept. */
-const harmless = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
+const safeActions = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
 
 /** Prints values below 1 as decimals, because `humanize` would print 0.5 as `500m`. */
-const orPart = (whole: string) => `{{ if lt $value 1.0 }}{{ printf "%.3g" $value }}{{ else }}${whole}{{ end }}`
-const count = orPart('{{ printf "%.0f" $value }}')
+const withFractions = (template: string) =>
+  `{{ if lt $value 1.0 }}{{ printf "%.3g" $value }}{{ else }}${template}{{ end }}`
+const count = withFractions('{{ printf "%.0f" $value }}')
 /** The template for `{{ value }}` by unit. It is as close to etcdscope's formatting as Prometheus allows. */
-const valueIn: Readonly<Record<string, string>> = {
+const valueTemplates: Readonly<Record<string, string>> = {
   ratio: '{{ $value | humanizePercentage }}',
   seconds: '{{ $value | humanizeDuration }}',
   bytes: '{{ $value | humanize1024 }}B',
   'bytes/s': '{{ $value | humanize1024 }}B/s',
-  '1/s': `${orPart('{{ $value | humanize }}')}/s`,
+  '1/s': `${withFractions('{{ $value | humanize }}')}/s`,
 }
 
 /** Translates etcdscope's placeholders to a Go template. Other text that looks like a template is escaped. */
 function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInput['thresholds'][number]): string {
   const expression = expressionOf(rule.measure)
   const unit = unitOf(expression)
-  const places: Readonly<Record<string, string>> = {
-    value: valueIn[unit] ?? count,
+  const placeholders: Readonly<Record<string, string>> = {
+    value: valueTemplates[unit] ?? count,
     threshold: valueText(threshold.value, unit),
     window: windowText(rule.measure),
     cluster: '{{ $labels.job }}',
     severity: threshold.severity,
     rule: rule.name,
   }
-  const labelPlace = (label: string) => {
+  const labelPlaceholder = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
     // Prometheus adds rule labels after templating, so the value is inlined. Single braces are escaped too, because
     // another one may follow.
@@ -112,11 +116,11 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
   }
   return text.replace(
     /\{\{\s*\$?([A-Za-z_]+)(?:\.([A-Za-z_][A-Za-z0-9_]*))?\s*\}\}|\{\{[^{}]*\}\}|\{\{/g,
-    (written, name?: string, label?: string) => {
-      const asText = harmless.test(written) ? written : notTemplate(written)
+    (match, name?: string, label?: string) => {
+      const asText = safeActions.test(match) ? match : escapeTemplate(match)
       if (name === undefined) return asText
-      if (label === undefined) return Object.hasOwn(places, name) ? (places[name] ?? asText) : asText
-      return labelPlace(label)
+      if (label === undefined) return Object.hasOwn(placeholders, name) ? (placeholders[name] ?? asText) : asText
+      return labelPlaceholder(label)
     },
   )
 }

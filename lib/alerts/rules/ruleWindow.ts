@@ -1,12 +1,12 @@
 import type { AlertMeasure } from '../../contract'
-import { lookbackMs, needsOf } from '../evaluation/needs'
+import { lookbackMs, ruleDependencies } from '../evaluation/needs'
 import { durationText } from './durationText'
 import { expressionOf } from './expressionOf'
 import { windowedStates } from './words'
 
 /** The longest period that the measure reads. */
 export function windowMsOf(measure: AlertMeasure): number {
-  const { metrics, changes, states } = needsOf([expressionOf(measure)])
+  const { metrics, changes, states } = ruleDependencies([expressionOf(measure)])
   const counted = [...changes, ...states.filter(({ state }) => windowedStates.has(state))]
   const windowsMs = [...metrics.values(), ...counted.map(({ windowMs }) => windowMs)]
   return windowsMs.length === 0 ? lookbackMs : Math.max(...windowsMs)

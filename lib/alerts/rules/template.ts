@@ -5,10 +5,10 @@ import { formatAbout, formatMetric } from '../../words/format'
  * `labels.NAME` is empty if the alert has no such label. Nothing is executed, and substituted values are not expanded
  * again.
  */
-const place = /\{\{\s*\$?([A-Za-z_][A-Za-z0-9_]*)(?:\.([A-Za-z_][A-Za-z0-9_]*))?\s*\}\}/g
+const placeholder = /\{\{\s*\$?([A-Za-z_][A-Za-z0-9_]*)(?:\.([A-Za-z_][A-Za-z0-9_]*))?\s*\}\}/g
 
 /** The output is truncated, because many placeholders for one long value could otherwise produce any size. */
-const filledLimit = 32_000
+const maxOutputLength = 32_000
 
 export interface TemplateValues {
   /** Values by placeholder name, such as `value`, `threshold` and `cluster`. */
@@ -18,17 +18,17 @@ export interface TemplateValues {
 
 /** Substitutes the placeholders. An unknown one is left unchanged, so that the mistake is visible. */
 export function fillTemplate(text: string, { plain, labels }: TemplateValues): string {
-  const filled = text.replace(place, (written, name: string, part: string | undefined) => {
-    if (part === undefined) return own(plain, name) ?? written
-    return name === 'labels' ? (own(labels, part) ?? '') : written
+  const filled = text.replace(placeholder, (match, name: string, part: string | undefined) => {
+    if (part === undefined) return own(plain, name) ?? match
+    return name === 'labels' ? (own(labels, part) ?? '') : match
   })
-  return filled.length > filledLimit ? `${filled.slice(0, filledLimit)}…` : filled
+  return filled.length > maxOutputLength ? `${filled.slice(0, maxOutputLength)}…` : filled
 }
 
 /** Returns the text of the first unknown placeholder, or null. */
-export function unknownPlace(text: string, names: readonly string[]): string | null {
-  for (const [written, name = '', part] of text.matchAll(place)) {
-    if (part === undefined ? !names.includes(name) : name !== 'labels') return written
+export function unknownPlaceholder(text: string, names: readonly string[]): string | null {
+  for (const [match, name = '', part] of text.matchAll(placeholder)) {
+    if (part === undefined ? !names.includes(name) : name !== 'labels') return match
   }
   return null
 }
@@ -41,9 +41,9 @@ function own(values: Readonly<Record<string, string>>, name: string): string | u
 export function valueText(value: number | null, unit: string): string {
   if (value === null || Number.isNaN(value)) return 'no data'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'
-  const unitMs = spanUnits[unit]
+  const unitMs = durationUnits[unit]
   return unitMs === undefined ? formatMetric(value, unit) : formatAbout(value * unitMs)
 }
 
 /** Values in these units are formatted as rounded durations. */
-const spanUnits: Readonly<Record<string, number>> = { seconds: 1_000, hours: 3_600_000, days: 86_400_000 }
+const durationUnits: Readonly<Record<string, number>> = { seconds: 1_000, hours: 3_600_000, days: 86_400_000 }

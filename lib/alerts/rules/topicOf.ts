@@ -1,5 +1,5 @@
 import type { AlertMeasure, AlertRule } from '../../contract'
-import { needsOf } from '../evaluation/needs'
+import { ruleDependencies } from '../evaluation/needs'
 import { expressionOf } from './expressionOf'
 
 /** Patterns for the names of the states and metrics that a measure reads. The first match applies. */
@@ -14,7 +14,7 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
 
 /** Derived from the measure, so that custom rules get the same context as built-in ones. */
 export function topicOf(measure: AlertMeasure): AlertRule['topic'] {
-  const { states, metrics } = needsOf([expressionOf(measure)])
+  const { states, metrics } = ruleDependencies([expressionOf(measure)])
   const names = [...states.map(({ state }) => state), ...metrics.keys()]
   const match = patterns.find(([, pattern]) => names.some((name) => pattern.test(name)))
   return match?.[0] ?? (names.length === 0 ? 'keys' : 'members')

@@ -4,7 +4,7 @@ import { durationText } from './durationText'
 
 /** Describes in English the measures that PromQL cannot express. */
 
-export function wordsOf(node: AlertExpression): string {
+export function describeExpression(node: AlertExpression): string {
   switch (node.op) {
     case 'number':
       return String(node.value)
@@ -15,13 +15,14 @@ export function wordsOf(node: AlertExpression): string {
     case 'quantile':
       return `p${node.quantile * 100} of ${node.metric}${matchers(node.where)} over ${durationText(node.windowMs)}`
     case 'changes':
-      return changesWords(node)
+      return describeChanges(node)
     case 'state':
-      return stateWords(node.state, node.windowMs)
+      return describeState(node.state, node.windowMs)
     case 'aggregate': {
       const by = node.without === undefined ? (node.by ?? []) : []
-      const apart = by.length > 0 ? ` by ${by.join(', ')}` : node.without ? ` without ${node.without.join(', ')}` : ''
-      return `${node.fn}${apart} of (${wordsOf(node.of)})`
+      const grouping =
+        by.length > 0 ? ` by ${by.join(', ')}` : node.without ? ` without ${node.without.join(', ')}` : ''
+      return `${node.fn}${grouping} of (${describeExpression(node.of)})`
     }
     case 'arithmetic':
       return `${operand(node.left)} ${signs[node.fn]} ${operand(node.right)}`
@@ -32,7 +33,8 @@ export function wordsOf(node: AlertExpression): string {
   }
 }
 
-const operand = (node: AlertExpression) => (node.op === 'number' ? wordsOf(node) : `(${wordsOf(node)})`)
+const operand = (node: AlertExpression) =>
+  node.op === 'number' ? describeExpression(node) : `(${describeExpression(node)})`
 
 const signs = { add: '+', subtract: '−', multiply: '×', divide: '÷' } as const
 
@@ -41,13 +43,13 @@ function matchers(where: readonly { name: string; op: string; value: string }[])
   return ` where ${where.map(({ name, op, value }) => `${name} ${op} ${JSON.stringify(value)}`).join(' and ')}`
 }
 
-function changesWords({ where, by, windowMs }: Extract<AlertExpression, { op: 'changes' }>): string {
-  const said = selectorWords(where)
+function describeChanges({ where, by, windowMs }: Extract<AlertExpression, { op: 'changes' }>): string {
+  const selector = describeSelector(where)
   const each = by.length === 0 ? '' : `, for each ${by.join(', ')}`
-  return `changes${said === '' ? '' : ` of ${said}`} within ${durationText(windowMs)}${each}`
+  return `changes${selector === '' ? '' : ` of ${selector}`} within ${durationText(windowMs)}${each}`
 }
 
-function selectorWords(where: ChangeSelector): string {
+function describeSelector(where: ChangeSelector): string {
   const parts = [
     where.resources?.join(' or '),
     where.name === undefined ? undefined : `named ${where.name}`,
@@ -118,7 +120,7 @@ export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'secrets-read',
 ])
 
-function stateWords(state: AlertStateName, windowMs: number | undefined): string {
+function describeState(state: AlertStateName, windowMs: number | undefined): string {
   const within = windowedStates.has(state) ? ` within ${durationText(windowMs ?? defaultStateWindowMs)}` : ''
   return stateMeanings[state] + within
 }

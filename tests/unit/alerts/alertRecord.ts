@@ -19,7 +19,7 @@ export const memberLabels = (member: string) => ({ member, member_id: `id-${memb
 
 type Value = (minutes: number) => number | null
 
-export class AlertRecord {
+export class FakeHistory {
   readonly record: FakeRecord = { ...emptyRecord(), clusters: [clusterRow({ epochs: [epochRow({ firstMs: start })] })] }
   readonly series: StoredSeries[] = []
   readonly minutes: number
@@ -57,12 +57,12 @@ export class AlertRecord {
   /** Adds the status timeline of one workload or Node. */
   lane(kind: string, name: string, steps: readonly (readonly [minutes: number, status: StepStatus])[]): this {
     const keyId = this.#lanes.length + 1
-    const rows = steps.map(([minutes, status], at) => {
+    const rows = steps.map(([minutes, status], index) => {
       const atMs = atMinute(minutes)
       return {
         atMs,
         sinceMs: atMs,
-        revision: BigInt(at + 1),
+        revision: BigInt(index + 1),
         status,
         reason: null,
         health: healthOfStatus[status] ?? 'Unknown',

@@ -10,7 +10,7 @@ import type { RecordReader } from '@/lib/store'
 import { changeRow } from '../../support/fakeReader'
 import { seededRandom } from '../../support/seededRandom'
 import { testRecord } from '../store/recordFixture'
-import { AlertRecord, atMinute, cluster, gib, memberLabels, minute, minuteOf, start } from './alertRecord'
+import { atMinute, cluster, FakeHistory, gib, memberLabels, minute, minuteOf, start } from './alertRecord'
 
 const sizeRule: AlertRuleInput = alertRuleInput.parse({
   name: 'size',
@@ -35,14 +35,14 @@ async function run(reader: RecordReader, rule: AlertRuleInput, options: Partial<
   })
 }
 
-const sized = (value: (m: number) => number | null) =>
-  new AlertRecord().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), value)
+const historyWithSize = (value: (m: number) => number | null) =>
+  new FakeHistory().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), value)
 
 describe('backtest', () => {
   test('reports the start, duration and peak of each firing', async () => {
-    const record = sized((m) => (m >= 10 && m < 20 ? 11 + m / 10 : 1))
-    const answer = await run(record.reader(), sizeRule, { series: true, thresholds: [12.5, 100] })
-    expect(answer.firings).toEqual([
+    const record = historyWithSize((m) => (m >= 10 && m < 20 ? 11 + m / 10 : 1))
+    const result = await run(record.reader(), sizeRule, { series: true, thresholds: [12.5, 100] })
+    expect(result.firings).toEqual([
       {
         labels: { member: 'a', member_id: 'id-a', team: 'storage', severity: 'warning' },
         severity: 'warning',
@@ -52,48 +52,48 @@ describe('backtest', () => {
         peak: 12.9,
       },
     ])
-    expect(answer).toMatchObject({ evaluations: 61, openMs: 8 * minute, longestMs: 8 * minute, unit: 'bytes' })
-    expect(answer.series?.[0]?.points.slice(9, 12)).toEqual([
+    expect(result).toMatchObject({ evaluations: 61, openMs: 8 * minute, longestMs: 8 * minute, unit: 'bytes' })
+    expect(result.series?.[0]?.points.slice(9, 12)).toEqual([
       [atMinute(9), 1],
       [atMinute(10), 12],
       [atMinute(11), 12.1],
     ])
-    expect(answer.atThresholds).toEqual([
+    expect(result.atThresholds).toEqual([
       { value: 12.5, firings: 1, openMs: 2 * minute },
       { value: 100, firings: 0, openMs: 0 },
     ])
   })
 
   test('counts a condition that was true before the range, and leaves an ongoing firing open', async () => {
-    const record = sized((m) => (m >= 10 ? 20 : 1))
+    const record = historyWithSize((m) => (m >= 10 ? 20 : 1))
     const [firing] = (await run(record.reader(), sizeRule, { fromMs: atMinute(30) })).firings
     expect([minuteOf(firing?.from ?? ''), firing?.to]).toEqual([30, null])
-    const [held] = (await run(record.reader(), sizeRule, { fromMs: atMinute(11) })).firings
-    expect(minuteOf(held?.from ?? '')).toBe(12)
+    const [pendingBefore] = (await run(record.reader(), sizeRule, { fromMs: atMinute(11) })).firings
+    expect(minuteOf(pendingBefore?.from ?? '')).toBe(12)
   })
 
   test('applies the missingData setting when a series ends', async () => {
-    const ends = sized((m) => (m < 10 ? 20 : null))
-    const told = async (missingData: AlertRuleInput['missingData'], record: AlertRecord) =>
+    const ends = historyWithSize((m) => (m < 10 ? 20 : null))
+    const reported = async (missingData: AlertRuleInput['missingData'], record: FakeHistory) =>
       (await run(record.reader(), { ...sizeRule, missingData })).firings.map(({ from, to, peak }) => [
         minuteOf(from),
         to && minuteOf(to),
         peak,
       ])
     // The last sample stays valid for five minutes.
-    expect(await told('resolve', ends)).toEqual([[2, 15, 20]])
-    expect(await told('keep', ends)).toEqual([[2, null, 20]])
-    expect(await told('fire', ends)).toEqual([[2, null, 20]])
+    expect(await reported('resolve', ends)).toEqual([[2, 15, 20]])
+    expect(await reported('keep', ends)).toEqual([[2, null, 20]])
+    expect(await reported('fire', ends)).toEqual([[2, null, 20]])
     expect(
-      await told(
+      await reported(
         'fire',
-        sized((m) => (m < 10 ? 1 : null)),
+        historyWithSize((m) => (m < 10 ? 1 : null)),
       ),
     ).toEqual([[17, null, null]])
   })
 
   test('tracks members that join and leave separately', async () => {
-    const record = new AlertRecord()
+    const record = new FakeHistory()
       .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), (m) => (m < 20 ? 20 : null))
       .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('b'), (m) => (m >= 15 ? 30 : null))
     const { firings } = await run(record.reader(), sizeRule)
@@ -104,15 +104,17 @@ describe('backtest', () => {
   })
 
   test('keeps the value closest to firing when there are more evaluations than points', async () => {
-    const record = sized((m) => (m === 7 ? 99 : 1))
-    const answer = await run(record.reader(), sizeRule, { series: true, intervalMs: 1_000 })
-    const points = answer.series?.[0]?.points ?? []
+    const record = historyWithSize((m) => (m === 7 ? 99 : 1))
+    const result = await run(record.reader(), sizeRule, { series: true, intervalMs: 1_000 })
+    const points = result.series?.[0]?.points ?? []
     expect(points.length).toBeLessThanOrEqual(2_000)
     expect(Math.max(...points.map(([, value]) => value ?? 0))).toBe(99)
   })
 
   test('rejects too many evaluations and names the interval', async () => {
-    await expect(run(sized(() => 1).reader(), sizeRule, { toMs: start + 400 * 86_400_000 })).rejects.toMatchObject({
+    await expect(
+      run(historyWithSize(() => 1).reader(), sizeRule, { toMs: start + 400 * 86_400_000 }),
+    ).rejects.toMatchObject({
       code: 'BAD_REQUEST',
       subject: 'intervalMs',
     })
@@ -123,13 +125,15 @@ describe('backtest', () => {
     abort.abort()
     const elapsed = { ms: 0 }
     const elapsedMs = () => (elapsed.ms += 20)
-    await expect(run(sized(() => 1).reader(), sizeRule, { signal: abort.signal, elapsedMs })).rejects.toThrow()
+    await expect(
+      run(historyWithSize(() => 1).reader(), sizeRule, { signal: abort.signal, elapsedMs }),
+    ).rejects.toThrow()
   })
 })
 
 describe('the live engine and the backtest', () => {
   /** Evaluates a rule as the live engine does, using only the data that was stored by each evaluation time. */
-  async function live(record: AlertRecord, rule: AlertRuleInput): Promise<string[]> {
+  async function live(record: FakeHistory, rule: AlertRuleInput): Promise<string[]> {
     const prepared = prepareRule(rule)
     const clock = { nowMs: start }
     const full = record.reader()
@@ -140,13 +144,13 @@ describe('the live engine and the backtest', () => {
         (await full.changes(of, filter, page)).filter(({ atMs }) => atMs <= clock.nowMs),
     }
     const view = openClusterView(reader, cluster)
-    view.cover([prepared.needs])
+    view.setDependencies([prepared.dependencies])
     let state: RuleState | null = null
     const seen: string[] = []
     for (; clock.nowMs <= atMinute(60); clock.nowMs += minute) {
-      const stepped = evaluateRule(prepared, await view.at(clock.nowMs), state, { maxStepMs: maxStepOf(minute) })
-      state = stepped.state
-      for (const { kind, alert } of stepped.steps) {
+      const update = evaluateRule(prepared, await view.at(clock.nowMs), state, { maxStepMs: maxStepOf(minute) })
+      state = update.state
+      for (const { kind, alert } of update.steps) {
         if (kind !== 'pending' && kind !== 'cancelled')
           seen.push(
             `${minuteOf(new Date(clock.nowMs).toISOString())} ${kind} ${alert.severity} ${JSON.stringify(alert.labels)}`,
@@ -160,23 +164,23 @@ describe('the live engine and the backtest', () => {
     'produce the same transitions for every built-in rule under random faults (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
-      const record = new AlertRecord(60)
+      const record = new FakeHistory(60)
       for (const member of ['a', 'b', 'c']) {
-        const jumpy = (calm: number, wild: number) => {
-          let [until, value] = [0, calm]
+        const flapping = (normal: number, faulty: number) => {
+          let [until, value] = [0, normal]
           return (m: number) => {
-            if (m >= until) [until, value] = [m + random() * 25, random() < 0.5 ? calm : wild]
+            if (m >= until) [until, value] = [m + random() * 25, random() < 0.5 ? normal : faulty]
             return random() < 0.02 ? null : value
           }
         }
         record
-          .gauge('up', memberLabels(member), jumpy(1, 0))
-          .gauge('etcd_server_has_leader', memberLabels(member), jumpy(1, 0))
-          .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels(member), jumpy(gib, 7.9 * gib))
+          .gauge('up', memberLabels(member), flapping(1, 0))
+          .gauge('etcd_server_has_leader', memberLabels(member), flapping(1, 0))
+          .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels(member), flapping(gib, 7.9 * gib))
           .gauge('etcd_server_quota_backend_bytes', memberLabels(member), () => 8 * gib)
-          .gauge('etcdscope_raft_lag_entries', memberLabels(member), jumpy(1, 9_000))
-          .counter('etcd_server_proposals_failed_total', memberLabels(member), jumpy(0, 40))
-          .histogram('etcd_disk_wal_fsync_duration_seconds', memberLabels(member), [0.01, 0.6, 2], jumpy(0, 2))
+          .gauge('etcdscope_raft_lag_entries', memberLabels(member), flapping(1, 9_000))
+          .counter('etcd_server_proposals_failed_total', memberLabels(member), flapping(0, 40))
+          .histogram('etcd_disk_wal_fsync_duration_seconds', memberLabels(member), [0.01, 0.6, 2], flapping(0, 2))
       }
       record.gauge('etcdscope_source_reachable', {}, (m) => (m < 5 || m % 17 < 9 ? 1 : 0))
       for (let revision = 1; revision < 20; revision++) {
@@ -192,14 +196,14 @@ describe('the live engine and the backtest', () => {
       for (let at = 5; at < 60; at += random() * 10) record.leaderChange(at)
       for (const rule of builtInRules) {
         const { firings } = await run(record.reader(), rule)
-        const told = firings.flatMap(({ severity, labels, from, to }) => {
+        const reported = firings.flatMap(({ severity, labels, from, to }) => {
           const { severity: _, ...own } = labels
           return [
             `${minuteOf(from)} firing ${severity} ${JSON.stringify(own)}`,
             ...(to === null ? [] : [`${minuteOf(to)} resolved ${severity} ${JSON.stringify(own)}`]),
           ]
         })
-        expect({ rule: rule.name, transitions: told.sort() }).toEqual({
+        expect({ rule: rule.name, transitions: reported.sort() }).toEqual({
           rule: rule.name,
           transitions: await live(record, rule),
         })
@@ -210,7 +214,7 @@ describe('the live engine and the backtest', () => {
 
 test('evaluates samples from SQLite like samples in memory', async () => {
   const stored = await testRecord()
-  const memory = new AlertRecord(60)
+  const memory = new FakeHistory(60)
     .counter('etcd_server_proposals_failed_total', memberLabels('a'), (m) => (m > 20 && m <= 50 ? 12 : 0))
     .histogram('etcd_disk_wal_fsync_duration_seconds', memberLabels('a'), [0.01, 0.6, 2], (m) =>
       m > 20 && m <= 50 ? 2 : 0,

@@ -6,23 +6,24 @@ import { alertRuleInput } from '@/lib/contract'
 import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
 import { changeRow, clusterRow } from '../../support/fakeReader'
 import { eventsOf, recordPlain } from '../../support/plainHistory'
-import { AlertRecord, atMinute, cluster, gib, memberLabels, minuteOf, start } from './alertRecord'
+import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './alertRecord'
 
 /** The minute at which a fault starts. A gauge is affected in that sample, and a counter from the next one. */
-const bad = 30
-const from = (value: number, before: number) => (m: number) => (m >= bad ? value : before)
-const during = (value: number, before: number, end: number) => (m: number) => (m >= bad && m < end ? value : before)
+const faultMinute = 30
+const from = (value: number, before: number) => (m: number) => (m >= faultMinute ? value : before)
+const during = (value: number, before: number, end: number) => (m: number) =>
+  m >= faultMinute && m < end ? value : before
 /** For counters. The sample at `faultMinute` covers the interval before the fault. */
-const after = (value: number, before: number) => (m: number) => (m > bad ? value : before)
+const after = (value: number, before: number) => (m: number) => (m > faultMinute ? value : before)
 const always = (value: number) => () => value
 const members = ['a', 'b', 'c']
 const mib = 1024 * 1024
 
-function up(record: AlertRecord, down: Record<string, (m: number) => number>) {
+function up(record: FakeHistory, down: Record<string, (m: number) => number>) {
   for (const member of members) record.gauge('up', memberLabels(member), down[member] ?? always(1))
 }
 
-function lives(record: AlertRecord, restartedAt: Record<string, number> = {}) {
+function processStarts(record: FakeHistory, restartedAt: Record<string, number> = {}) {
   for (const member of members) {
     const at = restartedAt[member]
     // The process start time in Unix seconds. Samples after the restart report the new process.
@@ -32,7 +33,7 @@ function lives(record: AlertRecord, restartedAt: Record<string, number> = {}) {
   }
 }
 
-function database(record: AlertRecord, size: (m: number) => number, quota = 8 * gib, inUse?: (m: number) => number) {
+function database(record: FakeHistory, size: (m: number) => number, quota = 8 * gib, inUse?: (m: number) => number) {
   record.gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), size)
   record.gauge('etcd_server_quota_backend_bytes', memberLabels('a'), always(quota))
   record.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', memberLabels('a'), inUse ?? size)
@@ -57,13 +58,13 @@ const role = (verbs: string[]) =>
       rules: [{ apiGroups: [''], resources: ['pods'], verbs }],
     }),
   )
-function roles(record: AlertRecord, verbs: string[], manager = 'kubectl') {
+function roles(record: FakeHistory, verbs: string[], manager = 'kubectl') {
   const name = `of-${manager}`
   const key = `/registry/roles/default/${name}`
   const of = { resource: 'roles', namespace: 'default', name, manager }
   record.record.rows.push(
     changeRow(key, 1, { ...of, atMs: atMinute(1), op: 'create', value: role(['get', 'list']) }),
-    changeRow(key, 2, { ...of, atMs: atMinute(bad + 0.4), value: role(verbs) }),
+    changeRow(key, 2, { ...of, atMs: atMinute(faultMinute + 0.4), value: role(verbs) }),
   )
 }
 
@@ -86,13 +87,13 @@ async function patroni(later) {
 
 const kubeSystem = { resource: 'configmaps', namespace: 'kube-system', name: 'coredns', manager: 'kubectl' }
 
-function foreignUntil(record: AlertRecord, end: number) {
+function foreignUntil(record: FakeHistory, end: number) {
   const labels = { endpoint: 'http://c:2379', cluster_id: 'c2', expected_cluster_id: 'c1' }
   record.gauge('etcdscope_members', {}, always(3))
-  record.gauge('etcdscope_foreign_endpoint', labels, (m) => (m >= bad && m < end ? 1 : null))
+  record.gauge('etcdscope_foreign_endpoint', labels, (m) => (m >= faultMinute && m < end ? 1 : null))
 }
 
-function snapshotsAt(record: AlertRecord, minutes: readonly number[]) {
+function snapshotsAt(record: FakeHistory, minutes: readonly number[]) {
   record.gauge('etcd_server_has_leader', memberLabels('a'), always(1))
   record.counter('grpc_server_handled_total', grpc('OK'), always(1))
   record.series.push({
@@ -106,17 +107,17 @@ function snapshotsAt(record: AlertRecord, minutes: readonly number[]) {
 }
 
 interface Case {
-  readonly fires: (record: AlertRecord) => void
+  readonly fires: (record: FakeHistory) => void
   /** The expected firings as `severity minute`, in chronological order. */
   readonly at: readonly string[]
-  readonly silent: (record: AlertRecord) => void
+  readonly silent: (record: FakeHistory) => void
 }
 
 const cases: Readonly<Record<string, Case>> = {
   etcdMembersDown: {
     fires: (r) => up(r, { c: from(0, 1) }),
     at: ['warning 50'],
-    silent: (r) => up(r, { c: during(0, 1, bad + 20) }),
+    silent: (r) => up(r, { c: during(0, 1, faultMinute + 20) }),
   },
   etcdInsufficientMembers: {
     fires: (r) => up(r, { b: from(0, 1), c: from(0, 1) }),
@@ -126,38 +127,38 @@ const cases: Readonly<Record<string, Case>> = {
   etcdClusterIdMismatch: {
     fires: (r) => foreignUntil(r, Number.POSITIVE_INFINITY),
     at: ['critical 31'],
-    silent: (r) => foreignUntil(r, bad + 0.5),
+    silent: (r) => foreignUntil(r, faultMinute + 0.5),
   },
   etcdBackupTooOld: {
-    fires: (r) => snapshotsAt(r, [bad - 0.5 - 26 * 60]),
+    fires: (r) => snapshotsAt(r, [faultMinute - 0.5 - 26 * 60]),
     at: ['warning 40'],
-    silent: (r) => snapshotsAt(r, [bad - 0.5 - 26 * 60, bad + 5]),
+    silent: (r) => snapshotsAt(r, [faultMinute - 0.5 - 26 * 60, faultMinute + 5]),
   },
   etcdNoLeader: {
     fires: (r) => r.gauge('etcd_server_has_leader', memberLabels('c'), from(0, 1)),
     at: ['critical 31'],
-    silent: (r) => r.gauge('etcd_server_has_leader', memberLabels('c'), during(0, 1, bad + 0.75)),
+    silent: (r) => r.gauge('etcd_server_has_leader', memberLabels('c'), during(0, 1, faultMinute + 0.75)),
   },
   etcdHighNumberOfLeaderChanges: {
     fires: (r) =>
       r.counter('etcd_server_leader_changes_seen_total', memberLabels('a'), (m) =>
-        m > bad && m <= bad + 1 ? 1 / 15 : 0,
+        m > faultMinute && m <= faultMinute + 1 ? 1 / 15 : 0,
       ),
     at: ['warning 36'],
     silent: (r) =>
       r.counter('etcd_server_leader_changes_seen_total', memberLabels('a'), (m) =>
-        m > bad && m < bad + 1 ? 1 / 15 : 0,
+        m > faultMinute && m < faultMinute + 1 ? 1 / 15 : 0,
       ),
   },
   etcdHighNumberOfFailedGRPCRequests: {
     fires: (r) => {
       r.counter('grpc_server_handled_total', grpc('OK'), always(10))
-      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > bad ? 1 : null))
+      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > faultMinute ? 1 : null))
     },
     at: ['critical 38', 'warning 41'],
     silent: (r) => {
       r.counter('grpc_server_handled_total', grpc('OK'), always(10))
-      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > bad ? 0.05 : null))
+      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > faultMinute ? 0.05 : null))
       // Client errors do not count as server failures.
       r.counter('grpc_server_handled_total', grpc('InvalidArgument'), after(5, 0))
     },
@@ -165,7 +166,7 @@ const cases: Readonly<Record<string, Case>> = {
   etcdHighNumberOfFailedGRPCRequestsOpenShift: {
     fires: (r) => {
       r.counter('grpc_server_handled_total', grpc('OK'), always(10))
-      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > bad ? 1 : null))
+      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > faultMinute ? 1 : null))
     },
     at: ['critical 38', 'warning 41'],
     silent: (r) => {
@@ -245,27 +246,27 @@ const cases: Readonly<Record<string, Case>> = {
   },
   etcdUnexplainedLeaderChurn: {
     fires: (r) => {
-      lives(r)
-      for (const at of [0.2, 1.2, 2.2]) r.leaderChange(bad + at)
+      processStarts(r)
+      for (const at of [0.2, 1.2, 2.2]) r.leaderChange(faultMinute + at)
     },
     at: ['warning 34'],
     // A rolling restart of all three members. Each leader change is explained by a restart of the old leader.
     silent: (r) => {
-      lives(r, { a: bad + 0.3, b: bad + 2.3, c: bad + 4.3 })
-      r.leaderChange(bad + 0.2, { fromMemberId: 'id-a', toMemberId: 'id-b' })
-      r.leaderChange(bad + 2.2, { fromMemberId: 'id-b', toMemberId: 'id-c' })
-      r.leaderChange(bad + 4.2, { fromMemberId: 'id-c', toMemberId: 'id-a' })
+      processStarts(r, { a: faultMinute + 0.3, b: faultMinute + 2.3, c: faultMinute + 4.3 })
+      r.leaderChange(faultMinute + 0.2, { fromMemberId: 'id-a', toMemberId: 'id-b' })
+      r.leaderChange(faultMinute + 2.2, { fromMemberId: 'id-b', toMemberId: 'id-c' })
+      r.leaderChange(faultMinute + 4.2, { fromMemberId: 'id-c', toMemberId: 'id-a' })
     },
   },
   etcdUnplannedLeaderChange: {
     fires: (r) => {
-      lives(r)
-      r.leaderChange(bad + 0.2)
+      processStarts(r)
+      r.leaderChange(faultMinute + 0.2)
     },
     at: ['info 31'],
     silent: (r) => {
-      lives(r)
-      r.leaderChange(bad + 0.2, { planned: true })
+      processStarts(r)
+      r.leaderChange(faultMinute + 0.2, { planned: true })
     },
   },
   etcdQuorumAtRisk: {
@@ -303,14 +304,18 @@ const cases: Readonly<Record<string, Case>> = {
   },
   etcdCertificateExpiring: {
     fires: (r) =>
-      r.gauge('etcdscope_certificate_expiry_time_seconds', endpoint, always(start / 1000 + 14 * 86_400 + bad * 60)),
+      r.gauge(
+        'etcdscope_certificate_expiry_time_seconds',
+        endpoint,
+        always(start / 1000 + 14 * 86_400 + faultMinute * 60),
+      ),
     at: ['warning 41'],
     silent: (r) => r.gauge('etcdscope_certificate_expiry_time_seconds', endpoint, always(start / 1000 + 15 * 86_400)),
   },
   etcdSlowWatchers: {
     fires: (r) => r.gauge('etcd_debugging_mvcc_slow_watcher_total', memberLabels('a'), from(2, 0)),
     at: ['warning 37'],
-    silent: (r) => r.gauge('etcd_debugging_mvcc_slow_watcher_total', memberLabels('a'), during(2, 0, bad + 6)),
+    silent: (r) => r.gauge('etcd_debugging_mvcc_slow_watcher_total', memberLabels('a'), during(2, 0, faultMinute + 6)),
   },
   etcdLeaseStorm: {
     fires: (r) => r.counter('etcd_debugging_lease_granted_total', memberLabels('a'), after(60, 1)),
@@ -320,12 +325,12 @@ const cases: Readonly<Record<string, Case>> = {
   etcdWriterDominates: {
     fires: (r) => {
       r.counter('etcd_mvcc_put_total', memberLabels('a'), after(30, 0))
-      written(r, { hot: 90, calm: 10 })
+      writeActivity(r, { hot: 90, calm: 10 })
     },
     at: ['info 55'],
     silent: (r) => {
       r.counter('etcd_mvcc_put_total', memberLabels('a'), after(30, 0))
-      written(r, { hot: 70, calm: 30 })
+      writeActivity(r, { hot: 70, calm: 30 })
     },
   },
   etcdscopeRecordingBehind: {
@@ -334,30 +339,30 @@ const cases: Readonly<Record<string, Case>> = {
     silent: (r) => r.gauge('etcdscope_recording_lag_seconds', {}, from(59, 0)),
   },
   etcdscopeRecordingGap: {
-    fires: (r) => gap(r, bad + 0.4),
+    fires: (r) => gap(r, faultMinute + 0.4),
     at: ['warning 31'],
     // An old gap, and revisions that were compacted before recording started.
-    silent: (r) => gap(r, -20, bad + 0.4),
+    silent: (r) => gap(r, -20, faultMinute + 0.4),
   },
   etcdscopeSourceUnreachable: {
     fires: (r) => r.gauge('etcdscope_source_reachable', {}, from(0, 1)),
     at: ['critical 32'],
-    silent: (r) => r.gauge('etcdscope_source_reachable', {}, during(0, 1, bad + 2)),
+    silent: (r) => r.gauge('etcdscope_source_reachable', {}, during(0, 1, faultMinute + 2)),
   },
   WorkloadNotConverged: {
     fires: (r) =>
       r.lane('Deployment', 'web', [
         [0, 'Current'],
-        [bad, 'InProgress'],
+        [faultMinute, 'InProgress'],
       ]),
     at: ['warning 47'],
     silent: (r) =>
       r.lane('Deployment', 'web', [
         [0, 'Current'],
-        [bad, 'InProgress'],
-        [bad + 15, 'Current'],
-        [bad + 16, 'InProgress'],
-        [bad + 20, 'gone'],
+        [faultMinute, 'InProgress'],
+        [faultMinute + 15, 'Current'],
+        [faultMinute + 16, 'InProgress'],
+        [faultMinute + 20, 'gone'],
       ]),
   },
   WorkloadRolloutFailed: {
@@ -365,22 +370,22 @@ const cases: Readonly<Record<string, Case>> = {
       r
         .lane('Deployment', 'web', [
           [0, 'Current'],
-          [bad - 5, 'InProgress'],
-          [bad + 0.4, 'Failed'],
+          [faultMinute - 5, 'InProgress'],
+          [faultMinute + 0.4, 'Failed'],
         ])
-        .failedRollout(bad + 0.4),
+        .failedRollout(faultMinute + 0.4),
     at: ['warning 32'],
     silent: (r) =>
       r.lane('Deployment', 'web', [
         [0, 'Current'],
-        [bad, 'InProgress'],
-        [bad + 1, 'Current'],
+        [faultMinute, 'InProgress'],
+        [faultMinute + 1, 'Current'],
       ]),
   },
   DeletionHangs: {
     fires: (r) => deletion(r, null),
     at: ['warning 47'],
-    silent: (r) => deletion(r, bad + 10),
+    silent: (r) => deletion(r, faultMinute + 10),
   },
   WritersFight: {
     fires: (r) => replicas(r, ['keda-operator', 'argocd-controller']),
@@ -395,21 +400,21 @@ const cases: Readonly<Record<string, Case>> = {
     fires: (r) =>
       r.lane('Node', 'worker-1', [
         [0, 'Current'],
-        [bad, 'InProgress'],
+        [faultMinute, 'InProgress'],
       ]),
     at: ['warning 35'],
     silent: (r) =>
       r.lane('Node', 'worker-1', [
         [0, 'Current'],
-        [bad, 'InProgress'],
-        [bad + 5, 'Current'],
-        [bad + 6, 'gone'],
+        [faultMinute, 'InProgress'],
+        [faultMinute + 5, 'Current'],
+        [faultMinute + 6, 'gone'],
       ]),
   },
   ApplicationLeaderChurn: {
-    fires: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, turn) => takeover(at, turn % 2 ? 'a' : 'b'))),
+    fires: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, index) => takeover(at, index % 2 ? 'a' : 'b'))),
     at: ['warning 34'],
-    silent: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, turn) => switchover(at, turn % 2 ? 'a' : 'b'))),
+    silent: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, index) => switchover(at, index % 2 ? 'a' : 'b'))),
   },
   ApplicationFailover: {
     fires: () => patroni(takeover(30.1, 'b')),
@@ -437,7 +442,7 @@ const cases: Readonly<Record<string, Case>> = {
   ConfigurationChanged: {
     fires: (r) =>
       r.record.rows.push(
-        changeRow('/registry/configmaps/kube-system/coredns', 1, { ...kubeSystem, atMs: atMinute(bad + 0.4) }),
+        changeRow('/registry/configmaps/kube-system/coredns', 1, { ...kubeSystem, atMs: atMinute(faultMinute + 0.4) }),
       ),
     at: ['info 31'],
     silent: (r) =>
@@ -445,23 +450,23 @@ const cases: Readonly<Record<string, Case>> = {
         changeRow('/registry/configmaps/default/x', 1, {
           ...kubeSystem,
           namespace: 'default',
-          atMs: atMinute(bad + 0.4),
+          atMs: atMinute(faultMinute + 0.4),
         }),
         // A ConfigMap that the API server maintains itself.
         changeRow('/registry/configmaps/kube-system/extension-apiserver-authentication', 2, {
           ...kubeSystem,
           manager: 'kube-apiserver',
-          atMs: atMinute(bad + 0.4),
+          atMs: atMinute(faultMinute + 0.4),
         }),
         changeRow('/registry/configmaps/kube-system/x', 2, {
           ...kubeSystem,
           significance: 'heartbeat',
-          atMs: atMinute(bad + 0.5),
+          atMs: atMinute(faultMinute + 0.5),
         }),
       ),
   },
   SecretNotRotated: {
-    fires: (r) => secret(r, start - 365 * 86_400_000 + bad * 60_000, 'database'),
+    fires: (r) => secret(r, start - 365 * 86_400_000 + faultMinute * 60_000, 'database'),
     at: ['info 91'],
     silent: (r) => {
       secret(r, start - 300 * 86_400_000, 'database')
@@ -471,12 +476,15 @@ const cases: Readonly<Record<string, Case>> = {
   WriteOutsideApiserver: {
     fires: (r) =>
       r.record.rows.push(
-        changeRow('/registry/pods/default/p', 1, { summary: `${outsideWords}: image`, atMs: atMinute(bad + 0.4) }),
+        changeRow('/registry/pods/default/p', 1, {
+          summary: `${outsideWords}: image`,
+          atMs: atMinute(faultMinute + 0.4),
+        }),
       ),
     at: ['warning 31'],
     silent: (r) =>
       r.record.rows.push(
-        changeRow('/registry/pods/default/p', 1, { summary: 'image changed', atMs: atMinute(bad + 0.4) }),
+        changeRow('/registry/pods/default/p', 1, { summary: 'image changed', atMs: atMinute(faultMinute + 0.4) }),
       ),
   },
   RBACWidened: {
@@ -490,14 +498,14 @@ const cases: Readonly<Record<string, Case>> = {
   },
 }
 
-function deletion(r: AlertRecord, goneAt: number | null) {
+function deletion(r: FakeHistory, goneAt: number | null) {
   const key = '/registry/persistentvolumeclaims/default/data'
-  r.record.rows.push(changeRow(key, 1, { op: 'update', summary: 'deletion requested', atMs: atMinute(bad) }))
+  r.record.rows.push(changeRow(key, 1, { op: 'update', summary: 'deletion requested', atMs: atMinute(faultMinute) }))
   if (goneAt !== null) r.record.rows.push(changeRow(key, 2, { op: 'delete', atMs: atMinute(goneAt) }))
 }
 
 /** Writes a Deployment once a minute, alternating between the managers and between two replica counts. */
-function replicas(r: AlertRecord, managers: readonly string[], name = 'api') {
+function replicas(r: FakeHistory, managers: readonly string[], name = 'api') {
   const of = { resource: 'deployments', namespace: 'default', name, op: 'update' } as const
   for (let i = 0; i <= 12; i++) {
     const object = {
@@ -509,7 +517,12 @@ function replicas(r: AlertRecord, managers: readonly string[], name = 'api') {
     const manager = managers[i % managers.length] ?? null
     const value = Buffer.from(JSON.stringify(object))
     r.record.rows.push(
-      changeRow(`/registry/deployments/default/${name}`, i + 1, { ...of, manager, value, atMs: atMinute(bad + i) }),
+      changeRow(`/registry/deployments/default/${name}`, i + 1, {
+        ...of,
+        manager,
+        value,
+        atMs: atMinute(faultMinute + i),
+      }),
     )
   }
 }
@@ -518,7 +531,7 @@ const peer = { ...memberLabels('a'), to: 'b' }
 const endpoint = { ...memberLabels('a'), endpoint: 'etcd-a:2379' }
 const grpcTimes = (type: string) => ({ ...memberLabels('a'), grpc_service: 's', grpc_method: 'Range', grpc_type: type })
 
-function written(record: AlertRecord, bytes: Record<string, number>) {
+function writeActivity(record: FakeHistory, bytes: Record<string, number>) {
   const points = Array.from({ length: 121 * 6 }, (_, at) => start + at * 10_000)
   record.record.activity = {
     series: Object.entries(bytes).map(([label, each]) => ({
@@ -529,7 +542,7 @@ function written(record: AlertRecord, bytes: Record<string, number>) {
   }
 }
 
-function gap(record: AlertRecord, minutes: number, beforeRecord: number | null = null) {
+function gap(record: FakeHistory, minutes: number, beforeRecord: number | null = null) {
   const times = { beforeMs: null, afterMs: null }
   record.record.clusters = [
     clusterRow({
@@ -550,21 +563,21 @@ function gap(record: AlertRecord, minutes: number, beforeRecord: number | null =
   ]
 }
 
-function secret(record: AlertRecord, atMs: number, name: string) {
+function secret(record: FakeHistory, atMs: number, name: string) {
   const revision = record.record.rows.length + 1
   const of = { resource: 'secrets', namespace: 'default', name, op: 'create' as const, atMs }
   record.record.rows.push(changeRow(`/registry/secrets/default/${name}`, revision, of))
 }
 
 /** With `noPendingPeriod`, the rule fires as soon as its condition is true. */
-async function firingsOf(name: string, fill: (record: AlertRecord) => void, pending = false) {
+async function firingsOf(name: string, fill: (record: FakeHistory) => void, noPendingPeriod = false) {
   const found = builtInRules.find((one) => one.name === name)
   if (found === undefined) throw new Error(`no rule ${name}`)
   const thresholds = found.thresholds.map((threshold) => ({ ...threshold, forMs: 0 }))
-  const rule = pending ? { ...found, thresholds } : found
-  const record = new AlertRecord()
+  const rule = noPendingPeriod ? { ...found, thresholds } : found
+  const record = new FakeHistory()
   const recorded = await fill(record)
-  const answer = await backtest({
+  const result = await backtest({
     reader: recorded?.scope?.reader ?? record.reader(),
     cluster: recorded?.cluster ?? cluster,
     rule,
@@ -575,7 +588,7 @@ async function firingsOf(name: string, fill: (record: AlertRecord) => void, pend
     thresholds: [],
     elapsedMs: () => performance.now(),
   })
-  return answer.firings.map((firing) => `${firing.severity} ${minuteOf(firing.from)}`)
+  return result.firings.map((firing) => `${firing.severity} ${minuteOf(firing.from)}`)
 }
 
 describe('built-in rules', () => {
@@ -598,12 +611,12 @@ describe('built-in rules', () => {
   })
 
   test.each([0, 1, null])('the watchdog fires once while the source reports %s', async (value) => {
-    const fill = (r: AlertRecord) => r.gauge('etcdscope_source_reachable', {}, () => value)
+    const fill = (r: FakeHistory) => r.gauge('etcdscope_source_reachable', {}, () => value)
     expect(await firingsOf('etcdscopeWatchdog', fill)).toEqual([expect.stringMatching(/^info /)])
   })
 
   test('etcdscopeSourceUnreachable fires when the collector stops reporting', async () => {
-    const fill = (r: AlertRecord) => r.gauge('etcdscope_source_reachable', {}, (m) => (m < bad ? 1 : null))
+    const fill = (r: FakeHistory) => r.gauge('etcdscope_source_reachable', {}, (m) => (m < faultMinute ? 1 : null))
     // The last sample is at 29:45. The collector counts as down three intervals later.
     expect(await firingsOf('etcdscopeSourceUnreachable', fill)).toEqual(['critical 33'])
   })
@@ -615,15 +628,17 @@ describe('built-in rules', () => {
   ])('a method whose $calls calls in 5 minutes all fail gives the firings $firings', async ({ calls, firings }) => {
     // This is how etcd counts a HashKV request that it denies to a non-root user.
     const labels = { ...grpc('Unknown'), grpc_service: 'etcdserverpb.Maintenance', grpc_method: 'HashKV' }
-    const refused = (r: AlertRecord) =>
-      r.counter('grpc_server_handled_total', labels, (m) => (m === bad + 0.5 ? calls / 15 : 0))
-    expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', refused, true)).toEqual(firings)
+    const denied = (r: FakeHistory) =>
+      r.counter('grpc_server_handled_total', labels, (m) => (m === faultMinute + 0.5 ? calls / 15 : 0))
+    expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', denied, true)).toEqual(firings)
   })
 
   test('one burst of failed requests on a quiet cluster does not page', async () => {
-    const fill = (r: AlertRecord) => {
+    const fill = (r: FakeHistory) => {
       r.counter('grpc_server_handled_total', grpc('OK'), always(0.07))
-      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m >= bad && m <= bad + 0.5 ? 0.2 : 0))
+      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) =>
+        m >= faultMinute && m <= faultMinute + 0.5 ? 0.2 : 0,
+      )
     }
     expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', fill)).toEqual([])
   })
@@ -633,9 +648,9 @@ describe('built-in rules', () => {
     { role: 'learner', fires: false },
     { role: 'removed member', fires: false },
   ])('a lagging $role without a leader fires alerts: $fires', async ({ role, fires }) => {
-    const fill = (r: AlertRecord) => {
+    const fill = (r: FakeHistory) => {
       const ofC = (metric: string, value: (m: number) => number) =>
-        r.gauge(metric, memberLabels('c'), (m) => (role === 'removed member' && m > bad ? null : value(m)))
+        r.gauge(metric, memberLabels('c'), (m) => (role === 'removed member' && m > faultMinute ? null : value(m)))
       r.gauge('etcdscope_members', {}, always(2)).gauge('etcdscope_member_voting', memberLabels('a'), always(1))
       ofC('etcdscope_member_voting', always(Number(role !== 'learner')))
       ofC('etcd_server_is_learner', always(Number(role === 'learner')))
@@ -647,7 +662,7 @@ describe('built-in rules', () => {
   })
 
   test('etcdAlarm fires for a cluster-wide alarm without a member', async () => {
-    const corrupt = (r: AlertRecord) => r.gauge('etcdscope_alarm', { member_id: '0', type: 'CORRUPT' }, from(1, 0))
+    const corrupt = (r: FakeHistory) => r.gauge('etcdscope_alarm', { member_id: '0', type: 'CORRUPT' }, from(1, 0))
     expect(await firingsOf('etcdAlarm', corrupt)).toEqual(['critical 30'])
   })
 
@@ -659,12 +674,12 @@ describe('built-in rules', () => {
   )
 
   test('etcdQuotaFullSoon uses only the growth since the last defragmentation', async () => {
-    const size = (m: number) => (m < bad ? 7 * gib : gib + ((m - bad) * gib) / 20)
+    const size = (m: number) => (m < faultMinute ? 7 * gib : gib + ((m - faultMinute) * gib) / 20)
     expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 60', 'warning 80'])
   })
 
   test('a crash-looping leader counts as churn, although a restart explains each change', async () => {
-    const fires = (r: AlertRecord) => {
+    const fires = (r: FakeHistory) => {
       const restarts = [30.3, 32.3, 34.3, 36.3]
       const value = (m: number) => {
         const last = restarts.findLast((at) => m > at)
@@ -684,12 +699,12 @@ describe('built-in rules', () => {
   ] as const)(
     'four leader changes by %s during restarts fire only if they are unplanned',
     async (transition, upstream, churn) => {
-      const fill = (r: AlertRecord) => {
+      const fill = (r: FakeHistory) => {
         cases.etcdHighNumberOfLeaderChanges?.fires(r)
         r.gauge('etcdscope_members', {}, always(3))
-        lives(r, { a: bad + 0.3, b: bad + 0.5, c: bad + 0.7 })
+        processStarts(r, { a: faultMinute + 0.3, b: faultMinute + 0.5, c: faultMinute + 0.7 })
         for (const [at, member] of [...members, 'a'].entries()) {
-          r.leaderChange(bad + 0.2 * (at + 1), {
+          r.leaderChange(faultMinute + 0.2 * (at + 1), {
             fromMemberId: `id-${member}`,
             transition,
             planned: transition !== 'crash',
@@ -702,12 +717,12 @@ describe('built-in rules', () => {
   )
 
   test('a leader change is unplanned if the frozen leader returns without a restart', async () => {
-    const fires = (r: AlertRecord) => {
-      const process = (m: number) => (m >= bad && m < bad + 2 ? null : start / 1000 - 86_400)
+    const fires = (r: FakeHistory) => {
+      const process = (m: number) => (m >= faultMinute && m < faultMinute + 2 ? null : start / 1000 - 86_400)
       r.gauge('process_start_time_seconds', memberLabels('a'), process)
       r.gauge('etcdscope_raft_term', memberLabels('b'), always(2))
-      up(r, { a: during(0, 1, bad + 2) })
-      r.leaderChange(bad + 0.2)
+      up(r, { a: during(0, 1, faultMinute + 2) })
+      r.leaderChange(faultMinute + 0.2)
     }
     // While the member is down, it could be restarting. At minute 32 it responds with its old start time.
     expect(await firingsOf('etcdUnplannedLeaderChange', fires)).toEqual(['info 32'])

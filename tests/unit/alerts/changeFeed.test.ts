@@ -5,7 +5,7 @@ import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fa
 
 it('counts changes with future timestamps immediately, and expires them after the window', async () => {
   const record = { ...emptyRecord(), clusters: [clusterRow()], rows: [changeRow('a', 10), changeRow('a', 11)] }
-  const tally = new ChangeTally({ means: () => true, groupOf: () => ({}), windowMs: 5_000, zero: true })
+  const tally = new ChangeTally({ matches: () => true, groupOf: () => ({}), windowMs: 5_000, zeroIfEmpty: true })
   const feed = new ChangeFeed(fakeReader(record), { id: 1, name: 'prod' }, [{ tally, windowMs: 5_000 }], {
     resources: null,
   })

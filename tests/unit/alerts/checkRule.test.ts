@@ -22,7 +22,7 @@ function rule(overrides: Partial<AlertRuleInput> = {}): AlertRuleInput {
   })
 }
 
-function faultOf(of: AlertRuleInput, recorded: ReadonlySet<string> = new Set()): string | null {
+function invalidFieldOf(of: AlertRuleInput, recorded: ReadonlySet<string> = new Set()): string | null {
   try {
     checkRule(of, recorded)
     return null
@@ -125,7 +125,7 @@ describe('an invalid rule', () => {
       'measure.windowMs',
     ],
   ])('is rejected with the invalid field: %s', (_, overrides, field) => {
-    expect(faultOf({ ...rule(), ...overrides })).toBe(field)
+    expect(invalidFieldOf({ ...rule(), ...overrides })).toBe(field)
   })
 
   test.each<[string, object]>([
@@ -157,12 +157,12 @@ describe('a valid rule', () => {
       { measure: metric({ metric: 'etcd_disk_wal_fsync_duration_seconds', agg: 'p99', by: ['member'] }) },
     ],
   ])('is accepted: %s', (_, overrides) => {
-    expect(faultOf(rule(overrides))).toBeNull()
+    expect(invalidFieldOf(rule(overrides))).toBeNull()
   })
 
   test('may use a recorded metric that is not in the catalogue', () => {
     const of = rule({ measure: metric({ metric: 'my_own_gauge' }) })
-    expect(faultOf(of)).toBe('measure.metric')
-    expect(faultOf(of, new Set(['my_own_gauge']))).toBeNull()
+    expect(invalidFieldOf(of)).toBe('measure.metric')
+    expect(invalidFieldOf(of, new Set(['my_own_gauge']))).toBeNull()
   })
 })

@@ -15,7 +15,7 @@ function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second):
   return { nowMs, memo: new Map(), series: () => [series], changes: () => [], state: () => [] }
 }
 
-const of = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
+const valuesOf = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
 
 describe('the states of a collector that stops reporting', () => {
   it.each([
@@ -24,17 +24,17 @@ describe('the states of a collector that stops reporting', () => {
     ['16 s old', 16 * second, [18], [0]],
     ['an hour old', 3_600 * second, [3_602], [0]],
     ['older than the lookback', 7 * 3_600 * second, [], []],
-  ])('have the expected values when the last sample is %s', (_what, silentMs, lag, reachable) => {
-    expect(of(recordingLag, viewAt(lastMs + silentMs, [0, 1, 2]))).toEqual(lag)
-    expect(of(sourceReachable, viewAt(lastMs + silentMs, [1, 1, 1]))).toEqual(reachable)
+  ])('have the expected values when the last sample is %s', (_what, ageMs, lag, reachable) => {
+    expect(valuesOf(recordingLag, viewAt(lastMs + ageMs, [0, 1, 2]))).toEqual(lag)
+    expect(valuesOf(sourceReachable, viewAt(lastMs + ageMs, [1, 1, 1]))).toEqual(reachable)
   })
 
   it("allow three intervals if the collector's interval is long", () => {
-    expect(of(recordingLag, viewAt(lastMs + 170 * second, [0, 0], 60 * second))).toEqual([0])
-    expect(of(recordingLag, viewAt(lastMs + 181 * second, [0, 0], 60 * second))).toEqual([181])
+    expect(valuesOf(recordingLag, viewAt(lastMs + 170 * second, [0, 0], 60 * second))).toEqual([0])
+    expect(valuesOf(recordingLag, viewAt(lastMs + 181 * second, [0, 0], 60 * second))).toEqual([181])
   })
 
   it('have no value, instead of zero, if the collector never reported', () => {
-    expect(of(recordingLag, viewAt(lastMs, []))).toEqual([])
+    expect(valuesOf(recordingLag, viewAt(lastMs, []))).toEqual([])
   })
 })

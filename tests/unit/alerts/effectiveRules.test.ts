@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { rememberedState } from '@/lib/alerts/engine/outcome'
+import { restoreRuleState } from '@/lib/alerts/engine/outcome'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import type { AlertInput, AlertRuleRow } from '@/lib/store'
 import { rule } from './engineHarness'
@@ -12,7 +12,7 @@ const row = (source: AlertRuleRow['source'], name: string, given: Record<string,
   document: rule({ name, thresholds: [{ severity: 'info', value: 7 }], ...given }),
   updatedMs: 5,
 })
-const of = (rows: AlertRuleRow[]) =>
+const summarize = (rows: AlertRuleRow[]) =>
   effectiveRules(builtins, rows).map((one) => [
     one.rule.name,
     one.source,
@@ -52,7 +52,7 @@ describe('effectiveRules', () => {
     ],
     ['ignores an edit of a built-in rule that no longer exists', [row('builtin', 'Gone')], [a, b]],
   ])('%s', (_what, rows, expected) => {
-    expect(of(rows)).toEqual(expected)
+    expect(summarize(rows)).toEqual(expected)
   })
 })
 
@@ -70,10 +70,10 @@ describe('restoreRuleState', () => {
     firedMs: 5,
     supersededBy: null,
   }
-  const alert = (remembered: unknown, evaluatedMs: number) => ({ state: remembered, evaluatedMs }) as AlertInput
+  const alert = (stored: unknown, evaluatedMs: number) => ({ state: stored, evaluatedMs }) as AlertInput
 
   it('restores the stored states with the latest evaluation time', () => {
-    expect(rememberedState([alert(state, 10), alert(state, 12)])).toMatchObject({
+    expect(restoreRuleState([alert(state, 10), alert(state, 12)])).toMatchObject({
       evaluatedMs: 12,
       alerts: [state, state],
     })
@@ -81,8 +81,8 @@ describe('restoreRuleState', () => {
 
   it.each([null, 7, {}, { ...state, heldMs: 'long' }, { ...state, phase: 'over' }, { ...state, labels: null }])(
     'discards the incompatible state %j',
-    (remembered) => {
-      expect(rememberedState([alert(remembered, 10)])).toBeNull()
+    (stored) => {
+      expect(restoreRuleState([alert(stored, 10)])).toBeNull()
     },
   )
 })

@@ -16,12 +16,12 @@ describe('the engine', () => {
     h.start()
     h.measured = down
     await h.clock.advance(intervalMs)
-    expect(await h.steps()).toEqual(['pending a'])
+    expect(await h.transitions()).toEqual(['pending a'])
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a'])
     h.measured = up
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
     expect(await h.record.reader.alerts({}, { limit: 10, after: null })).toMatchObject([
       { phase: 'resolved', rule: 'Unreachable', ruleId: 'builtin-Unreachable', peak: 0 },
     ])
@@ -58,15 +58,15 @@ describe('the engine', () => {
     const first = h.start()
     h.measured = down
     await h.clock.advance(ranMs)
-    expect(await h.steps()).toEqual(before)
+    expect(await h.transitions()).toEqual(before)
     await first.end()
     h.start({ owner: 'two' })
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a'])
     const [alert] = await h.record.reader.alerts({}, { limit: 10, after: null })
-    const heldMs = (alert?.startsMs ?? 0) - (alert?.activeMs ?? 0)
-    expect(heldMs).toBeGreaterThanOrEqual(10_000)
-    expect(heldMs).toBeLessThanOrEqual(20_000)
+    const pendingMs = (alert?.startsMs ?? 0) - (alert?.activeMs ?? 0)
+    expect(pendingMs).toBeGreaterThanOrEqual(10_000)
+    expect(pendingMs).toBeLessThanOrEqual(20_000)
   })
 
   it('replaces a dead engine after its lease expires, without duplicate transitions', async () => {
@@ -82,7 +82,7 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
     h.measured = up
     await h.clock.advance(10_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 
   it('replaces an engine immediately if its process is known to have exited', async () => {
@@ -94,7 +94,7 @@ describe('the engine', () => {
     h.measured = down
     h.start({ owner: 'two' })
     await h.clock.advance(100)
-    expect(await h.steps()).toEqual(['pending a'])
+    expect(await h.transitions()).toEqual(['pending a'])
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
   })
 
@@ -105,8 +105,8 @@ describe('the engine', () => {
     const second = h.start({ owner: 'two' })
     h.measured = down
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a'])
-    expect(second.told).toEqual(['another process is sending notifications, standing by'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a'])
+    expect(second.logged).toEqual(['another process is sending notifications, standing by'])
     await first.end()
     await h.clock.advance(5_000)
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
@@ -121,7 +121,7 @@ describe('the engine', () => {
     await h.clock.advance(20_000)
     const open = await h.store.openAlerts()
     expect(open.map(({ cluster, phase }) => `${cluster.name} ${phase}`).sort()).toEqual(['lab firing', 'prod firing'])
-    expect(await h.steps()).toEqual(['pending a', 'pending a', 'firing a', 'firing a'])
+    expect(await h.transitions()).toEqual(['pending a', 'pending a', 'firing a', 'firing a'])
   })
 
   it('writes nothing after losing its lease', async () => {
@@ -133,8 +133,8 @@ describe('the engine', () => {
     db.close()
     h.measured = down
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual([])
-    expect(first.told).toEqual([])
+    expect(await h.transitions()).toEqual([])
+    expect(first.logged).toEqual([])
   })
 
   it('repeats a cycle whose write failed, stores each transition once and logs the failure once', async () => {
@@ -148,8 +148,8 @@ describe('the engine', () => {
     const engine = h.start({ store: failing })
     h.measured = down
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a'])
-    expect(engine.told).toEqual(['The disk is full.', 'resolved: The disk is full.'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a'])
+    expect(engine.logged).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
   it('evaluates the other clusters when one cannot be read, and reports the error', async () => {
@@ -160,7 +160,7 @@ describe('the engine', () => {
     await h.clock.advance(20_000)
     const alerts = await h.record.reader.alerts({}, { limit: 10, after: null })
     expect(alerts.map(({ cluster, phase }) => [cluster.name, phase])).toEqual([['prod', 'firing']])
-    expect(engine.told).toContain('cannot evaluate key change rules: lab cannot be read')
+    expect(engine.logged).toContain('cannot evaluate key change rules: lab cannot be read')
     expect((await h.record.reader.alertEngine()).error).toBe('lab cannot be read')
   })
 
@@ -168,8 +168,8 @@ describe('the engine', () => {
     const h = await engineHarness()
     h.start()
     await h.clock.advance(6 * intervalMs)
-    expect(h.rounds.measures).toBeGreaterThanOrEqual(6)
-    expect(h.rounds.measures).toBeLessThanOrEqual(8)
+    expect(h.evaluations.measures).toBeGreaterThanOrEqual(6)
+    expect(h.evaluations.measures).toBeLessThanOrEqual(8)
   })
 
   it('evaluates only the change rules, within 50 ms of a change', async () => {
@@ -182,12 +182,12 @@ describe('the engine', () => {
     })
     h.start({ builtins: [rule(), onChange] })
     await h.clock.advance(1_000)
-    const measuredBefore = h.rounds.measures
+    const measuredBefore = h.evaluations.measures
     h.changed = [{ labels: {}, value: 1 }]
     await h.record.append([change({ revision: 5n })])
     await h.clock.advance(50)
-    expect(await h.steps()).toEqual(['firing'])
-    expect(h.rounds.measures).toBe(measuredBefore)
+    expect(await h.transitions()).toEqual(['firing'])
+    expect(h.evaluations.measures).toBe(measuredBefore)
   })
 })
 
@@ -200,7 +200,7 @@ describe('rule changes at run time', () => {
     const document = rule({ name: 'Mine', thresholds: [{ severity: 'warning', value: 0 }] })
     await h.operator.saveAlertRule({ id: 'r1', name: 'Mine', source: 'database', document })
     await h.clock.advance(300)
-    expect(await h.steps()).toEqual(['firing a'])
+    expect(await h.transitions()).toEqual(['firing a'])
     await h.operator.saveAlertRule({
       id: 'r1',
       name: 'Mine',
@@ -208,12 +208,12 @@ describe('rule changes at run time', () => {
       document: { ...document, thresholds: [{ severity: 'warning', value: 1, forMs: 0 }] },
     })
     await h.clock.advance(300)
-    expect(await h.steps()).toEqual(['firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['firing a', 'resolved a'])
     h.measured = up
     await h.clock.advance(2 * intervalMs)
     await h.operator.deleteAlertRule('r1')
     await h.clock.advance(300)
-    expect(await h.steps()).toEqual(['firing a', 'resolved a', 'firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['firing a', 'resolved a', 'firing a', 'resolved a'])
   })
 
   it('store configured rules, which replace built-in rules of the same name', async () => {
@@ -232,7 +232,7 @@ describe('rule changes at run time', () => {
     h.start({ builtins: [rule({ enabled: false }), rule({ name: 'Other', clusters: ['elsewhere'] })] })
     h.measured = down
     await h.clock.advance(20_000)
-    expect(await h.steps()).toEqual([])
+    expect(await h.transitions()).toEqual([])
   })
 
   it('report an evaluation error, keep the alerts open and recover afterwards', async () => {
@@ -242,13 +242,13 @@ describe('rule changes at run time', () => {
     await h.clock.advance(20_000)
     h.measured = new Error('no such state')
     await h.clock.advance(20_000)
-    const [fault] = await h.record.reader.ruleFaults()
-    expect(fault).toMatchObject({ ruleId: 'builtin-Unreachable', error: 'no such state' })
-    expect(await h.steps()).toEqual(['pending a', 'firing a'])
+    const [failure] = await h.record.reader.ruleFaults()
+    expect(failure).toMatchObject({ ruleId: 'builtin-Unreachable', error: 'no such state' })
+    expect(await h.transitions()).toEqual(['pending a', 'firing a'])
     h.measured = up
     await h.clock.advance(20_000)
     expect(await h.record.reader.ruleFaults()).toEqual([])
-    expect(await h.steps()).toEqual(['pending a', 'firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 })
 
@@ -261,6 +261,6 @@ describe('a cluster that is removed from the configuration', () => {
     await first.end()
     h.start({ owner: 'two', clusters: [] })
     await h.clock.advance(1_000)
-    expect(await h.steps()).toEqual(['pending a', 'firing a', 'resolved a'])
+    expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 })

@@ -20,16 +20,16 @@ export interface EngineHarness {
   /** The clusters whose data cannot be read. */
   readonly broken: Set<string>
   /** The number of evaluations so far, per rule group. */
-  readonly rounds: { events: number; measures: number }
+  readonly evaluations: { events: number; measures: number }
   /** Starts another engine. `end` shuts it down cleanly, and `die` stops it without releasing its lease. */
   start(options?: StartOptions): RunningEngine
-  steps(): Promise<string[]>
+  transitions(): Promise<string[]>
 }
 
 export interface RunningEngine {
   end(): Promise<void>
   die(): Promise<void>
-  readonly told: string[]
+  readonly logged: string[]
 }
 
 interface StartOptions {
@@ -42,14 +42,14 @@ interface StartOptions {
 
 export const intervalMs = 5_000
 
-export function rule(given: Record<string, unknown> = {}): AlertRuleInput {
+export function rule(overrides: Record<string, unknown> = {}): AlertRuleInput {
   return alertRuleInput.parse({
     name: 'Unreachable',
     measure: { kind: 'state', state: 'source-reachable' },
     comparison: '==',
     thresholds: [{ severity: 'critical', value: 0, forMs: 10_000 }],
     annotations: { summary: '{{ labels.member }} of {{ cluster }} says {{ value }}' },
-    ...given,
+    ...overrides,
   })
 }
 
@@ -75,10 +75,10 @@ export async function engineHarness(): Promise<EngineHarness> {
     measured: [],
     changed: [],
     broken: new Set(),
-    rounds: { events: 0, measures: 0 },
+    evaluations: { events: 0, measures: 0 },
     start(options = {}) {
       const abort = new AbortController()
-      const told: string[] = []
+      const logged: string[] = []
       const used = options.store ?? store
       let dead = false
       const settings = { clusters: options.clusters ?? ['prod'], rules: options.settingsRules ?? [], intervalMs }
@@ -86,8 +86,8 @@ export async function engineHarness(): Promise<EngineHarness> {
         reader,
         // A dead engine cannot write anything, including the release of its lease.
         store: new Proxy(used, {
-          get: (target, verb: keyof AlertStore) =>
-            dead ? () => Promise.reject(new Error('dead')) : target[verb].bind(target),
+          get: (target, method: keyof AlertStore) =>
+            dead ? () => Promise.reject(new Error('dead')) : target[method].bind(target),
         }),
         clock,
         signal: abort.signal,
@@ -95,14 +95,14 @@ export async function engineHarness(): Promise<EngineHarness> {
         builtins: options.builtins ?? [rule()],
         settings: () => settings,
         openView: (cluster) => viewOf(harness, cluster.name),
-        log: (message) => told.push(message),
+        log: (message) => logged.push(message),
       })
       onTestFinished(async () => {
         abort.abort()
         await running.catch(() => {})
       })
       return {
-        told,
+        logged,
         async end() {
           abort.abort()
           await running
@@ -114,7 +114,7 @@ export async function engineHarness(): Promise<EngineHarness> {
         },
       }
     },
-    async steps() {
+    async transitions() {
       const all = await record.reader.alertStepsAfter(0, 1_000)
       return all.map(({ kind, alert }) => `${kind} ${Object.values(alert.labels).join(' ')}`.trim())
     },
@@ -124,18 +124,18 @@ export async function engineHarness(): Promise<EngineHarness> {
 
 function viewOf(harness: EngineHarness, cluster: string): ClusterView {
   return {
-    cover: () => {},
+    setDependencies: () => {},
     async at(nowMs) {
       if (harness.broken.has(cluster)) throw new Error(`${cluster} cannot be read`)
       return {
         nowMs,
         series: () => [],
         changes: () => {
-          harness.rounds.events++
+          harness.evaluations.events++
           return harness.changed
         },
         state: () => {
-          harness.rounds.measures++
+          harness.evaluations.measures++
           if (harness.measured instanceof Error) throw harness.measured
           return harness.measured
         },

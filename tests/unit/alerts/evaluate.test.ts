@@ -51,7 +51,7 @@ function viewOf(series: Record<string, readonly SampleSeries[]>): View {
   }
 }
 
-const told = (measured: readonly Measured[]) =>
+const format = (measured: readonly Measured[]) =>
   measured.map(
     ({ labels, value }) =>
       `${Object.entries(labels)
@@ -59,7 +59,7 @@ const told = (measured: readonly Measured[]) =>
         .join(',')} ${Number.isNaN(value) ? 'NaN' : Number(value.toPrecision(9))}`,
   )
 const run = (expression: AlertExpression, series: Record<string, readonly SampleSeries[]>) =>
-  told(evaluate(expression, viewOf(series)))
+  format(evaluate(expression, viewOf(series)))
 const latest = (metric: string, where: LabelMatcher[] = []): AlertExpression => ({ op: 'latest', metric, where })
 const number = (value: number): AlertExpression => ({ op: 'number', value })
 const windowOf = (fn: WindowFunction, seconds: number, aheadMs?: number): AlertExpression => ({
@@ -344,9 +344,9 @@ describe('vector operators', () => {
       return m
     }
     const view = { ...viewOf({}), series }
-    const ask = () => ({ op: 'aggregate' as const, fn: 'sum' as const, of: windowOf('max', 60) })
-    evaluate(ask(), view)
-    evaluate(ask(), view)
+    const newExpression = () => ({ op: 'aggregate' as const, fn: 'sum' as const, of: windowOf('max', 60) })
+    evaluate(newExpression(), view)
+    evaluate(newExpression(), view)
     expect(reads).toBe(1)
   })
 })

@@ -95,7 +95,7 @@ describe('the Prometheus rule file', () => {
 
   test('has one alert per severity with its pending period', () => {
     const fsync = rules.filter(({ alert }) => alert === 'etcdHighFsyncDurations')
-    expect(fsync.map(({ expr, for: hold, labels }) => [expr, hold, labels.severity])).toEqual([
+    expect(fsync.map(({ expr, for: pendingPeriod, labels }) => [expr, pendingPeriod, labels.severity])).toEqual([
       [
         `(histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{${job}}[5m]))) > 0.5`,
         '10m',
@@ -110,8 +110,8 @@ describe('the Prometheus rule file', () => {
   })
 
   test('lists every rule that it cannot export', () => {
-    const there = new Set(rules.map(({ alert }) => alert))
-    for (const { name } of builtInRules) expect(there.has(name) || file.includes(`#   ${name}: `)).toBe(true)
+    const exportedNames = new Set(rules.map(({ alert }) => alert))
+    for (const { name } of builtInRules) expect(exportedNames.has(name) || file.includes(`#   ${name}: `)).toBe(true)
   })
 
   test('translates placeholders to Prometheus templates', () => {
@@ -128,8 +128,8 @@ describe('the Prometheus rule file', () => {
     { id: 'bbb2', name: 'm2', clientUrls: ['http://10.0.0.2:2379'] },
     { id: 'ccc3', name: 'm3', clientUrls: ['http://10.0.0.3:2379'] },
   ]
-  const exported = (given: object) => {
-    const rule = { name: 'X', comparison: '>', thresholds: [{ severity: 'warning', value: 0.5 }], ...given }
+  const exported = (overrides: object) => {
+    const rule = { name: 'X', comparison: '>', thresholds: [{ severity: 'warning', value: 0.5 }], ...overrides }
     return ruleFileOf([alertRuleInput.parse(rule)], members)
   }
   const first = (text: string) => parse(text).groups[0].rules[0]
@@ -167,13 +167,13 @@ describe('the Prometheus rule file', () => {
 
   test('uses the etcd label names and inlines the labels of the rule', () => {
     const annotations = { summary: '{{ labels.to }} {{ labels.team }}' }
-    const given = { labels: { team: 'a {{ b }}' }, annotations }
-    const told = first(exported({ ...given, measure: metric({ metric: activePeers }) }))
-    expect(told.annotations.summary).toBe('{{ $labels.Remote }} a {{ "{{" }} b }}')
+    const overrides = { labels: { team: 'a {{ b }}' }, annotations }
+    const alert = first(exported({ ...overrides, measure: metric({ metric: activePeers }) }))
+    expect(alert.annotations.summary).toBe('{{ $labels.Remote }} a {{ "{{" }} b }}')
   })
 
   test('escapes braces in a runbook URL', () => {
-    const told = first(exported({ measure: metric({}), runbookUrl: 'https://x.example/{{rule}}' }))
-    expect(told.annotations.runbook_url).toBe('https://x.example/{{ "{{" }}rule}}')
+    const alert = first(exported({ measure: metric({}), runbookUrl: 'https://x.example/{{rule}}' }))
+    expect(alert.annotations.runbook_url).toBe('https://x.example/{{ "{{" }}rule}}')
   })
 })

@@ -5,7 +5,7 @@ import { durationText } from '@/lib/alerts/rules/durationText'
 import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { printMeasure } from '@/lib/alerts/rules/promql'
 import { unitOf } from '@/lib/alerts/rules/unitOf'
-import { stateMeanings, windowedStates, wordsOf } from '@/lib/alerts/rules/words'
+import { describeExpression, stateMeanings, windowedStates } from '@/lib/alerts/rules/words'
 import { alertState } from '@/lib/contract'
 
 const generated =
@@ -27,7 +27,7 @@ function ruleRow({ rule }: BuiltInRule): string[] {
   )
   const link = `[${rule.name}](../operations/runbooks.md#${rule.name.toLowerCase()})`
   const measure = expressionOf(rule.measure)
-  const derived = measure.op === 'state' ? `${wordsOf(measure)}<br>Exported as ` : ''
+  const derived = measure.op === 'state' ? `${describeExpression(measure)}<br>Exported as ` : ''
   return [link, promql ? `${derived}\`${text}\`` : text, thresholds.join('<br>'), rule.enabled ? 'enabled' : 'disabled']
 }
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { Measured } from '@/lib/alerts/evaluation/measured'
-import type { AlertStep, RuleState } from '@/lib/alerts/evaluation/ruleState'
-import { maxStepOf, type SteppedRule, step } from '@/lib/alerts/evaluation/step'
+import type { AlertTransition, RuleState } from '@/lib/alerts/evaluation/ruleState'
+import { advanceRuleState, maxStepOf, type RuleCondition } from '@/lib/alerts/evaluation/step'
 
 const minute = 60_000
 const start = Date.UTC(2026, 0, 5)
 const maxStepMs = maxStepOf(minute)
 
-function rule(overrides: Partial<SteppedRule> = {}): SteppedRule {
+function rule(overrides: Partial<RuleCondition> = {}): RuleCondition {
   return {
     comparison: '>',
     thresholds: [{ severity: 'warning', value: 10, forMs: 2 * minute }],
@@ -17,27 +17,27 @@ function rule(overrides: Partial<SteppedRule> = {}): SteppedRule {
 }
 
 /** One evaluation of a single series. The value is null if the series has no data. */
-type Look = readonly [atMs: number, value: number | null]
+type Evaluation = readonly [atMs: number, value: number | null]
 
-function run(of: SteppedRule, looks: readonly Look[], from: RuleState | null = null) {
+function run(condition: RuleCondition, evaluations: readonly Evaluation[], from: RuleState | null = null) {
   let state = from
   const seen: string[] = []
-  const all: AlertStep[] = []
-  for (const [atMs, value] of looks) {
+  const all: AlertTransition[] = []
+  for (const [atMs, value] of evaluations) {
     const measured: Measured[] = value === null ? [] : [{ labels: { member: 'a' }, value }]
-    const stepped = step(of, measured, state, start + atMs, { maxStepMs })
-    state = stepped.state
-    all.push(...stepped.steps)
-    seen.push(...stepped.steps.map((t) => `${(t.atMs - start) / minute} ${t.kind} ${t.alert.severity}`))
+    const update = advanceRuleState(condition, measured, state, start + atMs, { maxStepMs })
+    state = update.state
+    all.push(...update.steps)
+    seen.push(...update.steps.map((t) => `${(t.atMs - start) / minute} ${t.kind} ${t.alert.severity}`))
   }
   return { state, seen, all }
 }
 
 /** Builds one evaluation per minute. */
-const minutes = (...values: (number | null)[]): Look[] => values.map((value, at) => [at * minute, value])
+const minutes = (...values: (number | null)[]): Evaluation[] => values.map((value, at) => [at * minute, value])
 
 describe('the state machine of one alert', () => {
-  const table: readonly (readonly [string, SteppedRule, readonly Look[], readonly string[]])[] = [
+  const table: readonly (readonly [string, RuleCondition, readonly Evaluation[], readonly string[]])[] = [
     ['stays inactive while the condition does not hold', rule(), minutes(1, 10, 3), []],
     ['fires after the pending period', rule(), minutes(11, 12, 13, 14), ['0 pending warning', '2 firing warning']],
     [
@@ -165,8 +165,8 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '2 firing warning'],
     ],
   ]
-  test.each(table)('%s', (_, of, looks, expected) => {
-    expect(run(of, looks).seen).toEqual(expected)
+  test.each(table)('%s', (_, condition, evaluations, expected) => {
+    expect(run(condition, evaluations).seen).toEqual(expected)
   })
 })
 
@@ -223,8 +223,8 @@ describe('the rule state', () => {
 
   test('tracks each series separately by its labels', () => {
     const one = (member: string): Measured => ({ labels: { member }, value: 11 })
-    const first = step(rule(), [one('a'), one('b')], null, start, { maxStepMs })
-    const second = step(rule(), [one('b'), one('c')], first.state, start + minute, { maxStepMs })
+    const first = advanceRuleState(rule(), [one('a'), one('b')], null, start, { maxStepMs })
+    const second = advanceRuleState(rule(), [one('b'), one('c')], first.state, start + minute, { maxStepMs })
     expect(second.steps.map((t) => [t.kind, t.alert.labels.member])).toEqual([
       ['cancelled', 'a'],
       ['pending', 'c'],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { fillTemplate, unknownPlace, valueText } from '@/lib/alerts/rules/template'
+import { fillTemplate, unknownPlaceholder, valueText } from '@/lib/alerts/rules/template'
 
 const values = { plain: { value: '12 ms', cluster: 'prod' }, labels: { member: 'etcd-1', trick: '{{ value }}' } }
 
@@ -27,8 +27,8 @@ describe('a template', () => {
     ['{{ value }} {{ labels.any }}', null],
     ['{{ value }} {{ valeu }}', '{{ valeu }}'],
     ['{{ label.any }}', '{{ label.any }}'],
-  ])('reports the unknown placeholder of %s as %s', (text, written) => {
-    expect(unknownPlace(text, ['value', 'cluster'])).toBe(written)
+  ])('reports the unknown placeholder of %s as %s', (text, placeholder) => {
+    expect(unknownPlaceholder(text, ['value', 'cluster'])).toBe(placeholder)
   })
 
   it.each<[number | null, string, string]>([

@@ -36,8 +36,9 @@ it.each<[number, number | null, boolean, boolean]>([
 ])('at second %i: unconverged for %s s, rollout failed %s, node lost %s', async (second, seconds, failed, lost) => {
   const view = { nowMs: timeOf(second), series: () => [] }
   const range = { fromMs: timeOf(second), toMs: timeOf(second), windowMs: 0 }
-  for (const whole of [range, { fromMs: timeOf(0), toMs: timeOf(60), windowMs: 0 }]) {
-    const read = async (state: typeof nodeNotReady) => (await state.read(record.reader, record.cluster, whole))(view)
+  for (const readRange of [range, { fromMs: timeOf(0), toMs: timeOf(60), windowMs: 0 }]) {
+    const read = async (state: typeof nodeNotReady) =>
+      (await state.read(record.reader, record.cluster, readRange))(view)
     const strip = (found: Awaited<ReturnType<typeof read>>) =>
       found.map((one) => ({ labels: one.labels, value: one.value }))
     expect(strip(await read(workloadUnconvergedSeconds))).toEqual(seconds === null ? [] : [{ labels, value: seconds }])
@@ -63,27 +64,27 @@ it('counts an unready node in live mode even if a fast clock dated the change la
 })
 
 it('explains rejected StatefulSet pods with the message of an Event', async () => {
-  const refused = await openWorkloadRecord()
-  onTestFinished(() => refused.close())
-  const made = (kind: string, name: string, parts: object): Made =>
+  const rejected = await openWorkloadRecord()
+  onTestFinished(() => rejected.close())
+  const objectOf = (kind: string, name: string, parts: object): Made =>
     ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', uid: `uid-${name}` }, ...parts }) as Made
   const message = 'create Pod db-0 in StatefulSet db failed error: admission webhook "policy.example" denied it'
   const involvedObject = { kind: 'StatefulSet', namespace: 'shop', name: 'db' }
-  const event = made('Event', 'db.1', { reason: 'FailedCreate', message, lastTimestamp: isoOf(2), involvedObject })
-  await refused.append([
+  const event = objectOf('Event', 'db.1', { reason: 'FailedCreate', message, lastTimestamp: isoOf(2), involvedObject })
+  await rejected.append([
     change(
       1,
       'statefulsets',
-      made('StatefulSet', 'db', { apiVersion: 'apps/v1', spec: { replicas: 3 }, status: {} }),
+      objectOf('StatefulSet', 'db', { apiVersion: 'apps/v1', spec: { replicas: 3 }, status: {} }),
       'db',
       { op: 'create' },
     ),
     change(2, 'events', event, 'db.1', { op: 'create' }),
   ])
-  await refused.derive()
+  await rejected.derive()
   const nowMs = timeOf(10)
   const range = { fromMs: nowMs, toMs: nowMs, windowMs: 0, isNow: true }
   const view = { nowMs, series: () => [] }
-  const [found] = (await workloadUnconvergedSeconds.read(refused.reader, refused.cluster, range))(view)
+  const [found] = (await workloadUnconvergedSeconds.read(rejected.reader, rejected.cluster, range))(view)
   expect(found?.details?.message).toContain(message)
 })

@@ -8,13 +8,13 @@ import { openWriter } from '@/lib/store'
 import { sampleLevels } from '@/lib/store/sql/samples/rollups'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
-import { notifyWorld } from '../alerts/notify/notifyFixture'
+import { notifyFixture } from '../alerts/notify/notifyFixture'
 import { member } from '../ui/membersFixtures'
 import { ask } from './routes'
 
 /** Serves a database with a live cluster, an alert and a channel. Returns all metrics, with or without samples. */
 async function serveMetrics() {
-  const { reader, operator, databaseUrl, alert } = await notifyWorld()
+  const { reader, operator, databaseUrl, alert } = await notifyFixture()
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   onTestFinished(() => writer.close())
   const nowMs = Date.now()

@@ -16,7 +16,7 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 import { startHttpReceiver } from '../../support/httpReceiver'
 import { startSmtpSink } from '../../support/smtpSink'
-import { openChannel } from '../alerts/notify/notifyFixture'
+import { fakeChannel } from '../alerts/notify/notifyFixture'
 import { ask } from './routes'
 
 const gone = { isThere: false, object: null }
@@ -180,7 +180,7 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
     ]
     for (const target of targets) {
       const told = { key: 'k', externalUrl: 'https://scope.example', notification }
-      expect(await deliver(openChannel('c', { target }), told)).toMatchObject({ ok: true })
+      expect(await deliver(fakeChannel('c', { target }), told)).toMatchObject({ ok: true })
     }
     const sentTo = (kind: string) =>
       JSON.parse(receiver.requests.find(({ path }) => path.startsWith(`/${kind}`))?.body ?? 'null')

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
-import { selectorTest } from '@/lib/alerts/evaluation/changeTally'
+import { compileSelector } from '@/lib/alerts/evaluation/changeTally'
 import { readConfig } from '@/lib/config/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
@@ -59,7 +59,7 @@ it.each([
   const expected = selected.map((at) => rows[at])
   expect(await read({ resources: [resource] })).toEqual(expected)
   expect(await read({ notResources: [resource] })).toEqual(rows.filter((row) => !expected.includes(row)))
-  expect(rows.filter(selectorTest({ resources: [resource] }))).toEqual(expected)
+  expect(rows.filter(compileSelector({ resources: [resource] }))).toEqual(expected)
 })
 
 it('ignores update_time of APISIX in summaries, diffs and comparisons', async () => {

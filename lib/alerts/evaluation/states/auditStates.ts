@@ -6,7 +6,7 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, windowMs }) {
-    const range = { kind, fromMs: fromMs - windowMs, toMs: toMs + 1, limit: countedMost, before: null }
+    const range = { kind, fromMs: fromMs - windowMs, toMs: toMs + 1, limit: maxRequests, before: null }
     const found = await reader.notableRequests(cluster, range)
     return ({ nowMs }) => {
       const within = found.filter(({ atMs }) => atMs > nowMs - windowMs && atMs <= nowMs)
@@ -21,12 +21,12 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
 })
 
 /** Counting stops here, which is far above any useful threshold. */
-const countedMost = 10_000
+const maxRequests = 10_000
 
-type Found = Awaited<ReturnType<Parameters<RecordedState['read']>[0]['notableRequests']>>
+type Requests = Awaited<ReturnType<Parameters<RecordedState['read']>[0]['notableRequests']>>
 
-function groupedByUser(found: Found): Map<string, Found> {
-  const groups = new Map<string, Found>()
+function groupedByUser(found: Requests): Map<string, Requests> {
+  const groups = new Map<string, Requests>()
   for (const one of found) {
     const user = one.request.user || 'unknown'
     groups.set(user, [...(groups.get(user) ?? []), one])

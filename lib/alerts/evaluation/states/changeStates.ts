@@ -1,16 +1,16 @@
 import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
-import { widened } from '../changeInspection'
-import type { ChangedState } from './state'
+import { widenedAccess } from '../changeInspection'
+import type { ChangeCountState } from './state'
 
-export const outsideWrites: ChangedState = {
+export const outsideWrites: ChangeCountState = {
   kind: 'changes',
   // A write that bypasses the API server has no field manager.
   reads: { resources: [], orUnnamedWriter: true },
   tally: (_reader, _cluster, windowMs) => ({
-    means: ({ summary }) => summary?.startsWith(outsideWords) === true,
+    matches: ({ summary }) => summary?.startsWith(outsideWords) === true,
     groupOf: () => ({}),
     windowMs,
-    zero: true,
+    zeroIfEmpty: true,
   }),
 }
 
@@ -21,24 +21,24 @@ const kinds: Readonly<Record<string, string>> = {
   clusterrolebindings: 'ClusterRoleBinding',
 }
 
-export const rbacWidened: ChangedState = {
+export const rbacWidened: ChangeCountState = {
   kind: 'changes',
   reads: { resources: Object.keys(kinds) },
   tally: (reader, cluster, windowMs) => ({
     // Ignores the built-in roles, which the API server reconciles at every start.
-    means: ({ resource, op, significance, manager }) =>
+    matches: ({ resource, op, significance, manager }) =>
       resource !== null &&
       Object.hasOwn(kinds, resource) &&
       op !== 'delete' &&
       significance === 'spec' &&
       manager !== 'kube-apiserver',
-    inspect: widened(reader, cluster),
+    inspect: widenedAccess(reader, cluster),
     groupOf: ({ resource, namespace, name }) => ({
       kind: kinds[resource ?? ''] ?? '',
       ...(namespace === null ? {} : { namespace }),
       name: name ?? '',
     }),
     windowMs,
-    zero: false,
+    zeroIfEmpty: false,
   }),
 }

@@ -6,9 +6,9 @@ export const deletionHangsSeconds: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { toMs }) {
-    const asked = await askedDeletions(reader, cluster, toMs)
+    const deletions = await askedDeletions(reader, cluster, toMs)
     return ({ nowMs }) =>
-      asked
+      deletions
         .filter(({ row, goneMs }) => row.atMs <= nowMs && (goneMs === null || nowMs < goneMs))
         .map(({ row: { resource, namespace, name, atMs } }) => ({
           labels: { resource: resource ?? '', ...(namespace === null ? {} : { namespace }), name: name ?? '' },

@@ -1,25 +1,25 @@
 import { contestsWithin, turnsOf } from '@/lib/query/changes/fights'
 import type { RecordedState } from './state'
 
-const keptForMs = 60_000
-type Contests = Awaited<ReturnType<typeof contestsWithin>>['contests']
-const kept = new WeakMap<object, Map<string, { readonly atMs: number; readonly contests: Contests }>>()
+const cacheTtlMs = 60_000
+type Conflicts = Awaited<ReturnType<typeof contestsWithin>>['contests']
+const cache = new WeakMap<object, Map<string, { readonly atMs: number; readonly contests: Conflicts }>>()
 
 /** Counts how often a field returned to an earlier value within the window. */
-export const writersFight: RecordedState = {
+export const managerConflictState: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, windowMs, isNow }) {
-    const own = kept.get(reader) ?? new Map<string, { atMs: number; contests: Contests }>()
-    kept.set(reader, own)
+    const readerCache = cache.get(reader) ?? new Map<string, { atMs: number; contests: Conflicts }>()
+    cache.set(reader, readerCache)
     const id = `${cluster.id} ${windowMs}`
-    const known = own.get(id)
+    const cached = readerCache.get(id)
     // In live mode, a result up to a minute old is accurate enough.
-    const isFresh = isNow && known !== undefined && toMs >= known.atMs && toMs - known.atMs < keptForMs
+    const isFresh = isNow && cached !== undefined && toMs >= cached.atMs && toMs - cached.atMs < cacheTtlMs
     const contests = isFresh
-      ? known.contests
+      ? cached.contests
       : (await contestsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })).contests
-    if (!isFresh) own.set(id, { atMs: toMs, contests })
+    if (!isFresh) readerCache.set(id, { atMs: toMs, contests })
     return ({ nowMs }) =>
       contests.flatMap(({ resource, namespace, name, field, writes }) => {
         const found = turnsOf(writes, { fromMs: nowMs - windowMs, toMs: nowMs })

@@ -17,16 +17,16 @@ const stopLagMs = 15_000
 /** How long a change is not counted while the old leader has not been scraped again. */
 const unknownForMs = 30_000
 /** The longest usual scrape interval. The old leader may have exited at any time within it. */
-const scrapedApartMs = 60_000
+const maxScrapeIntervalMs = 60_000
 /** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
 const crashLoopMs = 3_600_000
 const crashLoopRestarts = 3
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
 
-export const leaderChanges = counted(() => true)
-export const unplannedLeaderChanges = counted((change, view) => !isExplained(change, view))
+export const leaderChanges = countState(() => true)
+export const unplannedLeaderChanges = countState((change, view) => !isExplained(change, view))
 
-function counted(counts: (change: LeaderChangeInput, view: StateView) => boolean): RecordedState {
+function countState(counts: (change: LeaderChangeInput, view: StateView) => boolean): RecordedState {
   return {
     kind: 'record',
     metrics: (windowMs) => ({
@@ -39,8 +39,8 @@ function counted(counts: (change: LeaderChangeInput, view: StateView) => boolean
       const rows = await reader.leaderChanges(cluster, fromMs - windowMs, toMs)
       return (view) => {
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
-        const own = rows.filter(({ atMs }) => within(atMs))
-        const found = [...own, ...seenInMetrics(view).filter(({ atMs }) => within(atMs))].filter((change) =>
+        const recorded = rows.filter(({ atMs }) => within(atMs))
+        const found = [...recorded, ...inferLeaderChanges(view).filter(({ atMs }) => within(atMs))].filter((change) =>
           counts(change, view),
         )
         return [{ labels: {}, value: found.length, ...detailsOf(found) }]
@@ -61,30 +61,30 @@ export function isExplained(change: LeaderChangeInput, view: StateView): boolean
   if (failures.has(change.transition)) return false
   const memberId = change.fromMemberId
   if (memberId === null) return false
-  const heldMs = change.atMs - change.leaderlessMs - clockSlackMs
-  const goneByMs = change.atMs + stopLagMs
+  const lastLedMs = change.atMs - change.leaderlessMs - clockSlackMs
+  const exitedByMs = change.atMs + stopLagMs
   const starts = rowsOf(view, processStart, memberId)
   if (restartsBefore(starts, view.nowMs) >= crashLoopRestarts) return false
   const ups = rowsOf(view, 'up', memberId)
-  const next = starts.find(({ value }) => value * 1000 >= heldMs)
+  const next = starts.find(({ value }) => value * 1000 >= lastLedMs)
   if (next !== undefined) {
-    const wasDown = ups.some(({ atMs, value }) => value === 0 && atMs >= heldMs && atMs <= goneByMs)
-    return wasDown || next.value * 1000 <= goneByMs
+    const wasDown = ups.some(({ atMs, value }) => value === 0 && atMs >= lastLedMs && atMs <= exitedByMs)
+    return wasDown || next.value * 1000 <= exitedByMs
   }
   // The same process was still running well after the change, so no restart explains it.
-  if (starts.some(({ atMs }) => atMs > goneByMs)) return false
+  if (starts.some(({ atMs }) => atMs > exitedByMs)) return false
   return view.nowMs - change.atMs < unknownForMs || ups.at(-1)?.value === 0
 }
 
 /** Counts the restarts within the last hour. The first process that was seen is not a restart. */
 function restartsBefore(starts: readonly { atMs: number; value: number }[], nowMs: number): number {
-  const lives: number[] = []
+  const startTimes: number[] = []
   for (const { value } of starts) {
     const startMs = value * 1000
     // The reported start time of one process can vary slightly.
-    if (!lives.some((one) => Math.abs(one - startMs) < clockSlackMs)) lives.push(startMs)
+    if (!startTimes.some((one) => Math.abs(one - startMs) < clockSlackMs)) startTimes.push(startMs)
   }
-  return lives.slice(1).filter((startMs) => startMs > nowMs - crashLoopMs).length
+  return startTimes.slice(1).filter((startMs) => startMs > nowMs - crashLoopMs).length
 }
 
 function rowsOf(view: StateView, metric: string, memberId: string): { atMs: number; value: number }[] {
@@ -99,32 +99,32 @@ function rowsOf(view: StateView, metric: string, memberId: string): { atMs: numb
  * Infers leader changes from `etcd_server_is_leader` for imported metrics, which have no Raft terms. This cannot
  * distinguish a requested transfer from an election, and misses a leader that is re-elected between two scrapes.
  */
-function seenInMetrics(view: StateView): LeaderChangeInput[] {
+function inferLeaderChanges(view: StateView): LeaderChangeInput[] {
   if (view.series('etcdscope_raft_term').some((series) => series.firstAfter(view.nowMs) > 0)) return []
-  const looks = view
+  const elections = view
     .series('etcd_server_is_leader')
     .flatMap((series) => electionsOf(series, view.nowMs))
     .sort((a, b) => a.atMs - b.atMs)
   const changes: LeaderChangeInput[] = []
-  let last: (typeof looks)[number] | null = null
-  for (const look of looks) {
+  let last: (typeof elections)[number] | null = null
+  for (const election of elections) {
     // A member that was already the leader in its first sample was not elected within the window.
-    if (last !== null && look.isFirst) continue
-    if (last !== null && look.memberId !== last.memberId) {
+    if (last !== null && election.isFirst) continue
+    if (last !== null && election.memberId !== last.memberId) {
       changes.push({
-        atMs: look.atMs,
+        atMs: election.atMs,
         term: 0n,
         fromMemberId: last.memberId,
         fromName: last.member,
-        toMemberId: look.memberId,
-        toName: look.member,
-        leaderlessMs: scrapedApartMs,
+        toMemberId: election.memberId,
+        toName: election.member,
+        leaderlessMs: maxScrapeIntervalMs,
         planned: false,
         elections: 1,
         revision: null,
       })
     }
-    last = look
+    last = election
   }
   return changes
 }
@@ -142,8 +142,8 @@ interface Election {
  */
 function electionsOf(series: SampleSeries, nowMs: number): Election[] {
   const { member_id: memberId = '', member = '' } = series.labels
-  return series.rows.slice(0, series.firstAfter(nowMs)).flatMap(({ atMs, value }, at, rows) => {
-    if (value !== 1 || rows[at - 1]?.value === 1) return []
-    return [{ atMs, memberId, member, isFirst: at === 0 }]
+  return series.rows.slice(0, series.firstAfter(nowMs)).flatMap(({ atMs, value }, index, rows) => {
+    if (value !== 1 || rows[index - 1]?.value === 1) return []
+    return [{ atMs, memberId, member, isFirst: index === 0 }]
   })
 }

@@ -25,18 +25,18 @@ export const quotaHoursLeft: RecordedState = {
   kind: 'record',
   metrics: () => ({ [sizeMetric]: fitWindowMs, [quotaMetric]: lookbackMs }),
   async read(reader, cluster, { fromMs, toMs }) {
-    const mainAt = await mainWriters(reader, cluster, fromMs, toMs)
+    const topPrefixAt = await topPrefixLookup(reader, cluster, fromMs, toMs)
     return (view) => {
       const hours = hoursLeft(view)
       if (hours === null) return []
-      const prefix = mainAt(view.nowMs)
+      const prefix = topPrefixAt(view.nowMs)
       return [{ labels: {}, value: hours, ...(prefix === null ? {} : { details: { prefix } }) }]
     }
   },
 }
 
 function hoursLeft(view: StateView): number | null {
-  let least: number | null = null
+  let minHours: number | null = null
   for (const sizes of view.series(sizeMetric)) {
     const quota = quotaOf(view, sizes.labels.member_id)
     if (quota === null) continue
@@ -50,9 +50,9 @@ function hoursLeft(view: StateView): number | null {
     const left = (quota - growth.lastBytes) / growth.bytesPerMs
     const hours = growth.lastBytes >= quota ? 0 : (growth.lastMs + left - view.nowMs) / hourMs
     if (growth.bytesPerMs <= 0 && growth.lastBytes < quota) continue
-    if (hours <= horizonHours && (least === null || hours < least)) least = Math.max(0, hours)
+    if (hours <= horizonHours && (minHours === null || hours < minHours)) minHours = Math.max(0, hours)
   }
-  return least
+  return minHours
 }
 
 function quotaOf(view: StateView, memberId: string | undefined): number | null {
@@ -65,7 +65,7 @@ function quotaOf(view: StateView, memberId: string | undefined): number | null {
 }
 
 /** Returns a lookup of the resource, or key prefix outside Kubernetes, with the most bytes written in the last hour. */
-async function mainWriters(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
+async function topPrefixLookup(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
   const { series } = await reader.activity(cluster, {
     metric: 'bytes',
     by: 'resource',
@@ -75,12 +75,12 @@ async function mainWriters(reader: RecordReader, cluster: ClusterRef, fromMs: nu
     top: 10,
   })
   return (nowMs: number): string | null => {
-    let most: { label: string; bytes: number } | null = null
+    let top: { label: string; bytes: number } | null = null
     for (const { label, points } of series) {
       if (label === null) continue
       const bytes = points.reduce((sum, [t, amount]) => (t > nowMs - writersMs && t <= nowMs ? sum + amount : sum), 0)
-      if (bytes > 0 && (most === null || bytes > most.bytes)) most = { label, bytes }
+      if (bytes > 0 && (top === null || bytes > top.bytes)) top = { label, bytes }
     }
-    return most?.label ?? null
+    return top?.label ?? null
   }
 }

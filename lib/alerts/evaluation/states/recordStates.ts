@@ -6,7 +6,7 @@ import type { RecordedState } from './state'
 
 /** The width of the buckets in which writes are counted. */
 const bucketMs = 10_000
-const managersShown = 25
+const maxManagers = 25
 
 /** Each field manager's share of the bytes written within the window. There is no value if nothing was written. */
 export const writerShare: RecordedState = {
@@ -15,7 +15,7 @@ export const writerShare: RecordedState = {
   async read(reader, cluster, { fromMs, toMs, windowMs }) {
     const query = { metric: 'bytes' as const, fromMs: fromMs - windowMs, toMs, stepMs: bucketMs }
     const [byManager, all] = await Promise.all([
-      reader.activity(cluster, { ...query, by: 'manager', top: managersShown }),
+      reader.activity(cluster, { ...query, by: 'manager', top: maxManagers }),
       reader.activity(cluster, { ...query, by: 'op', top: 3 }),
     ])
     const managers = byManager.series.flatMap(({ label, points }) =>
@@ -37,7 +37,7 @@ export const writerShare: RecordedState = {
 function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: number, toMs: number) => number {
   const sums = [0]
   for (const [, amount] of points) sums.push((sums.at(-1) ?? 0) + amount)
-  const placeOf = (atMs: number) => {
+  const indexOf = (atMs: number) => {
     let [low, high] = [0, points.length]
     while (low < high) {
       const middle = (low + high) >> 1
@@ -46,7 +46,7 @@ function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: nu
     }
     return low
   }
-  return (fromMs, toMs) => (sums[placeOf(toMs)] ?? 0) - (sums[placeOf(fromMs)] ?? 0)
+  return (fromMs, toMs) => (sums[indexOf(toMs)] ?? 0) - (sums[indexOf(fromMs)] ?? 0)
 }
 
 /** The number of revisions lost in gaps that were detected within the window. */

@@ -20,13 +20,13 @@ function newestOf(
       const found = new Map<string, Measured>()
       for (const series of view.series(metric)) {
         const newest = newestWithin(series, view.nowMs)
-        const told = newest === null ? null : value(newest, view.nowMs)
-        if (told === null) continue
-        const own = labelsOf(series, labels)
-        const known = found.get(labelsKey(own))
+        const mapped = newest === null ? null : value(newest, view.nowMs)
+        if (mapped === null) continue
+        const selected = labelsOf(series, labels)
+        const known = found.get(labelsKey(selected))
         // Several series can have the same labels, for example one endpoint in several scrapes. The lowest value wins.
-        if (known === undefined || told < known.value) {
-          found.set(labelsKey(own), { labels: own, value: told, details: series.labels })
+        if (known === undefined || mapped < known.value) {
+          found.set(labelsKey(selected), { labels: selected, value: mapped, details: series.labels })
         }
       }
       return [...found.values()]
@@ -39,13 +39,13 @@ export function newestWithin(series: SampleSeries, nowMs: number): number | null
   return newest === undefined || newest.atMs <= nowMs - lookbackMs ? null : newest.value
 }
 
-const kept = new WeakMap<SampleSeries, Readonly<Record<string, string>>>()
+const labelCache = new WeakMap<SampleSeries, Readonly<Record<string, string>>>()
 
 function labelsOf(series: SampleSeries, names: readonly string[]): Readonly<Record<string, string>> {
-  const known = kept.get(series)
+  const known = labelCache.get(series)
   if (known !== undefined) return known
   const labels = Object.fromEntries(names.flatMap((name) => (series.labels[name] ? [[name, series.labels[name]]] : [])))
-  kept.set(series, labels)
+  labelCache.set(series, labels)
   return labels
 }
 
@@ -53,7 +53,7 @@ const asIs = (value: number) => value
 const dayMs = 86_400_000
 
 /** Leaves out removed members, and learners, which are expected to lag while they catch up. */
-function ofVoters(state: SampledState): SampledState {
+function votersOnly(state: SampledState): SampledState {
   return {
     ...state,
     at: (view, windowMs) => {
@@ -63,7 +63,7 @@ function ofVoters(state: SampledState): SampledState {
   }
 }
 
-export const appliedLag = ofVoters(newestOf('etcdscope_raft_lag_entries', asIs, ['member']))
+export const appliedLag = votersOnly(newestOf('etcdscope_raft_lag_entries', asIs, ['member']))
 
 /** 1 for each active alarm. A cleared alarm is sampled as 0 and omitted. */
 const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['member', 'type'])
@@ -75,7 +75,7 @@ export const alarm: SampledState = {
       return { ...one, details: { ...one.details, raisedBy: one.labels.member ?? 'etcd' } }
     }),
 }
-export const hashDivergence = ofVoters(
+export const hashDivergence = votersOnly(
   newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']),
 )
 export const votingMembers = newestOf('etcdscope_members', asIs, [])
@@ -92,44 +92,41 @@ export const clusterIdMismatch: SampledState = {
 export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, [])
 
 /** A collector counts as down when it has written no sample for this long and for several of its intervals. */
-const silentAfterMs = 15_000
-const silentAfterIntervals = 3
+const downAfterMs = 15_000
+const downAfterIntervals = 3
 /** How far back to search for the last sample of a collector that is down. */
-const silenceReachMs = 6 * 3_600_000
+const downLookbackMs = 6 * 3_600_000
 
 /** Builds a state from a collector's own metric. While the collector is down, `whenDown` supplies the value. */
-function ofCollector(metric: string, silent: (last: number, silentMs: number) => number): SampledState {
+function collectorState(metric: string, whenDown: (last: number, ageMs: number) => number): SampledState {
   return {
     kind: 'samples',
-    metrics: () => ({ [metric]: silenceReachMs }),
+    metrics: () => ({ [metric]: downLookbackMs }),
     at: (view) =>
       view.series(metric).flatMap((series) => {
-        const place = series.firstAfter(view.nowMs) - 1
-        const [before, newest] = [series.rows[place - 1], series.rows[place]]
-        if (newest === undefined || newest.atMs <= view.nowMs - silenceReachMs) return []
-        const silentMs = view.nowMs - newest.atMs
-        const usualMs = before === undefined ? 0 : newest.atMs - before.atMs
-        const isSilent = silentMs > Math.max(silentAfterMs, silentAfterIntervals * usualMs)
-        return [{ labels: {}, value: isSilent ? silent(newest.value, silentMs) : newest.value }]
+        const index = series.firstAfter(view.nowMs) - 1
+        const [before, newest] = [series.rows[index - 1], series.rows[index]]
+        if (newest === undefined || newest.atMs <= view.nowMs - downLookbackMs) return []
+        const ageMs = view.nowMs - newest.atMs
+        const intervalMs = before === undefined ? 0 : newest.atMs - before.atMs
+        const isDown = ageMs > Math.max(downAfterMs, downAfterIntervals * intervalMs)
+        return [{ labels: {}, value: isDown ? whenDown(newest.value, ageMs) : newest.value }]
       }),
   }
 }
 
 /** The cluster counts as unreachable while the collector is down. */
-export const sourceReachable = ofCollector('etcdscope_source_reachable', () => 0)
+export const sourceReachable = collectorState('etcdscope_source_reachable', () => 0)
 /** Nothing is recorded while the collector is down, so the lag grows with the downtime. */
-const growingLag = ofCollector(
-  'etcdscope_recording_lag_seconds',
-  (lastSeconds, silentMs) => lastSeconds + silentMs / 1000,
-)
+const growingLag = collectorState('etcdscope_recording_lag_seconds', (lastSeconds, ageMs) => lastSeconds + ageMs / 1000)
 /** Has no value while the collector is running but reports no lag, which means that the lag is unknown. */
 export const recordingLag: SampledState = {
   kind: 'samples',
   metrics: (windowMs) => ({ ...growingLag.metrics(windowMs), ...sourceReachable.metrics(windowMs) }),
   at(view, windowMs) {
-    const lastWord = (metric: string) =>
+    const lastSampleMs = (metric: string) =>
       Math.max(0, ...view.series(metric).map((series) => series.rows[series.firstAfter(view.nowMs) - 1]?.atMs ?? 0))
-    const isKnown = lastWord('etcdscope_recording_lag_seconds') >= lastWord('etcdscope_source_reachable')
+    const isKnown = lastSampleMs('etcdscope_recording_lag_seconds') >= lastSampleMs('etcdscope_source_reachable')
     return isKnown ? growingLag.at(view, windowMs) : []
   },
 }

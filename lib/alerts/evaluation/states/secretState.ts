@@ -10,36 +10,36 @@ import type { RecordedState } from './state'
 const dayMs = 86_400_000
 const pageLimit = 1_000
 /** Only the oldest Secrets are reported. */
-const shownMost = 1_000
+const maxSecrets = 1_000
 /** Ages are measured in days, so the list can be cached this long. */
-const keptForMs = 300_000
+const cacheTtlMs = 300_000
 
 interface Secret {
   readonly labels: { readonly namespace: string; readonly name: string }
   /** Content changes and deletions, oldest first. */
-  readonly steps: { readonly atMs: number; readonly alive: boolean }[]
+  readonly versions: { readonly atMs: number; readonly alive: boolean }[]
 }
 
-const kept = new WeakMap<object, Map<number, { atMs: number; secrets: Secret[] }>>()
+const cache = new WeakMap<object, Map<number, { atMs: number; secrets: Secret[] }>>()
 
 export const secretAgeDays: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { toMs }) {
-    const own = kept.get(reader) ?? new Map<number, { atMs: number; secrets: Secret[] }>()
-    kept.set(reader, own)
-    const known = own.get(cluster.id)
-    const fresh = known !== undefined && toMs - known.atMs < keptForMs
-    const secrets = fresh ? known.secrets : await secretsOf()
-    if (!fresh) own.set(cluster.id, { atMs: toMs, secrets })
+    const readerCache = cache.get(reader) ?? new Map<number, { atMs: number; secrets: Secret[] }>()
+    cache.set(reader, readerCache)
+    const cached = readerCache.get(cluster.id)
+    const fresh = cached !== undefined && toMs - cached.atMs < cacheTtlMs
+    const secrets = fresh ? cached.secrets : await secretsOf()
+    if (!fresh) readerCache.set(cluster.id, { atMs: toMs, secrets })
     return ({ nowMs }) =>
       secrets
-        .flatMap(({ labels, steps }) => {
-          const last = steps.findLast(({ atMs }) => atMs <= nowMs)
+        .flatMap(({ labels, versions }) => {
+          const last = versions.findLast(({ atMs }) => atMs <= nowMs)
           return last?.alive === true ? [{ labels, value: (nowMs - last.atMs) / dayMs }] : []
         })
         .sort((a, b) => b.value - a.value)
-        .slice(0, shownMost)
+        .slice(0, maxSecrets)
 
     async function secretsOf(): Promise<Secret[]> {
       const found = new Map<string, Secret>()
@@ -50,7 +50,7 @@ export const secretAgeDays: RecordedState = {
           { resources: ['secrets'], significances: ['spec'], toMs },
           { order: 'asc', limit: pageLimit, after },
         )
-        for (const row of rows) take(found, row)
+        for (const row of rows) addChange(found, row)
         const last = rows.at(-1)
         if (last === undefined || rows.length < pageLimit) return [...found.values()]
         after = { epoch: last.epoch, revision: last.revision, ordinal: last.ordinal }
@@ -59,12 +59,12 @@ export const secretAgeDays: RecordedState = {
   },
 }
 
-const selfMade = /^(sh\.helm\.release\.|bootstrap-token-)/
+const managedSecretNames = /^(sh\.helm\.release\.|bootstrap-token-)/
 
-function take(found: Map<string, Secret>, { namespace, name, op, atMs }: ChangeRow): void {
-  if (name === null || namespace === null || selfMade.test(name)) return
+function addChange(found: Map<string, Secret>, { namespace, name, op, atMs }: ChangeRow): void {
+  if (name === null || namespace === null || managedSecretNames.test(name)) return
   const id = `${namespace}/${name}`
-  const secret = found.get(id) ?? { labels: { namespace, name }, steps: [] }
+  const secret = found.get(id) ?? { labels: { namespace, name }, versions: [] }
   found.set(id, secret)
-  secret.steps.push({ atMs, alive: op !== 'delete' })
+  secret.versions.push({ atMs, alive: op !== 'delete' })
 }

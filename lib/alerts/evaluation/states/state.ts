@@ -1,6 +1,6 @@
 import type { AlertStateName } from '@/lib/contract'
 import type { ClusterRef, RecordReader } from '@/lib/store'
-import type { TallyOf } from '../changeTally'
+import type { TallyOptions } from '../changeTally'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 
@@ -27,7 +27,7 @@ export interface RecordedState {
   readonly kind: 'record'
   readonly metrics: (windowMs: number) => Readonly<Record<string, number>>
   /** Loads the rows that evaluations within [fromMs, toMs] need. */
-  readonly read: (reader: RecordReader, cluster: ClusterRef, range: StateRange) => Promise<MomentReader>
+  readonly read: (reader: RecordReader, cluster: ClusterRef, range: StateRange) => Promise<StateEvaluator>
 }
 
 export interface StateRange {
@@ -37,7 +37,7 @@ export interface StateRange {
   /** True in live mode. Everything stored then counts as past, even if a fast clock dated it later. */
   readonly isNow?: boolean
 }
-export type MomentReader = (view: StateView) => readonly Measured[]
+export type StateEvaluator = (view: StateView) => readonly Measured[]
 
 /** Filters the changes in the query, so that the other changes of a busy cluster cost nothing. */
 export interface ChangesRead {
@@ -47,11 +47,11 @@ export interface ChangesRead {
   readonly orUnnamedWriter?: boolean
 }
 
-export interface ChangedState {
+export interface ChangeCountState {
   readonly kind: 'changes'
   readonly reads: ChangesRead
-  readonly tally: (reader: RecordReader, cluster: ClusterRef, windowMs: number) => TallyOf
+  readonly tally: (reader: RecordReader, cluster: ClusterRef, windowMs: number) => TallyOptions
 }
 
-export type StateSource = SampledState | RecordedState | ChangedState
+export type StateSource = SampledState | RecordedState | ChangeCountState
 export type StateTable = Readonly<Record<AlertStateName, StateSource>>

@@ -9,7 +9,7 @@ import { requestsOf } from './auditStates'
 import { backupAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
 import { deletionHangsSeconds } from './deletionState'
-import { writersFight } from './fightState'
+import { managerConflictState } from './fightState'
 import { leaderChanges, unplannedLeaderChanges } from './leaderStates'
 import { quotaHoursLeft } from './quotaState'
 import { gapRevisions, writerShare } from './recordStates'
@@ -57,7 +57,7 @@ export const stateTable: StateTable = {
   'workload-unconverged-seconds': workloadUnconvergedSeconds,
   'rollout-failed': rolloutFailed,
   'deletion-hangs-seconds': deletionHangsSeconds,
-  'writers-fight': writersFight,
+  'writers-fight': managerConflictState,
   'node-not-ready': nodeNotReady,
   'secret-age-days': secretAgeDays,
   'outside-writes': outsideWrites,

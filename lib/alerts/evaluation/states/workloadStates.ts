@@ -19,7 +19,7 @@ import type { RecordedState, StateRange } from './state'
  * neither healthy nor unhealthy.
  */
 
-interface Lanes {
+interface EpochStatus {
   readonly fromMs: number
   readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
@@ -32,12 +32,12 @@ export const workloadUnconvergedSeconds: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const epochs = await lanesOf(reader, cluster, 'workload', range)
+    const epochs = await readEpochStatuses(reader, cluster, 'workload', range)
     return ({ nowMs }) =>
-      troubledAt(epochs, nowMs).map(({ lane, step, insights }) => ({
+      unhealthyAt(epochs, nowMs).map(({ lane, step, insights }) => ({
         labels: labelsOf(lane),
         value: Math.max(0, (nowMs - step.healthSinceMs) / 1000),
-        details: { message: deepestOf(insights, nowMs) ?? wordsOf(step.health, step.healthReason) },
+        details: { message: rootCauseOf(insights, nowMs) ?? formatStatus(step.health, step.healthReason) },
       }))
   },
 }
@@ -47,15 +47,16 @@ export const rolloutFailed: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const epochs = await lanesOf(reader, cluster, 'workload', range)
+    const epochs = await readEpochStatuses(reader, cluster, 'workload', range)
     return ({ nowMs }) =>
-      troubledAt(epochs, nowMs).flatMap(({ lane, rollouts }) => {
+      unhealthyAt(epochs, nowMs).flatMap(({ lane, rollouts }) => {
         const last = rollouts.findLast(
           ({ startedMs, cause }) => startedMs <= nowMs && cause !== 'baseline' && cause !== 'run',
         )
         if (last?.outcome !== 'failed' || last.endedMs === null || last.endedMs > nowMs) return []
-        const why = last.failures.at(-1)
-        const message = why === undefined ? '' : [why.reason, why.message].filter((word) => word !== null).join(': ')
+        const failure = last.failures.at(-1)
+        const message =
+          failure === undefined ? '' : [failure.reason, failure.message].filter((part) => part !== null).join(': ')
         return [{ labels: labelsOf(lane), value: 1, details: { message } }]
       })
   },
@@ -65,52 +66,52 @@ export const nodeNotReady: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const epochs = await lanesOf(reader, cluster, 'node', range)
+    const epochs = await readEpochStatuses(reader, cluster, 'node', range)
     return ({ nowMs }): Measured[] =>
-      troubledAt(epochs, nowMs).map(({ lane, step }) => ({
+      unhealthyAt(epochs, nowMs).map(({ lane, step }) => ({
         labels: { name: lane.name },
         value: 1,
-        details: { message: wordsOf(step.status, step.reason) },
+        details: { message: formatStatus(step.status, step.reason) },
       }))
   },
 }
 
-async function lanesOf(
+async function readEpochStatuses(
   reader: RecordReader,
   cluster: ClusterRef,
   role: TrackedRole,
   { fromMs, toMs, isNow = false }: StateRange,
-): Promise<Lanes[]> {
-  const found: Lanes[] = []
+): Promise<EpochStatus[]> {
+  const found: EpochStatus[] = []
   const row = await reader.cluster(cluster.name)
-  for (const { epoch, firstMs: toldMs, storedRevision } of row?.epochs ?? []) {
-    const firstMs = toldMs !== null && isNow ? Math.min(toldMs, fromMs) : toldMs
+  for (const { epoch, firstMs: storedFirstMs, storedRevision } of row?.epochs ?? []) {
+    const firstMs = storedFirstMs !== null && isNow ? Math.min(storedFirstMs, fromMs) : storedFirstMs
     if (firstMs === null || firstMs > toMs) continue
     const to = isNow ? storedRevision : await reader.revisionAt(cluster, epoch, toMs)
     if (to === null) continue
     const from = (await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n
-    const told = await reader.statusSteps(cluster, epoch, role, { from, to })
+    const stored = await reader.statusSteps(cluster, epoch, role, { from, to })
     const lanes = isNow
-      ? told.map((lane) => ({ ...lane, steps: lane.steps.map((step) => notAfter(step, fromMs)) }))
-      : told
-    const troubled = lanes.filter(({ steps }) => steps.some(isTrouble)).map(({ keyId }) => keyId)
+      ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))
+      : stored
+    const unhealthyIds = lanes.filter(({ steps }) => steps.some(isUnhealthy)).map(({ keyId }) => keyId)
     const rollouts = new Map<number, RolloutRow[]>()
-    for (const rollout of role === 'node' ? [] : await reader.rollouts(cluster, epoch, troubled, to)) {
+    for (const rollout of role === 'node' ? [] : await reader.rollouts(cluster, epoch, unhealthyIds, to)) {
       const known = rollouts.get(rollout.keyId)
       if (known === undefined) rollouts.set(rollout.keyId, [rollout])
       else known.push(rollout)
     }
-    const tracked = isNow && troubled.length > 0 ? await reader.trackedAt(cluster, epoch, to, role) : []
-    const inTrouble = tracked.filter(({ keyId }) => troubled.includes(keyId))
+    const tracked = isNow && unhealthyIds.length > 0 ? await reader.trackedAt(cluster, epoch, to, role) : []
+    const unhealthy = tracked.filter(({ keyId }) => unhealthyIds.includes(keyId))
     const explained =
-      row === null ? [] : await withRefusals(reader, row, { epoch, revision: to, atMs: toMs }, inTrouble)
+      row === null ? [] : await withRefusals(reader, row, { epoch, revision: to, atMs: toMs }, unhealthy)
     const insights = new Map(explained.map(({ keyId, step }) => [keyId, step.insights]))
     found.push({ fromMs: firstMs, lanes, rollouts, insights, isRebuilding: await reader.isRebuilding(cluster, epoch) })
   }
   return found
 }
 
-function notAfter(step: StatusStepRow, nowMs: number): StatusStepRow {
+function clampTimes(step: StatusStepRow, nowMs: number): StatusStepRow {
   return step.atMs > nowMs
     ? {
         ...step,
@@ -121,14 +122,14 @@ function notAfter(step: StatusStepRow, nowMs: number): StatusStepRow {
     : step
 }
 
-function troubledAt(epochs: readonly Lanes[], nowMs: number) {
+function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
   const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
   // The derived state is stale during a rebuild. A rule that throws keeps its open alerts and opens no new ones.
   if (epoch?.isRebuilding)
     throw new ScopeError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
     const step = lane.steps.findLast(({ atMs }) => atMs <= nowMs)
-    return step !== undefined && isTrouble(step)
+    return step !== undefined && isUnhealthy(step)
       ? [
           {
             lane,
@@ -142,7 +143,7 @@ function troubledAt(epochs: readonly Lanes[], nowMs: number) {
 }
 
 /** An unrecognized status is no evidence of a problem, but an unreadable object is. */
-function isTrouble({ status, health }: StatusStepRow): boolean {
+function isUnhealthy({ status, health }: StatusStepRow): boolean {
   return needsAttention(health) || status === 'Unknown'
 }
 
@@ -151,11 +152,11 @@ function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string>
 }
 
 /** Returns the most specific known cause, such as "Its pods cannot be created: …", or null if there is none. */
-function deepestOf(insights: readonly StoredInsight[], nowMs: number): string | null {
+function rootCauseOf(insights: readonly StoredInsight[], nowMs: number): string | null {
   const known = insightsAt(insights, nowMs).filter(({ kind }) => kind !== 'Flapping' && kind !== 'StaleConfig')
   const first = known.find(({ kind }) => kind === 'PodsRefused') ?? known[0]
   return first === undefined ? null : sentenceOf(first)
 }
 
-const wordsOf = (state: string, reason: string | null) =>
+const formatStatus = (state: string, reason: string | null) =>
   reason === null || reason === state ? state : `${state}: ${reason}`

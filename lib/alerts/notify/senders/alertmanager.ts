@@ -6,8 +6,8 @@ import { type SendOutcome, sent } from '../sendOutcome'
 /** A firing alert is resent this often. */
 export const resendMs = 60_000
 /** A sent alert expires after this time, as with Prometheus. It survives two lost resends, but not a dead etcdscope. */
-const holdsMs = 4 * resendMs
-const alertsARequest = 100
+const validForMs = 4 * resendMs
+const alertsPerRequest = 100
 
 /** Posts to /api/v2/alerts. Alertmanager does its own routing, grouping and muting. */
 export const sendAlertmanager: Sender<'alertmanager'> = async (
@@ -19,11 +19,11 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
   const nowMs = network.nowMs()
   const alerts = notification.alerts.map((alert) => postable(alert, externalUrl, nowMs))
   let outcome: SendOutcome = sent(null, 'Nothing to send.')
-  for (let from = 0; from < alerts.length; from += alertsARequest) {
+  for (let from = 0; from < alerts.length; from += alertsPerRequest) {
     outcome = await postJson(
       {
         url: alertsUrl(url),
-        body: JSON.stringify(alerts.slice(from, from + alertsARequest)),
+        body: JSON.stringify(alerts.slice(from, from + alertsPerRequest)),
         headers: {
           'idempotency-key': key,
           ...authorization(channel.target),
@@ -45,8 +45,8 @@ function authorization({ bearerToken, user, password = '' }: ChannelOf<'alertman
 }
 
 /** Accepts either the base URL of an Alertmanager or the full API URL. */
-function alertsUrl(written: string): string {
-  const url = new URL(written)
+function alertsUrl(configured: string): string {
+  const url = new URL(configured)
   const path = url.pathname.replace(/\/+$/, '')
   url.pathname = path.endsWith('/api/v2/alerts') ? path : `${path}/api/v2/alerts`
   return url.href
@@ -61,7 +61,7 @@ function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
       ...(runbookUrl === null ? {} : { runbook_url: runbookUrl }),
     }),
     startsAt: isoOf(alert.startsMs),
-    endsAt: isoOf(alert.firing ? nowMs + holdsMs : (alert.endsMs ?? nowMs)),
+    endsAt: isoOf(alert.firing ? nowMs + validForMs : (alert.endsMs ?? nowMs)),
     generatorURL: alertUrl(externalUrl, alert),
   }
 }

@@ -15,28 +15,28 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
   const { title, parts } = messageText(channel, delivery)
   const { alerts } = delivery.notification
-  const room = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))
+  const charactersPerEmbed = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))
   // Discord rejects the whole message if the host of a link has no dot. The description also contains the URL.
   const isLinkable = /\../.test(new URL(delivery.externalUrl).hostname)
   const embeds = parts.slice(0, embedsLimit).flatMap((part, i) => {
     const alert = alerts[i]
     if (alert === undefined) return []
-    const name = alert.summary.slice(0, Math.min(titleLimit, room >> 1))
+    const name = alert.summary.slice(0, Math.min(titleLimit, charactersPerEmbed >> 1))
     return {
       title: name,
       ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
       color: colours[alert.firing ? alert.severity : 'resolved'],
       // A code block prevents labels from being rendered as Markdown.
-      description: `\`\`\`\n${part.replaceAll('`', '´').slice(0, room - name.length - 8)}\n\`\`\``,
+      description: `\`\`\`\n${part.replaceAll('`', '´').slice(0, charactersPerEmbed - name.length - 8)}\n\`\`\``,
     }
   })
-  const leftOut = alerts.length - embeds.length
+  const omitted = alerts.length - embeds.length
   return postJson(
     {
       url,
       headers: {},
       body: JSON.stringify({
-        content: leftOut === 0 ? plain(title) : `${plain(title)} (and ${leftOut} more)`,
+        content: omitted === 0 ? escapeMarkdown(title) : `${escapeMarkdown(title)} (and ${omitted} more)`,
         embeds,
         allowed_mentions: { parse: [] },
       }),
@@ -45,4 +45,4 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   )
 }
 
-const plain = (text: string) => text.replace(/[\\*_~`|>[\]()#]/g, '\\$&')
+const escapeMarkdown = (text: string) => text.replace(/[\\*_~`|>[\]()#]/g, '\\$&')

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import nodemailer from 'nodemailer'
 import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
-import { checkedAddresses, pinned, TargetRefusal } from '../checkedTarget'
+import { BlockedTargetError, checkedAddresses, pinnedLookup } from '../checkedTarget'
 import { messageText } from '../messageText'
 import type { Sender } from '../openChannel'
-import { trusting } from '../postJson'
-import { connectionFault, longestRestMs, notSent, type SendOutcome, sent } from '../sendOutcome'
+import { caOptions } from '../postJson'
+import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 
 /**
  * The recipients that accepted an email which others deferred, by delivery key. A retry skips them. After a restart
@@ -23,7 +23,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
   const { host, port, tls, from, user, password } = channel.target
   const accepted = acceptedBy.get(delivery.key) ?? new Set()
   const to = channel.target.to.filter((address) => !accepted.has(address))
-  const { title, parts, leftOut } = messageText(channel, delivery)
+  const { title, parts, omitted: leftOut } = messageText(channel, delivery)
   const deadline = AbortSignal.timeout(network.timeoutMs)
   const timedOut = new Promise<never>((_resolve, reject) => {
     deadline.addEventListener('abort', () => reject(deadline.reason), { once: true })
@@ -32,7 +32,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
   let close = () => {}
   try {
     const addresses = await Promise.race([checkedAddresses(host, network.check, network.resolve), timedOut])
-    const socket = connect({ host, port, lookup: pinned(addresses) })
+    const socket = connect({ host, port, lookup: pinnedLookup(addresses) })
     close = () => void socket.destroy()
     await Promise.race([
       timedOut,
@@ -48,7 +48,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
       secure: tls === 'implicit',
       requireTLS: tls === 'starttls',
       ignoreTLS: tls === 'none',
-      tls: { ...tlsIdentity(host), ...trusting(network.ca) },
+      tls: { ...tlsIdentity(host), ...caOptions(network.ca) },
       disableFileAccess: true,
       disableUrlAccess: true,
       greetingTimeout: network.timeoutMs,
@@ -75,7 +75,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
     ])
     return recipientsOutcome(delivery.key, host, to, info)
   } catch (error) {
-    if (error instanceof TargetRefusal) return notSent(error.message)
+    if (error instanceof BlockedTargetError) return notSent(error.message)
     if (deadline.aborted) return notSent(`${host} did not respond within ${network.timeoutMs / 1_000} s.`)
     return failureOf(error, host)
   } finally {
@@ -119,7 +119,8 @@ const reasonByCode: Readonly<Record<string, string>> = {
 function failureOf(error: unknown, host: string): SendOutcome {
   const code = textOf(error, 'code')
   const status = numberOf(error, 'responseCode')
-  const reason = reasonByCode[code] ?? (status === null ? connectionFault(error) : 'the SMTP session was aborted')
+  const reason =
+    reasonByCode[code] ?? (status === null ? describeConnectionError(error) : 'the SMTP session was aborted')
   // A 5xx response to the email itself is final. Other 5xx responses, such as a failed login, are retried rarely,
   // because many servers lock an account after repeated failures. Saving the channel retries immediately.
   const isFinal = status !== null && status >= 500
@@ -127,7 +128,7 @@ function failureOf(error: unknown, host: string): SendOutcome {
   return notSent(`${host} did not accept the email: ${reason}${status === null ? '' : ` (${status})`}.`, {
     ...(status === null ? {} : { status }),
     refused,
-    retryAfterMs: isFinal && !refused ? longestRestMs : null,
+    retryAfterMs: isFinal && !refused ? maxRetryDelayMs : null,
   })
 }
 

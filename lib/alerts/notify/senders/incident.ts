@@ -23,23 +23,23 @@ export function incidentSteps(notification: Notification): IncidentStep[] {
     severity,
     key: keyOf(groupKey, severity),
   })
-  const present = gravestOf(notification)
-  if (present === null) return severities.map((severity) => step('resolve', severity))
-  if (reason === 'acknowledged') return [step('acknowledge', present)]
-  const others = severities.filter((severity) => severity !== present)
-  return [step('trigger', present), ...others.map((severity) => step('resolve', severity))]
+  const highest = highestFiringSeverity(notification)
+  if (highest === null) return severities.map((severity) => step('resolve', severity))
+  if (reason === 'acknowledged') return [step('acknowledge', highest)]
+  const others = severities.filter((severity) => severity !== highest)
+  return [step('trigger', highest), ...others.map((severity) => step('resolve', severity))]
 }
 
 /** Returns the highest severity that is firing at the receiver, including muted alerts, or null if none is. */
-function gravestOf({ stillFiring, firingSeverities, alerts }: Notification): Severity | null {
+function highestFiringSeverity({ stillFiring, firingSeverities, alerts }: Notification): Severity | null {
   if (!stillFiring) return null
-  const told = alerts.filter((alert) => alert.firing).map((alert) => alert.severity)
-  const known = [...firingSeverities, ...told]
+  const included = alerts.filter((alert) => alert.firing).map((alert) => alert.severity)
+  const known = [...firingSeverities, ...included]
   return severities.find((severity) => known.includes(severity)) ?? 'info'
 }
 
 function keyOf(groupKey: string, severity: Severity): string {
   // The critical key has no severity suffix, for compatibility with incidents that earlier versions opened.
-  const of = severity === 'critical' ? groupKey : `${groupKey}\n${severity}`
-  return `etcdscope-${createHash('sha256').update(of).digest('hex').slice(0, 40)}`
+  const identity = severity === 'critical' ? groupKey : `${groupKey}\n${severity}`
+  return `etcdscope-${createHash('sha256').update(identity).digest('hex').slice(0, 40)}`
 }

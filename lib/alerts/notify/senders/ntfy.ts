@@ -10,11 +10,11 @@ const priorities = { critical: 5, warning: 4, info: 3 } as const
 /** Publishes as JSON. Tapping the notification opens the alert. */
 export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
   const { topic, token, url = serverUrl } = channel.target
-  const { title, parts, leftOut } = messageText(channel, delivery)
+  const { title, parts, omitted } = messageText(channel, delivery)
   const firing = delivery.notification.alerts.filter((alert) => alert.firing)
   const [first] = delivery.notification.alerts
-  const gravest = (['critical', 'warning'] as const).find((one) => firing.some(({ severity }) => severity === one))
-  const message = [...parts, ...(leftOut === 0 ? [] : [`and ${leftOut} more`])].join('\n\n')
+  const highest = (['critical', 'warning'] as const).find((one) => firing.some(({ severity }) => severity === one))
+  const message = [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n')
   return postJson(
     {
       url: `${new URL(url).origin}/`,
@@ -22,8 +22,8 @@ export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
       body: JSON.stringify({
         topic,
         title,
-        message: withinBytes(message, messageBytes),
-        priority: firing.length === 0 ? priorities.info : priorities[gravest ?? 'info'],
+        message: truncateToBytes(message, messageBytes),
+        priority: firing.length === 0 ? priorities.info : priorities[highest ?? 'info'],
         tags: [firing.length === 0 ? 'white_check_mark' : 'rotating_light'],
         ...(first === undefined ? {} : { click: alertUrl(delivery.externalUrl, first) }),
       }),
@@ -32,7 +32,7 @@ export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
   )
 }
 
-function withinBytes(text: string, limit: number): string {
+function truncateToBytes(text: string, limit: number): string {
   const bytes = Buffer.from(text)
   if (bytes.length <= limit) return text
   // Removes the replacement character that results from cutting inside a multi-byte character.

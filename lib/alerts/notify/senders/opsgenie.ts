@@ -13,10 +13,10 @@ const priorities = { critical: 'P1', warning: 'P3', info: 'P5' } as const
 export const sendOpsgenie: Sender<'opsgenie'> = async (channel, delivery, network) => {
   const { apiKey, url = apiUrl } = channel.target
   if (apiKey === undefined) return notSent('The API key is not set.')
-  const { title, parts, leftOut } = messageText(channel, delivery)
+  const { title, parts, omitted } = messageText(channel, delivery)
   const { alerts, groupLabels } = delivery.notification
   const [first] = alerts
-  const description = [...parts, ...(leftOut === 0 ? [] : [`and ${leftOut} more`])].join('\n\n')
+  const description = [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n')
   const alertOf = ({ key, severity }: IncidentStep) => ({
     message: title.slice(0, messageLimit),
     alias: key,

@@ -8,9 +8,9 @@ const partCharacters = 2_800
 
 /** Posts a title and one coloured attachment per alert to an incoming webhook. */
 export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => {
-  const { url, channel: room } = channel.target
+  const { url, channel: slackChannel } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
-  const { title, parts, leftOut } = messageText(channel, delivery)
+  const { title, parts, omitted } = messageText(channel, delivery)
   const alerts = delivery.notification.alerts
   return postJson(
     {
@@ -18,14 +18,14 @@ export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => 
       headers: { 'idempotency-key': delivery.key },
       body: JSON.stringify({
         text: escaped(title),
-        ...(room === undefined ? {} : { channel: room }),
+        ...(slackChannel === undefined ? {} : { channel: slackChannel }),
         attachments: [
           ...parts.map((part, i) => ({
             color: colourOf(alerts[i]),
             fallback: escaped(title),
             text: escaped(part.slice(0, partCharacters)),
           })),
-          ...(leftOut === 0 ? [] : [{ color: '#888888', text: `and ${leftOut} more` }]),
+          ...(omitted === 0 ? [] : [{ color: '#888888', text: `and ${omitted} more` }]),
         ],
       }),
     },

@@ -10,8 +10,8 @@ const textLimit = 4_096
 export const sendTelegram: Sender<'telegram'> = async (channel, delivery, network) => {
   const { botToken, chat, topic, url = apiUrl } = channel.target
   if (botToken === undefined) return notSent('The bot token is not set.')
-  const { title, parts, leftOut } = messageText(channel, delivery)
-  const rest = leftOut === 0 ? [] : [`and ${leftOut} more`]
+  const { title, parts, omitted } = messageText(channel, delivery)
+  const rest = omitted === 0 ? [] : [`and ${omitted} more`]
   return postJson(
     {
       url: `${url.replace(/\/+$/, '')}/bot${encodeURIComponent(botToken)}/sendMessage`,

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto'
 import { messageText } from '../messageText'
-import { annotationsOf, commonOf, isoOf } from '../notification'
+import { annotationsOf, commonLabels, isoOf } from '../notification'
 import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 
@@ -40,7 +40,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
   const { notification, key, externalUrl } = delivery
   const { alerts, groupKey, groupLabels, reason } = notification
   const shown = alerts.slice(0, alertsLimit)
-  const { title, parts, leftOut } = messageText(channel, delivery)
+  const { title, parts, omitted } = messageText(channel, delivery)
   return {
     version: '4',
     key,
@@ -48,11 +48,11 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
     status: alerts.some((alert) => alert.firing) ? 'firing' : 'resolved',
     receiver: channel.name,
     title,
-    text: [...parts, ...(leftOut === 0 ? [] : [`and ${leftOut} more`])].join('\n\n'),
+    text: [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n'),
     groupKey,
     groupLabels,
-    commonLabels: commonOf(alerts.map((alert) => alert.labels)),
-    commonAnnotations: commonOf(alerts.map(annotationsOf)),
+    commonLabels: commonLabels(alerts.map((alert) => alert.labels)),
+    commonAnnotations: commonLabels(alerts.map(annotationsOf)),
     externalURL: externalUrl,
     truncatedAlerts: alerts.length - shown.length,
     alerts: shown.map((alert) => ({

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { compilePolicy } from '@/lib/alerts/notify/addressRules'
-import { checkedAddresses, pinned } from '@/lib/alerts/notify/checkedTarget'
+import { checkedAddresses, pinnedLookup } from '@/lib/alerts/notify/checkedTarget'
 
 const strict = compilePolicy({ allowPrivate: false, allow: [] })
 
@@ -82,8 +82,8 @@ describe('an allow list', () => {
     ['blocks a subdomain of a host', ['alerts.internal'], 'evil.alerts.internal', '10.0.0.1', false],
     ['allows subdomains of a wildcard', ['*.corp.example'], 'am.corp.example', '10.0.0.1', true],
     ['blocks a host that only shares the suffix', ['*.corp.example'], 'evilcorp.example', '10.0.0.1', false],
-  ])('%s', (_what, allow, host, address, through) => {
-    expect(compilePolicy({ allowPrivate: false, allow })(host, address)).toBe(through)
+  ])('%s', (_what, allow, host, address, isAllowed) => {
+    expect(compilePolicy({ allowPrivate: false, allow })(host, address)).toBe(isAllowed)
   })
 
   it('is bypassed by allowPrivate', () => {
@@ -103,19 +103,19 @@ describe('checkedAddresses', () => {
   })
 
   it('resolves a name once and pins the connection to the checked addresses', async () => {
-    let asked = 0
-    const resolve = async () => [{ address: asked++ === 0 ? '1.1.1.1' : '127.0.0.1', family: 4 }]
-    const lookup = pinned(await checkedAddresses('rebind.test', strict, resolve))
-    const answers: unknown[] = []
-    lookup('rebind.test', { all: true }, (...answer) => answers.push(answer))
-    lookup('rebind.test', { family: 4 }, (...answer) => answers.push(answer))
-    lookup('rebind.test', { family: 6 }, (...answer) => answers.push(answer[0]))
-    expect(answers).toEqual([
+    let lookups = 0
+    const resolve = async () => [{ address: lookups++ === 0 ? '1.1.1.1' : '127.0.0.1', family: 4 }]
+    const lookup = pinnedLookup(await checkedAddresses('rebind.test', strict, resolve))
+    const results: unknown[] = []
+    lookup('rebind.test', { all: true }, (...result) => results.push(result))
+    lookup('rebind.test', { family: 4 }, (...result) => results.push(result))
+    lookup('rebind.test', { family: 6 }, (...result) => results.push(result[0]))
+    expect(results).toEqual([
       [null, [{ address: '1.1.1.1', family: 4 }]],
       [null, '1.1.1.1', 4],
       expect.objectContaining({ message: 'The host has no allowed address in the requested IP family.' }),
     ])
-    expect(asked).toBe(1)
+    expect(lookups).toBe(1)
   })
 
   it.each(['127.0.0.1', '[::1]'])('checks the IP address %s without a lookup', async (host) => {

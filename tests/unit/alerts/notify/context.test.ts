@@ -14,7 +14,7 @@ import { alertRuleInput } from '@/lib/contract'
 import { Troubles } from '@/lib/core/troubles'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakeReader'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
-import { minuteMs, openChannel } from './notifyFixture'
+import { fakeChannel, minuteMs } from './notifyFixture'
 
 const now = '2026-03-01T03:00:00.000Z'
 const nowMs = Date.parse(now)
@@ -130,7 +130,7 @@ describe('a notification', () => {
       nowMs: () => nowMs,
       ca: null,
     })
-    await deliver(openChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), {
+    await deliver(fakeChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), {
       key: 'k',
       externalUrl,
       notification: {
@@ -155,7 +155,7 @@ describe('a notification', () => {
 
   it('uses a finding as the title of a group, and includes shared context once', async () => {
     const alerts = await Promise.all(['m1', 'm2'].map((id) => withContext({ id, summary: `prod: ${id} is full` })))
-    const { title, parts } = messageText(openChannel('hook'), {
+    const { title, parts } = messageText(fakeChannel('hook'), {
       key: 'k',
       externalUrl,
       notification: { reason: 'firing', groupKey: 'g', groupLabels, stillFiring: true, firingSeverities: [], alerts },

@@ -1,32 +1,32 @@
 import { describe, expect, it } from 'vitest'
-import { minuteMs, notifyWorld, openChannel } from './notifyFixture'
+import { fakeChannel, minuteMs, notifyFixture } from './notifyFixture'
 
 /** Each scenario runs minute by minute on a fake clock, and lists the notifications that the channel must receive. */
-type Happening = 'fire' | 'resolve' | 'silence' | 'acknowledge'
-interface Story {
+type Action = 'fire' | 'resolve' | 'silence' | 'acknowledge'
+interface Scenario {
   readonly channel?: Record<string, unknown>
   /** Each event is a minute, an action, an alert ID and overrides. All alerts are in one group. */
-  readonly events: readonly (readonly [number, Happening, string?, Record<string, unknown>?])[]
+  readonly events: readonly (readonly [number, Action, string?, Record<string, unknown>?])[]
   readonly minutes: number
-  readonly told: readonly string[]
+  readonly expected: readonly string[]
 }
 
-const five = { groupIntervalMs: 5 * minuteMs }
+const fiveMinuteInterval = { groupIntervalMs: 5 * minuteMs }
 /** The fake clock starts at 00:16:40. */
 const untilTwo = { quietHours: [{ from: '00:00', to: '02:00' }] }
 
-const stories: Record<string, Story> = {
+const scenarios: Record<string, Scenario> = {
   'sends an alert immediately, and its resolution too once the interval has passed': {
-    channel: five,
+    channel: fiveMinuteInterval,
     events: [
       [0, 'fire', 'a'],
       [7, 'resolve', 'a'],
     ],
     minutes: 20,
-    told: ['0m hook firing [a] []', '7m hook resolved [] [a]'],
+    expected: ['0m hook firing [a] []', '7m hook resolved [] [a]'],
   },
   'batches the changes within the group interval': {
-    channel: five,
+    channel: fiveMinuteInterval,
     events: [
       [0, 'fire', 'a'],
       [1, 'fire', 'b'],
@@ -34,10 +34,10 @@ const stories: Record<string, Story> = {
       [3, 'resolve', 'a'],
     ],
     minutes: 20,
-    told: ['0m hook firing [a] []', '5m hook firing [b c] [a]'],
+    expected: ['0m hook firing [a] []', '5m hook firing [b c] [a]'],
   },
   'sends an escalation immediately, even after an acknowledgement': {
-    channel: five,
+    channel: fiveMinuteInterval,
     events: [
       [0, 'fire', 'a'],
       [1, 'acknowledge', 'a'],
@@ -45,10 +45,10 @@ const stories: Record<string, Story> = {
       [3, 'fire', 'c'],
     ],
     minutes: 20,
-    told: ['0m hook firing [a] []', '2m hook firing [a b] []', '7m hook firing [a b c] []'],
+    expected: ['0m hook firing [a] []', '2m hook firing [a b] []', '7m hook firing [a b c] []'],
   },
   'sends a flapping critical alert once per interval': {
-    channel: five,
+    channel: fiveMinuteInterval,
     events: [
       [0, 'fire', 'a'],
       [1, 'fire', 'b', { severity: 'critical' }],
@@ -56,25 +56,25 @@ const stories: Record<string, Story> = {
       [3, 'fire', 'c', { severity: 'critical' }],
     ],
     minutes: 20,
-    told: ['0m hook firing [a] []', '1m hook firing [a b] []', '6m hook firing [a c] [b]'],
+    expected: ['0m hook firing [a] []', '1m hook firing [a b] []', '6m hook firing [a c] [b]'],
   },
   'delays the first message by the group wait': {
-    channel: { ...five, groupWaitMs: 2 * minuteMs },
+    channel: { ...fiveMinuteInterval, groupWaitMs: 2 * minuteMs },
     events: [
       [0, 'fire', 'a'],
       [1, 'fire', 'b'],
     ],
     minutes: 4,
-    told: ['2m hook firing [a b] []'],
+    expected: ['2m hook firing [a b] []'],
   },
   'sends an alert that resolved during the group wait': {
-    channel: { ...five, groupWaitMs: 2 * minuteMs },
+    channel: { ...fiveMinuteInterval, groupWaitMs: 2 * minuteMs },
     events: [
       [0, 'fire', 'a'],
       [1, 'resolve', 'a'],
     ],
     minutes: 4,
-    told: ['2m hook resolved [] [a]'],
+    expected: ['2m hook resolved [] [a]'],
   },
   'reports a partial resolution as changed': {
     events: [
@@ -84,7 +84,7 @@ const stories: Record<string, Story> = {
       [5, 'resolve', 'b'],
     ],
     minutes: 6,
-    told: ['0m hook firing [a b] []', '3m hook changed [b] [a]', '5m hook resolved [] [b]'],
+    expected: ['0m hook firing [a b] []', '3m hook changed [b] [a]', '5m hook resolved [] [b]'],
   },
   'repeats an alert that keeps firing': {
     channel: { repeatIntervalMs: 10 * minuteMs },
@@ -93,7 +93,7 @@ const stories: Record<string, Story> = {
       [25, 'resolve', 'a'],
     ],
     minutes: 60,
-    told: ['0m hook firing [a] []', '10m hook repeat [a] []', '20m hook repeat [a] []', '25m hook resolved [] [a]'],
+    expected: ['0m hook firing [a] []', '10m hook repeat [a] []', '20m hook repeat [a] []', '25m hook resolved [] [a]'],
   },
   'stops repeats after an acknowledgement, but sends the resolution': {
     channel: { repeatIntervalMs: 10 * minuteMs },
@@ -103,7 +103,7 @@ const stories: Record<string, Story> = {
       [45, 'resolve', 'a'],
     ],
     minutes: 60,
-    told: ['0m hook firing [a] []', '10m hook repeat [a] []', '45m hook resolved [] [a]'],
+    expected: ['0m hook firing [a] []', '10m hook repeat [a] []', '45m hook resolved [] [a]'],
   },
   'sends no resolution if sendResolved is off': {
     channel: { sendResolved: false },
@@ -113,10 +113,10 @@ const stories: Record<string, Story> = {
       [5, 'fire', 'b'],
     ],
     minutes: 10,
-    told: ['0m hook firing [a] []', '5m hook firing [b] []'],
+    expected: ['0m hook firing [a] []', '5m hook firing [b] []'],
   },
   'keeps the interval of an empty group, so that flapping is throttled': {
-    channel: { ...five, sendResolved: false },
+    channel: { ...fiveMinuteInterval, sendResolved: false },
     events: [
       [0, 'fire', 'a'],
       [1, 'resolve', 'a'],
@@ -124,7 +124,7 @@ const stories: Record<string, Story> = {
       [3, 'resolve', 'b'],
     ],
     minutes: 10,
-    told: ['0m hook firing [a] []', '5m hook resolved [] [b]'],
+    expected: ['0m hook firing [a] []', '5m hook resolved [] [b]'],
   },
   'skips alerts below the minimum severity': {
     channel: { minSeverity: 'critical' },
@@ -133,7 +133,7 @@ const stories: Record<string, Story> = {
       [1, 'fire', 'b', { severity: 'critical' }],
     ],
     minutes: 3,
-    told: ['1m hook firing [b] []'],
+    expected: ['1m hook firing [b] []'],
   },
   'sends only alerts that match the channel': {
     channel: { matchers: [{ name: 'member', op: '=~', value: 'a|c' }] },
@@ -143,19 +143,19 @@ const stories: Record<string, Story> = {
       [2, 'fire', 'c'],
     ],
     minutes: 3,
-    told: ['0m hook firing [a] []', '2m hook firing [a c] []'],
+    expected: ['0m hook firing [a] []', '2m hook firing [a c] []'],
   },
   'splits groups by the groupBy labels of the channel': {
-    channel: { groupBy: ['member'], ...five },
+    channel: { groupBy: ['member'], ...fiveMinuteInterval },
     events: [
       [0, 'fire', 'a'],
       [1, 'fire', 'b'],
     ],
     minutes: 3,
-    told: ['0m hook firing [a] []', '1m hook firing [b] []'],
+    expected: ['0m hook firing [a] []', '1m hook firing [b] []'],
   },
   'inhibits an alert while a more severe one of its series fires': {
-    channel: five,
+    channel: fiveMinuteInterval,
     events: [
       [0, 'fire', 'a', { supersededBy: 'b' }],
       [0, 'fire', 'b', { severity: 'critical' }],
@@ -163,7 +163,7 @@ const stories: Record<string, Story> = {
       [9, 'fire', 'a', { supersededBy: null }],
     ],
     minutes: 20,
-    told: ['0m hook firing [b] []', '8m hook resolved [] [b]', '13m hook firing [a] []'],
+    expected: ['0m hook firing [b] []', '8m hook resolved [] [b]', '13m hook firing [a] []'],
   },
   'sends the alerts that are still firing when a silence ends': {
     events: [
@@ -173,7 +173,7 @@ const stories: Record<string, Story> = {
       [3, 'resolve', 'b'],
     ],
     minutes: 40,
-    told: ['30m hook firing [a] []'],
+    expected: ['30m hook firing [a] []'],
   },
   'mutes resolutions and repeats during a silence': {
     channel: { repeatIntervalMs: 4 * minuteMs },
@@ -183,7 +183,7 @@ const stories: Record<string, Story> = {
       [20, 'resolve', 'a'],
     ],
     minutes: 60,
-    told: ['0m hook firing [a] []', '31m hook resolved [] [a]'],
+    expected: ['0m hook firing [a] []', '31m hook resolved [] [a]'],
   },
   'sends all changes when quiet hours end': {
     channel: untilTwo,
@@ -193,7 +193,7 @@ const stories: Record<string, Story> = {
       [3, 'resolve', 'b'],
     ],
     minutes: 120,
-    told: ['103m hook firing [a] [b]'],
+    expected: ['103m hook firing [a] [b]'],
   },
   'sends critical alerts during quiet hours': {
     channel: untilTwo,
@@ -202,7 +202,7 @@ const stories: Record<string, Story> = {
       [2, 'fire', 'b', { severity: 'critical' }],
     ],
     minutes: 120,
-    told: ['2m hook firing [b] []', '103m hook firing [a b] []'],
+    expected: ['2m hook firing [b] []', '103m hook firing [a b] []'],
   },
   'mutes resolutions and repeats during quiet hours': {
     channel: { quietHours: [{ from: '00:20', to: '01:00' }], repeatIntervalMs: 10 * minuteMs },
@@ -211,10 +211,10 @@ const stories: Record<string, Story> = {
       [30, 'resolve', 'a'],
     ],
     minutes: 90,
-    told: ['0m hook firing [a] []', '43m hook resolved [] [a]'],
+    expected: ['0m hook firing [a] []', '43m hook resolved [] [a]'],
   },
   'sends to Alertmanager immediately and every minute, ignoring the intervals': {
-    channel: { target: { kind: 'alertmanager', url: 'http://am.test' }, ...five, groupWaitMs: minuteMs },
+    channel: { target: { kind: 'alertmanager', url: 'http://am.test' }, ...fiveMinuteInterval, groupWaitMs: minuteMs },
     events: [
       [0, 'fire', 'a'],
       [1, 'fire', 'b'],
@@ -224,7 +224,7 @@ const stories: Record<string, Story> = {
       [4, 'resolve', 'b'],
     ],
     minutes: 8,
-    told: [
+    expected: [
       '0m hook firing [a] []',
       '1m hook repeat [a] []',
       '1m hook firing [a b] []',
@@ -245,7 +245,7 @@ const stories: Record<string, Story> = {
       [1, 'fire', 'b'],
     ],
     minutes: 3,
-    told: ['0m hook firing [a] []', '1m hook repeat [a] []', '2m hook repeat [a] []', '3m hook repeat [a] []'],
+    expected: ['0m hook firing [a] []', '1m hook repeat [a] []', '2m hook repeat [a] []', '3m hook repeat [a] []'],
   },
   'notifies PagerDuty once all alerts are acknowledged': {
     channel: { target: { kind: 'pagerduty', routingKey: 'k' }, repeatIntervalMs: 10 * minuteMs },
@@ -258,7 +258,7 @@ const stories: Record<string, Story> = {
       [21, 'resolve', 'b'],
     ],
     minutes: 30,
-    told: [
+    expected: [
       '0m hook firing [a] []',
       '1m hook firing [a b] []',
       '3m hook acknowledged [a b] []',
@@ -269,19 +269,19 @@ const stories: Record<string, Story> = {
 }
 
 describe('notification grouping', () => {
-  it.each(Object.entries(stories))('%s', async (_name, { channel = {}, events, minutes, told }) => {
-    const world = await notifyWorld([openChannel('hook', channel)])
-    world.start()
+  it.each(Object.entries(scenarios))('%s', async (_name, { channel = {}, events, minutes, expected }) => {
+    const fixture = await notifyFixture([fakeChannel('hook', channel)])
+    fixture.start()
     for (let minute = 0; minute < minutes; minute++) {
-      for (const [at, what, id = '', given = {}] of events) {
+      for (const [at, action, id = '', overrides = {}] of events) {
         if (at !== minute) continue
-        if (what === 'fire') await world.alert(id, 'firing', { groupKey: 'g', ...given })
-        if (what === 'resolve') await world.alert(id, 'resolved')
-        if (what === 'silence') await world.silence({ forMs: 30 * minuteMs })
-        if (what === 'acknowledge') await world.operator.acknowledgeAlert(id, { by: 'ann', note: '' })
+        if (action === 'fire') await fixture.alert(id, 'firing', { groupKey: 'g', ...overrides })
+        if (action === 'resolve') await fixture.alert(id, 'resolved')
+        if (action === 'silence') await fixture.silence({ forMs: 30 * minuteMs })
+        if (action === 'acknowledge') await fixture.operator.acknowledgeAlert(id, { by: 'ann', note: '' })
       }
-      await world.clock.advance(minuteMs)
+      await fixture.clock.advance(minuteMs)
     }
-    expect(world.told()).toEqual(told)
+    expect(fixture.summaries()).toEqual(expected)
   })
 })

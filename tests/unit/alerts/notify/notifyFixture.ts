@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest'
-import type { Delivery, OpenChannel } from '@/lib/alerts/notify/openChannel'
+import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/openChannel'
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
 import { type Notifier, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
@@ -15,36 +15,38 @@ export interface Received extends Delivery {
   readonly atMs: number
 }
 
-export interface NotifyWorld {
+export interface NotifyFixture {
   readonly clock: FakeClock
   readonly received: Received[]
   readonly startMs: number
   /** Overrides the delivery outcome by channel name. Other channels always succeed. */
-  readonly answers: Map<string, (delivery: Delivery) => SendOutcome | Promise<SendOutcome>>
+  readonly responders: Map<string, (delivery: Delivery) => SendOutcome | Promise<SendOutcome>>
   readonly databaseUrl: string
   readonly operator: Awaited<ReturnType<typeof openOperatorWriter>>
   readonly reader: Awaited<ReturnType<typeof testRecord>>['reader']
   /** Writes an alert and its transition. */
-  alert(id: string, kind: StoredPhase, given?: Partial<AlertInput>): Promise<void>
+  alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
   /** Replaces the channels. */
-  setChannels(channels: readonly OpenChannel[]): Promise<void>
-  silence(given: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
+  setChannels(channels: readonly DecryptedChannel[]): Promise<void>
+  silence(overrides: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
   start(): Notifier
   /** Formats the received messages: minutes since the start, channel, reason, firing IDs and resolved IDs. */
-  told(): string[]
+  summaries(): string[]
 }
 
-export function openChannel(name: string, given: Record<string, unknown> = {}): OpenChannel {
+export function fakeChannel(name: string, overrides: Record<string, unknown> = {}): DecryptedChannel {
   const target = { kind: 'webhook', url: 'http://receiver.test/' }
-  return { ...channelInput.parse({ name, target, groupIntervalMs: 0, ...given }), id: name, fault: null }
+  return { ...channelInput.parse({ name, target, groupIntervalMs: 0, ...overrides }), id: name, fault: null }
 }
 
 export function down(): SendOutcome {
   return notSent('receiver.test refuses the connection.')
 }
 
-export async function notifyWorld(channels: readonly OpenChannel[] = [openChannel('hook')]): Promise<NotifyWorld> {
+export async function notifyFixture(
+  channels: readonly DecryptedChannel[] = [fakeChannel('hook')],
+): Promise<NotifyFixture> {
   const clock = new FakeClock()
   const startMs = clock.nowMs()
   const record = await testRecord(clock)
@@ -59,18 +61,18 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
   if (ownership === null) throw new Error('the fresh lease was refused')
   const owned: Ownership = ownership
   const received: Received[] = []
-  const answers: NotifyWorld['answers'] = new Map()
+  const responders: NotifyFixture['responders'] = new Map()
   const random = seededRandom(5)
   const known = new Map<string, AlertInput>()
   let current = channels
   let keys = 0
 
-  const deliver = async (channel: OpenChannel, delivery: Delivery) => {
-    const outcome = (await answers.get(channel.name)?.(delivery)) ?? sent(200, 'ok')
+  const deliver = async (channel: DecryptedChannel, delivery: Delivery) => {
+    const outcome = (await responders.get(channel.name)?.(delivery)) ?? sent(200, 'ok')
     if (outcome.ok) received.push({ ...delivery, channel: channel.name, atMs: clock.nowMs() })
     return outcome
   }
-  const alertOf = (id: string, kind: StoredPhase, given: Partial<AlertInput> = {}): AlertInput => {
+  const alertOf = (id: string, kind: StoredPhase, overrides: Partial<AlertInput> = {}): AlertInput => {
     const nowMs = clock.nowMs()
     return {
       id,
@@ -98,24 +100,24 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
       phase: kind,
       evaluatedMs: nowMs,
       endsMs: kind === 'resolved' ? nowMs : null,
-      ...given,
+      ...overrides,
     }
   }
   const write = async (alerts: readonly AlertInput[]) => {
     const atMs = clock.nowMs()
     for (const alert of alerts) known.set(alert.id, alert)
-    const steps = alerts.map(({ id, phase, summary }) => ({ alertId: id, kind: phase, atMs, value: 1, summary }))
-    await store.writeEvaluation(owned, { alerts, steps, faults: null })
+    const transitions = alerts.map(({ id, phase, summary }) => ({ alertId: id, kind: phase, atMs, value: 1, summary }))
+    await store.writeEvaluation(owned, { alerts, steps: transitions, faults: null })
   }
   return {
     clock,
     received,
     startMs,
-    answers,
+    responders,
     databaseUrl,
     operator,
     reader: record.reader,
-    alert: (id, kind, given = {}) => write([alertOf(id, kind, given)]),
+    alert: (id, kind, overrides = {}) => write([alertOf(id, kind, overrides)]),
     alerts: (ids, kind) => write(ids.map((id) => alertOf(id, kind))),
     async setChannels(next) {
       current = next
@@ -156,7 +158,7 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
       onTestFinished(stop)
       return { wake: () => void started.then((notifier) => notifier.wake()), stop }
     },
-    told() {
+    summaries() {
       return received.map(({ atMs, channel, notification }) => {
         const ids = (firing: boolean) =>
           notification.alerts

@@ -10,7 +10,7 @@ import { until } from '@/tests/support/until'
 import { testRecord } from '../../store/recordFixture'
 
 const kills = 3
-const alertsARound = 25
+const alertsPerKill = 25
 
 interface Message {
   readonly key: string
@@ -46,20 +46,24 @@ describe('a notifier process', () => {
 
     const all: string[] = []
     for (let kill = 0; kill < kills; kill++) {
-      const ids = Array.from({ length: alertsARound }, (_, i) => `${kill}-${i}`)
+      const ids = Array.from({ length: alertsPerKill }, (_, i) => `${kill}-${i}`)
       all.push(...ids)
       await write(ids, 'firing')
       const before = receiver.requests.length
       const child = start()
-      const killAfter = 1 + Math.floor(random() * alertsARound)
+      const killAfter = 1 + Math.floor(random() * alertsPerKill)
       await until('messages to be sent', () => receiver.requests.length >= before + killAfter, 60_000)
       child.kill('SIGKILL')
       await once(child, 'close')
     }
     start()
-    await until('every alert to be delivered', () => toldOf(receiver, 'firing').size === all.length, 60_000)
+    await until('every alert to be delivered', () => notifiedGroups(receiver, 'firing').size === all.length, 60_000)
     await write(all, 'resolved')
-    await until('every resolution to be delivered', () => toldOf(receiver, 'resolved').size === all.length, 60_000)
+    await until(
+      'every resolution to be delivered',
+      () => notifiedGroups(receiver, 'resolved').size === all.length,
+      60_000,
+    )
 
     const messages = messagesOf(receiver)
     const keys = new Map<string, string>()
@@ -77,7 +81,7 @@ function messagesOf(receiver: { requests: readonly { body: string }[] }): Messag
   return receiver.requests.map(({ body }) => JSON.parse(body))
 }
 
-function toldOf(receiver: { requests: readonly { body: string }[] }, reason: string): Set<string> {
+function notifiedGroups(receiver: { requests: readonly { body: string }[] }, reason: string): Set<string> {
   return new Set(messagesOf(receiver).flatMap((message) => (message.reason === reason ? [message.groupKey] : [])))
 }
 

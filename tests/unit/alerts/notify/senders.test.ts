@@ -12,7 +12,7 @@ import { channelTarget } from '@/lib/contract'
 import { type Certificates, makeCertificates } from '@/tests/support/etcdCertificates'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
 import { startSmtpSink } from '@/tests/support/smtpSink'
-import { openChannel } from './notifyFixture'
+import { fakeChannel } from './notifyFixture'
 
 const nowMs = Date.parse('2026-11-28T12:00:00Z')
 
@@ -37,15 +37,19 @@ const alert: NotifiedAlert = {
 }
 const ended: NotifiedAlert = { ...alert, id: 'f2-1', fingerprint: 'f2', firing: false, endsMs: nowMs - 1_000 }
 
-function delivery(given: Partial<Notification> = {}): Delivery {
-  const told = {
+function delivery(overrides: Partial<Notification> = {}): Delivery {
+  const details = {
     reason: 'firing' as const,
     groupKey: 'g',
     groupLabels: { alertname: 'etcdNoLeader' },
     stillFiring: true,
     firingSeverities: [],
   }
-  return { key: 'key-1', externalUrl: 'https://scope.example', notification: { ...told, alerts: [alert], ...given } }
+  return {
+    key: 'key-1',
+    externalUrl: 'https://scope.example',
+    notification: { ...details, alerts: [alert], ...overrides },
+  }
 }
 
 function deliver(
@@ -63,7 +67,7 @@ describe('the webhook sender', () => {
   it('posts a signed Alertmanager-style payload with the key in the header and the body', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'webhook', url: `${receiver.url}/hook?x=1`, secret: 'sesame' }
-    const outcome = await deliver()(openChannel('hook', { target }), delivery({ alerts: [alert, ended] }))
+    const outcome = await deliver()(fakeChannel('hook', { target }), delivery({ alerts: [alert, ended] }))
     expect(outcome).toEqual({ ok: true, status: 200, detail: '127.0.0.1 returned HTTP 200.' })
     const [request] = receiver.requests
     expect(request).toMatchObject({ method: 'POST', path: '/hook?x=1' })
@@ -103,14 +107,14 @@ describe('the webhook sender', () => {
 
   it('sends no signature without a secret', async () => {
     const receiver = await startHttpReceiver()
-    await deliver()(openChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), delivery())
+    await deliver()(fakeChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), delivery())
     expect(Object.keys(receiver.requests[0]?.headers ?? {})).not.toContain('x-etcdscope-signature')
   })
 
   it('applies the channel template', async () => {
     const receiver = await startHttpReceiver()
     const template = { title: '{{ rule }} {{ status }} on {{ cluster }}', body: '{{ labels.member }}: {{ value }}' }
-    await deliver()(openChannel('hook', { target: { kind: 'webhook', url: receiver.url }, template }), delivery())
+    await deliver()(fakeChannel('hook', { target: { kind: 'webhook', url: receiver.url }, template }), delivery())
     expect(bodyOf(receiver.requests[0])).toMatchObject({ title: 'etcdNoLeader firing on prod', text: '<etcd-1>: 0' })
   })
 })
@@ -119,7 +123,7 @@ describe('the Alertmanager sender', () => {
   it('posts every alert to API v2, with an end time after the next resend', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: `${receiver.url}/am/`, bearerToken: 'sesame' }
-    await deliver()(openChannel('am', { target }), delivery({ alerts: [alert, ended] }))
+    await deliver()(fakeChannel('am', { target }), delivery({ alerts: [alert, ended] }))
     const [request] = receiver.requests
     expect(request).toMatchObject({ method: 'POST', path: '/am/api/v2/alerts' })
     expect(request?.headers.authorization).toBe('Bearer sesame')
@@ -143,14 +147,14 @@ describe('the Alertmanager sender', () => {
   it('supports basic authentication', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: receiver.url, user: 'scope', password: 'sesame' }
-    await deliver()(openChannel('am', { target }), delivery())
+    await deliver()(fakeChannel('am', { target }), delivery())
     expect(receiver.requests[0]?.headers.authorization).toBe(`Basic ${btoa('scope:sesame')}`)
   })
 
   it('splits many alerts into several requests', async () => {
     const receiver = await startHttpReceiver()
     const alerts = Array.from({ length: 250 }, (_, i) => ({ ...alert, id: `a${i}` }))
-    await deliver()(openChannel('am', { target: { kind: 'alertmanager', url: receiver.url } }), delivery({ alerts }))
+    await deliver()(fakeChannel('am', { target: { kind: 'alertmanager', url: receiver.url } }), delivery({ alerts }))
     expect(receiver.requests.map(({ body }) => JSON.parse(body).length)).toEqual([100, 100, 50])
   })
 })
@@ -159,7 +163,7 @@ describe('the Slack sender', () => {
   it('sends a title and one escaped attachment per alert', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'slack', url: `${receiver.url}/services/T/B/x`, channel: '#ops' }
-    await deliver()(openChannel('slack', { target }), delivery())
+    await deliver()(fakeChannel('slack', { target }), delivery())
     expect(receiver.requests[0]?.path).toBe('/services/T/B/x')
     expect(bodyOf(receiver.requests[0])).toMatchObject({
       channel: '#ops',
@@ -172,7 +176,7 @@ describe('the Slack sender', () => {
       ],
     })
     const many = Array.from({ length: 30 }, () => alert)
-    await deliver()(openChannel('slack', { target }), delivery({ alerts: many }))
+    await deliver()(fakeChannel('slack', { target }), delivery({ alerts: many }))
     expect(bodyOf(receiver.requests[1]).attachments).toHaveLength(21)
     expect(receiver.requests[1]?.body).toContain('and 10 more')
   })
@@ -184,12 +188,12 @@ describe('the incident senders', () => {
     firingSeverities: [severity],
     alerts: [{ ...alert, severity }],
   })
-  const over = { reason: 'resolved' as const, alerts: [ended], stillFiring: false, firingSeverities: [] }
+  const resolved = { reason: 'resolved' as const, alerts: [ended], stillFiring: false, firingSeverities: [] }
 
-  async function pagerduty(told: Partial<Notification>) {
+  async function pagerduty(details: Partial<Notification>) {
     const receiver = await startHttpReceiver()
     const target = { kind: 'pagerduty', routingKey: 'sesame', url: `${receiver.url}/v2/enqueue` }
-    expect(await deliver()(openChannel('pd', { target }), delivery(told))).toMatchObject({ ok: true })
+    expect(await deliver()(fakeChannel('pd', { target }), delivery(details))).toMatchObject({ ok: true })
     return receiver.requests.map(bodyOf)
   }
 
@@ -217,7 +221,7 @@ describe('the incident senders', () => {
     const [critical, ...ends] = await pagerduty(fires('critical'))
     expect(critical?.dedup_key).not.toBe(warning?.dedup_key)
     expect(ends).toContainEqual(expect.objectContaining({ event_action: 'resolve', dedup_key: warning?.dedup_key }))
-    const all = await pagerduty(over)
+    const all = await pagerduty(resolved)
     expect(all.map(({ event_action }) => event_action)).toEqual(['resolve', 'resolve', 'resolve'])
     expect(all.map(({ dedup_key }) => dedup_key)).toEqual(
       expect.arrayContaining([warning?.dedup_key, critical?.dedup_key]),
@@ -239,10 +243,10 @@ describe('the incident senders', () => {
   it('identify an Opsgenie alert by its alias', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'opsgenie', apiKey: 'sesame', url: receiver.url }
-    const to = openChannel('og', { target })
-    for (const told of [fires('critical'), { ...fires('critical'), reason: 'acknowledged' as const }, over]) {
+    const to = fakeChannel('og', { target })
+    for (const details of [fires('critical'), { ...fires('critical'), reason: 'acknowledged' as const }, resolved]) {
       receiver.answers.push({ status: 202 })
-      expect(await deliver()(to, delivery(told))).toMatchObject({ ok: true })
+      expect(await deliver()(to, delivery(details))).toMatchObject({ ok: true })
     }
     const [created] = receiver.requests
     expect(created).toMatchObject({ path: '/v2/alerts', headers: { authorization: 'GenieKey sesame' } })
@@ -266,7 +270,7 @@ describe('the chat senders', () => {
     const target = { kind: 'teams', url: `${receiver.url}/workflows/x` }
     for (const alerts of [[alert], many]) {
       receiver.answers.push({ status: 202 })
-      expect(await deliver()(openChannel('t', { target }), delivery({ alerts }))).toMatchObject({ ok: true })
+      expect(await deliver()(fakeChannel('t', { target }), delivery({ alerts }))).toMatchObject({ ok: true })
     }
     const [one, cut] = receiver.requests
     const [card] = bodyOf(one).attachments as {
@@ -285,7 +289,7 @@ describe('the chat senders', () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'discord', url: `${receiver.url}/api/webhooks/1/t0ken` }
     receiver.answers.push({ status: 429, body: '{"message":"You are being rate limited.","retry_after":1.5}' })
-    const channel = openChannel('d', { target })
+    const channel = fakeChannel('d', { target })
     expect(await deliver()(channel, delivery())).toMatchObject({ ok: false, retryAfterMs: 1_500, refused: false })
     receiver.answers.push({ status: 204 })
     expect(await deliver()(channel, delivery({ alerts: many }))).toMatchObject({ ok: true })
@@ -302,7 +306,7 @@ describe('the chat senders', () => {
     ['http://localhost:4380', false],
   ])('set a Discord embed URL only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
     const receiver = await startHttpReceiver()
-    await deliver()(openChannel('d', { target: { kind: 'discord', url: receiver.url } }), {
+    await deliver()(fakeChannel('d', { target: { kind: 'discord', url: receiver.url } }), {
       ...delivery(),
       externalUrl,
     })
@@ -316,7 +320,7 @@ describe('the chat senders', () => {
     const receiver = await startHttpReceiver()
     const written = { kind: 'telegram', botToken: '1:a', chat: -1001234567890, url: receiver.url }
     for (const topic of [42, '42', undefined]) {
-      await deliver()(openChannel('tg', { target: channelTarget.parse({ ...written, topic }) }), delivery())
+      await deliver()(fakeChannel('tg', { target: channelTarget.parse({ ...written, topic }) }), delivery())
     }
     expect(receiver.requests.map(bodyOf).map((body) => [body.chat_id, body.message_thread_id])).toEqual([
       ['-1001234567890', 42],
@@ -329,7 +333,7 @@ describe('the chat senders', () => {
   it('send Telegram plain text and keep the token out of errors', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'telegram', botToken: '123:s3same', chat: '@ops', url: receiver.url }
-    const channel = openChannel('tg', { target })
+    const channel = fakeChannel('tg', { target })
     receiver.answers.push({ status: 429, body: '{"ok":false,"parameters":{"retry_after":7}}' })
     expect(await deliver()(channel, delivery())).toMatchObject({ ok: false, retryAfterMs: 7_000 })
     receiver.answers.push({ status: 404, body: 'no bot123:s3same here' })
@@ -344,7 +348,7 @@ describe('the chat senders', () => {
   it('set the ntfy priority and click URL', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'ntfy', topic: 'etcd', token: 'tk_sesame', url: `${receiver.url}/etcd` }
-    await deliver()(openChannel('n', { target }), delivery())
+    await deliver()(fakeChannel('n', { target }), delivery())
     expect(receiver.requests[0]).toMatchObject({ path: '/', headers: { authorization: 'Bearer tk_sesame' } })
     expect(bodyOf(receiver.requests[0])).toMatchObject({
       topic: 'etcd',
@@ -365,7 +369,7 @@ describe('the e-mail sender', () => {
 
   it('sends over SMTP with the key in the Message-ID', async () => {
     const sink = await startSmtpSink()
-    const channel = openChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
+    const channel = fakeChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
     expect(await deliver()(channel, delivery())).toEqual({
       ok: true,
       status: 250,
@@ -382,12 +386,12 @@ describe('the e-mail sender', () => {
 
   it('retries only the recipients that were deferred', async () => {
     const sink = await startSmtpSink()
-    const channel = openChannel('mail', { target: { ...target, port: sink.port } })
-    const told = { ...delivery(), key: 'greylisted' }
+    const channel = fakeChannel('mail', { target: { ...target, port: sink.port } })
+    const details = { ...delivery(), key: 'greylisted' }
     sink.refusals.set('RCPT TO:<b@example.org>', '450 4.2.0 greylisted')
-    expect(await deliver()(channel, told)).toMatchObject({ ok: false, refused: false, status: 450 })
+    expect(await deliver()(channel, details)).toMatchObject({ ok: false, refused: false, status: 450 })
     sink.refusals.clear()
-    expect(await deliver()(channel, told)).toMatchObject({ ok: true })
+    expect(await deliver()(channel, details)).toMatchObject({ ok: true })
     expect(sink.mails.map(({ to }) => to)).toEqual([['<a@example.org>'], ['<b@example.org>']])
     expect(sink.greetings[0]).not.toBe('etcdscope')
   })
@@ -395,7 +399,7 @@ describe('the e-mail sender', () => {
   it('prevents header injection through alert text', async () => {
     const sink = await startSmtpSink()
     const evil = { ...alert, summary: 'x\r\nBcc: c@example.org\r\n\r\nhello' }
-    await deliver()(openChannel('mail', { target: { ...target, port: sink.port } }), delivery({ alerts: [evil] }))
+    await deliver()(fakeChannel('mail', { target: { ...target, port: sink.port } }), delivery({ alerts: [evil] }))
     expect(sink.mails[0]?.to).toHaveLength(2)
     expect(sink.mails[0]?.data.split('\n\n')[0]).not.toMatch(/^Bcc:/m)
   })
@@ -406,10 +410,10 @@ describe('the e-mail sender', () => {
     ['a deferred recipient', 'RCPT', '450 busy', false, /\(450\)/],
     ['a rejected message', 'DATA', '554 spam', true, /the message was rejected \(554\)/],
     ['an unavailable server', 'GREETING', '421 closed', false, /421/],
-  ])('reports %s', async (_what, command, answer, refused, detail) => {
+  ])('reports %s', async (_what, command, response, refused, detail) => {
     const sink = await startSmtpSink()
-    sink.refusals.set(command, answer)
-    const channel = openChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
+    sink.refusals.set(command, response)
+    const channel = fakeChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
     const outcome = await deliver()(channel, delivery())
     expect(outcome).toMatchObject({ ok: false, refused, detail: expect.stringMatching(detail) })
     expect(outcome.detail).not.toContain('sesame')
@@ -418,20 +422,20 @@ describe('the e-mail sender', () => {
   it('does not fall back to plain text if STARTTLS is required', async () => {
     const sink = await startSmtpSink()
     const login = { tls: 'starttls', port: sink.port, user: 'ann', password: 'sesame' }
-    const outcome = await deliver()(openChannel('mail', { target: { ...target, ...login } }), delivery())
+    const outcome = await deliver()(fakeChannel('mail', { target: { ...target, ...login } }), delivery())
     expect(outcome).toMatchObject({ ok: false, refused: false })
     expect(sink.mails).toEqual([])
   })
 })
 
 describe('TLS', () => {
-  let made: Certificates
+  let certificates: Certificates
   let certificate: { cert: Buffer; key: Buffer }
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-tls-'))
 
   beforeAll(async () => {
-    made = await makeCertificates(folder)
-    certificate = { cert: await readFile(made.serverCertFile), key: await readFile(made.serverKeyFile) }
+    certificates = await makeCertificates(folder)
+    certificate = { cert: await readFile(certificates.serverCertFile), key: await readFile(certificates.serverKeyFile) }
   })
 
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -451,33 +455,35 @@ describe('TLS', () => {
       user: 'ann',
       password: 'sesame',
     }
-    const channel = openChannel('mail', { target: { ...target, tls, port: sink.port } })
-    for (const ca of [null, made.otherCa.toString()]) {
+    const channel = fakeChannel('mail', { target: { ...target, tls, port: sink.port } })
+    for (const ca of [null, certificates.otherCa.toString()]) {
       expect(await deliver(undefined, 2_000, ca)(channel, delivery())).toMatchObject({ ok: false, refused: false })
     }
     expect(sink.mails).toEqual([])
-    expect(await deliver(undefined, 2_000, made.ca.toString())(channel, delivery())).toMatchObject({ ok: true })
+    expect(await deliver(undefined, 2_000, certificates.ca.toString())(channel, delivery())).toMatchObject({ ok: true })
     expect(sink.mails).toMatchObject([{ encrypted: true, login: ':ann:sesame' }])
   })
 
   it('posts only to a trusted server whose certificate matches the hostname', async () => {
     const receiver = await startHttpReceiver(certificate)
     const { port } = new URL(receiver.url)
-    const to = (host: string) => openChannel('hook', { target: { kind: 'webhook', url: `https://${host}:${port}/` } })
-    const told = async (host: string, ca: string | null) =>
+    const to = (host: string) => fakeChannel('hook', { target: { kind: 'webhook', url: `https://${host}:${port}/` } })
+    const details = async (host: string, ca: string | null) =>
       (await deliver(undefined, 2_000, ca)(to(host), delivery())).detail
-    expect(await told('etcd.test', null)).toMatch(
+    expect(await details('etcd.test', null)).toMatch(
       /^etcd\.test cannot be reached: its certificate is signed by an unknown CA/,
     )
-    expect(await told('etcd.test', made.otherCa.toString())).toMatch(/signed by an unknown CA/)
-    expect(await told('another.test', made.ca.toString())).toMatch(/its certificate does not match the hostname/)
+    expect(await details('etcd.test', certificates.otherCa.toString())).toMatch(/signed by an unknown CA/)
+    expect(await details('another.test', certificates.ca.toString())).toMatch(
+      /its certificate does not match the hostname/,
+    )
     expect(receiver.requests).toEqual([])
-    expect(await told('etcd.test', made.ca.toString())).toBe('etcd.test returned HTTP 200.')
+    expect(await details('etcd.test', certificates.ca.toString())).toBe('etcd.test returned HTTP 200.')
   })
 })
 
 describe('a failed delivery', () => {
-  const hook = (url: string) => openChannel('hook', { target: { kind: 'webhook', url, secret: 'sesame' } })
+  const hook = (url: string) => fakeChannel('hook', { target: { kind: 'webhook', url, secret: 'sesame' } })
 
   it.each<[string, { status: number; headers?: Record<string, string>; body?: string }, object]>([
     [
@@ -512,10 +518,14 @@ describe('a failed delivery', () => {
       { status: 500, body: 'x'.repeat(200_000) },
       { detail: expect.stringMatching(/^.{1,260}$/) },
     ],
-  ])('%s', async (_what, answer, told) => {
+  ])('%s', async (_what, response, details) => {
     const receiver = await startHttpReceiver()
-    receiver.answers.push(answer)
-    expect(await deliver()(hook(receiver.url), delivery())).toMatchObject({ ok: false, status: answer.status, ...told })
+    receiver.answers.push(response)
+    expect(await deliver()(hook(receiver.url), delivery())).toMatchObject({
+      ok: false,
+      status: response.status,
+      ...details,
+    })
     expect(receiver.requests).toHaveLength(1)
   })
 
@@ -538,7 +548,7 @@ describe('a failed delivery', () => {
     ['pagerduty', { kind: 'pagerduty', routingKey: 'k', url: 'http://[::1]/v2/enqueue' }],
     ['email', { kind: 'email', host: 'inside.test', tls: 'none', from: 'a@b.org', to: ['c@d.org'] }],
   ])('blocks a private address for %s', async (_kind, target) => {
-    const outcome = await deliver({ allowPrivate: false, allow: [] })(openChannel('x', { target }), delivery())
+    const outcome = await deliver({ allowPrivate: false, allow: [] })(fakeChannel('x', { target }), delivery())
     expect(outcome).toMatchObject({ ok: false, detail: expect.stringContaining('private, local or reserved') })
   })
 
