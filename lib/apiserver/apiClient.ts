@@ -40,7 +40,7 @@ interface Credentials {
   /** False for the pod's own API server, and if the kubeconfig has a `proxy-url`, which `options.agent` applies. */
   readonly usesProxyVariables: boolean
   /** In epoch milliseconds. Infinity means that they are valid until they are rejected. */
-  readonly goodUntilMs: number
+  readonly validUntilMs: number
 }
 
 export interface ApiClientOptions {
@@ -51,19 +51,19 @@ export interface ApiClientOptions {
 
 export function createApiClient({ settings, clock, limits }: ApiClientOptions): ApiClient {
   let login: Login | null = null
-  let known: Credentials | null = null
+  let cached: Credentials | null = null
   let reading: Promise<Credentials> | null = null
   let server: string | null = null
 
   /** Callers share one read, so that seventy watches that open at once run a credential plugin only once. */
   async function credentials(signal: AbortSignal): Promise<Credentials> {
-    if (known !== null && clock.nowMs() < known.goodUntilMs) return known
+    if (cached !== null && clock.nowMs() < cached.validUntilMs) return cached
     reading ??= readCredentials().finally(() => {
       reading = null
     })
     const late = new AbortController()
     try {
-      return await Promise.race([reading, tooLate(AbortSignal.any([signal, late.signal]))])
+      return await Promise.race([reading, credentialTimeout(AbortSignal.any([signal, late.signal]))])
     } finally {
       late.abort()
     }
@@ -75,13 +75,18 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       const { config, exec, headers, tls } = login
       const options: RequestOptions = { ...tls }
       await config.applyToHTTPSOptions(options)
-      const given = exec === null ? null : await runPlugin(exec)
-      options.headers = { ...options.headers, ...headers, ...(given?.token ? bearer(given.token) : {}) }
-      if (given?.cert && given.key) Object.assign(options, { cert: given.cert, key: given.key })
+      const pluginCredential = exec === null ? null : await runPlugin(exec)
+      options.headers = {
+        ...options.headers,
+        ...headers,
+        ...(pluginCredential?.token ? bearer(pluginCredential.token) : {}),
+      }
+      if (pluginCredential?.cert && pluginCredential.key)
+        Object.assign(options, { cert: pluginCredential.cert, key: pluginCredential.key })
       server = config.getCurrentCluster()?.server ?? ''
       const usesProxyVariables = settings.kubeconfig !== null && !config.getCurrentCluster()?.proxyUrl
-      known = { server, options, usesProxyVariables, goodUntilMs: goodUntil(given) }
-      return known
+      cached = { server, options, usesProxyVariables, validUntilMs: validUntil(pluginCredential) }
+      return cached
     } catch (error) {
       login = null
       if (error instanceof ScopeError) throw error
@@ -91,12 +96,12 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   }
 
   /** A plugin's credentials are valid until their expiry time or, without one, until they are rejected. */
-  function goodUntil(given: PluginCredential | null): number {
-    if (given === null) return clock.nowMs() + limits.credentialKeepMs
-    return given.expiresMs === null ? Number.POSITIVE_INFINITY : given.expiresMs - renewBeforeMs
+  function validUntil(pluginCredential: PluginCredential | null): number {
+    if (pluginCredential === null) return clock.nowMs() + limits.credentialKeepMs
+    return pluginCredential.expiresMs === null ? Number.POSITIVE_INFINITY : pluginCredential.expiresMs - renewBeforeMs
   }
 
-  async function tooLate(signal: AbortSignal): Promise<never> {
+  async function credentialTimeout(signal: AbortSignal): Promise<never> {
     await clock.sleep(limits.credentialMs, signal)
     throw new ScopeError(
       'UNAUTHENTICATED',
@@ -113,7 +118,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       response.destroy()
       if (status === 401) {
         // Retries once with reloaded credentials, in case a file was rotated or a token revoked.
-        if (known === used) forget()
+        if (cached === used) forget()
         if (attempt === 1) continue
       }
       if (status === 429) throw new RetryLater(retryAfterMs(response))
@@ -122,7 +127,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   }
 
   function forget(): void {
-    known = null
+    cached = null
     login = null
   }
 
@@ -130,26 +135,26 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     const url = new URL(used.server + path)
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value)
     const late = new AbortController()
-    const own = AbortSignal.any([signal, late.signal])
-    const answered = new AbortController()
-    void clock.sleep(limits.answerMs, AbortSignal.any([answered.signal, signal])).then(() => {
-      if (!answered.signal.aborted) late.abort(new Error(`no response within ${limits.answerMs / 1000} s`))
+    const requestSignal = AbortSignal.any([signal, late.signal])
+    const responded = new AbortController()
+    void clock.sleep(limits.responseTimeoutMs, AbortSignal.any([responded.signal, signal])).then(() => {
+      if (!responded.signal.aborted) late.abort(new Error(`no response within ${limits.responseTimeoutMs / 1000} s`))
     })
     try {
       const headers = { ...used.options.headers, accept, 'user-agent': 'etcdscope' }
       const proxy = used.usesProxyVariables ? proxyFor(url) : null
-      return await sendRequest(url, { ...used.options, method: 'GET', headers, signal: own, proxy })
+      return await sendRequest(url, { ...used.options, method: 'GET', headers, signal: requestSignal, proxy })
     } catch (error) {
       throw transportFailure(used.server, late.signal.aborted ? late.signal.reason : error)
     } finally {
-      answered.abort()
+      responded.abort()
     }
   }
 
   async function text(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<string> {
     const response = await open(path, query, signal, accept)
     try {
-      return await wholeText(response, limits.answerBytes)
+      return await readBody(response, limits.responseBytes)
     } catch (error) {
       throw transportFailure(server ?? '', error)
     }
@@ -169,7 +174,7 @@ const renewBeforeMs = 10_000
 
 const bearer = (token: string) => ({ Authorization: `Bearer ${token}` })
 
-async function wholeText(response: IncomingMessage, limitBytes: number): Promise<string> {
+async function readBody(response: IncomingMessage, limitBytes: number): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of response) {

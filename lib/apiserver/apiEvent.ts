@@ -49,5 +49,5 @@ export function resourceName({
 }
 
 /** Narrows the key prefix of a resource to its namespace, if it has one. */
-export const ownPrefix = (keyPrefix: string, { namespace }: Pick<ApiResource, 'namespace'>): string =>
+export const namespacedPrefix = (keyPrefix: string, { namespace }: Pick<ApiResource, 'namespace'>): string =>
   namespace === undefined ? keyPrefix : `${keyPrefix}${namespace}/`

@@ -46,7 +46,7 @@ export function statusFailure(path: string, status: number): ScopeError {
 }
 
 /** Revisions decrease only if the cluster was restored. */
-export function setBack(head: bigint, told: bigint): ScopeError {
-  const sentence = `The apiserver's latest revision is ${head}, but revision ${told} was already received. The cluster was rolled back.`
-  return new ScopeError('NOT_COVERED', sentence)
+export function rolledBackError(head: bigint, delivered: bigint): ScopeError {
+  const message = `The apiserver's latest revision is ${head}, but revision ${delivered} was already received. The cluster was rolled back.`
+  return new ScopeError('NOT_COVERED', message)
 }

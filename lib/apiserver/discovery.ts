@@ -18,32 +18,32 @@ const aggregated =
   'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json'
 
 /** These groups serve objects that another group also serves. etcd's keys use the other group's name. */
-const secondNames = new Set(['events.k8s.io', 'extensions'])
+const aliasGroups = new Set(['events.k8s.io', 'extensions'])
 
 export async function discover(client: ApiClient, signal: AbortSignal): Promise<Discovered> {
   const roots = await Promise.all(
-    ['/api', '/apis'].map(async (root) => ({ root, answer: await client.json(root, {}, signal, aggregated) })),
+    ['/api', '/apis'].map(async (root) => ({ root, document: await client.json(root, {}, signal, aggregated) })),
   )
   const resources: ApiResource[] = []
   const unknownGroups = new Set<string>()
-  for (const { root, answer } of roots) {
-    if (answer.kind === 'APIGroupDiscoveryList') readAggregated(answer, resources, unknownGroups)
-    else await readPlain(root, answer, client, signal, resources, unknownGroups)
+  for (const { root, document } of roots) {
+    if (document.kind === 'APIGroupDiscoveryList') readAggregated(document, resources, unknownGroups)
+    else await readPlain(root, document, client, signal, resources, unknownGroups)
   }
-  return { resources: resources.filter(({ group }) => !secondNames.has(group)), unknownGroups }
+  return { resources: resources.filter(({ group }) => !aliasGroups.has(group)), unknownGroups }
 }
 
-function readAggregated(answer: Json, resources: ApiResource[], unknownGroups: Set<string>): void {
-  for (const group of list(answer.items)) {
+function readAggregated(document: Json, resources: ApiResource[], unknownGroups: Set<string>): void {
+  for (const group of list(document.items)) {
     const name = isJson(group.metadata) && typeof group.metadata.name === 'string' ? group.metadata.name : ''
-    const taken = new Set<string>()
+    const seen = new Set<string>()
     // Versions are in order of preference. An older one may be the only one that serves a resource.
     for (const version of list(group.versions)) {
       if (version.freshness === 'Stale') unknownGroups.add(name)
       for (const entry of list(version.resources)) {
         const scope = entry.scope === 'Namespaced'
         const kind = isJson(entry.responseKind) ? entry.responseKind.kind : undefined
-        add({ ...entry, name: entry.resource, kind, namespaced: scope }, name, version.version, taken, resources)
+        add({ ...entry, name: entry.resource, kind, namespaced: scope }, name, version.version, seen, resources)
       }
     }
   }
@@ -51,19 +51,19 @@ function readAggregated(answer: Json, resources: ApiResource[], unknownGroups: S
 
 async function readPlain(
   root: string,
-  answer: Json,
+  document: Json,
   client: ApiClient,
   signal: AbortSignal,
   resources: ApiResource[],
   unknownGroups: Set<string>,
 ): Promise<void> {
-  for (const { group, versions } of plainGroups(root, answer)) {
-    const taken = new Set<string>()
+  for (const { group, versions } of plainGroups(root, document)) {
+    const seen = new Set<string>()
     for (const version of versions) {
       const path = group === '' ? `${root}/${version}` : `${root}/${group}/${version}`
       try {
         const listed = await client.json(path, {}, signal)
-        for (const entry of list(listed.resources)) add(entry, group, version, taken, resources)
+        for (const entry of list(listed.resources)) add(entry, group, version, seen, resources)
       } catch (error) {
         if (signal.aborted || (error instanceof ScopeError && error.code === 'UNAUTHENTICATED')) throw error
         unknownGroups.add(group)
@@ -72,22 +72,23 @@ async function readPlain(
   }
 }
 
-function plainGroups(root: string, answer: Json): { group: string; versions: string[] }[] {
-  if (root === '/api') return [{ group: '', versions: texts(answer.versions) }]
-  return list(answer.groups).map((group) => {
+function plainGroups(root: string, document: Json): { group: string; versions: string[] }[] {
+  if (root === '/api') return [{ group: '', versions: texts(document.versions) }]
+  return list(document.groups).map((group) => {
     const versions = list(group.versions).flatMap(({ version }) => texts([version]))
     const preferred = isJson(group.preferredVersion) ? texts([group.preferredVersion.version]) : []
     return { group: String(group.name ?? ''), versions: [...new Set([...preferred, ...versions])] }
   })
 }
 
-function add(entry: Json, group: string, version: unknown, taken: Set<string>, resources: ApiResource[]): void {
+function add(entry: Json, group: string, version: unknown, seen: Set<string>, resources: ApiResource[]): void {
   const { name, kind, namespaced, shortNames, verbs } = entry
   if (typeof name !== 'string' || typeof kind !== 'string' || typeof version !== 'string') return
-  const can = texts(verbs)
+  const supportedVerbs = texts(verbs)
   // A name with a slash is a subresource, such as status or scale, of an object that is already watched.
-  if (name.includes('/') || taken.has(name) || !can.includes('list') || !can.includes('watch')) return
-  taken.add(name)
+  if (name.includes('/') || seen.has(name) || !supportedVerbs.includes('list') || !supportedVerbs.includes('watch'))
+    return
+  seen.add(name)
   resources.push({ group, version, plural: name, kind, namespaced: namespaced === true, shortNames: texts(shortNames) })
 }
 

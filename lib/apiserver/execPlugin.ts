@@ -20,19 +20,19 @@ const hints: Readonly<Record<string, string>> = {
   'gke-gcloud-auth-plugin': 'gcloud components install gke-gcloud-auth-plugin',
   kubelogin: 'az aks install-cli',
 }
-const mostBytes = 1024 * 1024
+const maxOutputBytes = 1024 * 1024
 
 /** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and its last error line or an install hint. */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
-  const failed = (words: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${words}`)
-  const { code, out, told } = await ended(exec, command).catch((error: NodeJS.ErrnoException) => {
+  const failed = (detail: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${detail}`)
+  const { code, stdout, stderr } = await runProcess(exec, command).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw failed(`failed (${error.code ?? error.message}).`)
     const hint = typeof exec.installHint === 'string' ? exec.installHint.trim() : hints[command.split('/').at(-1) ?? '']
     throw failed(`was not found (ENOENT).${hint === undefined ? '' : ` ${hint}`}`)
   })
-  if (code !== 0) throw failed(`failed: exit code ${code}${told === '' ? '' : `, "${told}"`}.`)
-  const status = statusOf(out)
+  if (code !== 0) throw failed(`failed: exit code ${code}${stderr === '' ? '' : `, "${stderr}"`}.`)
+  const status = statusOf(stdout)
   if (status === null) throw failed('failed: its output is not a valid ExecCredential.')
   const textOf = (name: string) =>
     typeof status[name] === 'string' && status[name] !== '' ? String(status[name]) : null
@@ -54,28 +54,28 @@ function statusOf(printed: string): Json | null {
   }
 }
 
-function ended(exec: Json, command: string): Promise<{ code: number | null; out: string; told: string }> {
+function runProcess(exec: Json, command: string): Promise<{ code: number | null; stdout: string; stderr: string }> {
   const added = (Array.isArray(exec.env) ? exec.env : []).filter(isJson)
   const env = { ...process.env, ...Object.fromEntries(added.map(({ name, value }) => [String(name), String(value)])) }
   const args = Array.isArray(exec.args) ? exec.args.map(String) : []
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
-    let [out, told] = ['', '']
+    let [stdout, stderr] = ['', '']
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      if (out.length < mostBytes) out += text
+      if (stdout.length < maxOutputBytes) stdout += text
     })
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      told = (told + text).slice(-2_000)
+      stderr = (stderr + text).slice(-2_000)
     })
     child.on('error', reject)
-    child.on('close', (code) => resolve({ code, out, told: lastWords(told) }))
+    child.on('close', (code) => resolve({ code, stdout, stderr: lastErrorLine(stderr) }))
   })
 }
 
 /** Returns the last line of stderr, with anything that could be a key or token removed. */
-function lastWords(told: string): string {
+function lastErrorLine(stderr: string): string {
   const line =
-    told
+    stderr
       .trim()
       .split(/[\r\n]+/)
       .at(-1) ?? ''

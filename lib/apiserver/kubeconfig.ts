@@ -34,13 +34,13 @@ export async function loadLogin(settings: KubernetesSettings): Promise<Login> {
   config.loadFromString(text)
   config.makePathsAbsolute(dirname(settings.kubeconfig))
   if (settings.context !== null) config.setCurrentContext(settings.context)
-  return completed(config, settings.kubeconfig, text)
+  return completeLogin(config, settings.kubeconfig, text)
 }
 
 /** Adds the settings that kubectl supports and the library ignores. */
-function completed(config: KubeConfig, file: string, text: string): Login {
-  const written = parse(text, { maxAliasCount: 50 }) as unknown
-  const entries = isJson(written) && Array.isArray(written.users) ? written.users.filter(isJson) : []
+function completeLogin(config: KubeConfig, file: string, text: string): Login {
+  const document = parse(text, { maxAliasCount: 50 }) as unknown
+  const entries = isJson(document) && Array.isArray(document.users) ? document.users.filter(isJson) : []
   const current = config.getCurrentUser()
   const found = entries.find(({ name }) => name === current?.name)?.user
   const entry = isJson(found) ? found : {}

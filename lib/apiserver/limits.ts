@@ -3,11 +3,11 @@ export interface ApiLimits {
   /** Objects per list page. client-go uses the same number. */
   readonly pageObjects: number
   /** The maximum size of a list or discovery response. */
-  readonly answerBytes: number
+  readonly responseBytes: number
   /** The maximum length of a watch line. It allows for etcd's largest object (1.5 MiB) as JSON, with a margin. */
   readonly lineBytes: number
   /** The timeout for the response headers. */
-  readonly answerMs: number
+  readonly responseTimeoutMs: number
   /** The timeout for a credential plugin. It is long, because the plugin may open a browser. */
   readonly credentialMs: number
   /** How long credentials are cached, as client-go does for token files. */
@@ -15,7 +15,7 @@ export interface ApiLimits {
   /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
   /** The duration without bookmarks. Only its end shows progress, and the server keeps five minutes of history. */
-  readonly unmarkedWatchSeconds: number
+  readonly noBookmarkWatchSeconds: number
   /** A watch that ends normally after this long has delivered everything that was written before it opened. */
   readonly backlogMs: number
   /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
@@ -37,18 +37,18 @@ export interface ApiLimits {
   /** The maximum number of concurrent discovery and list requests. */
   readonly requests: number
   /** A stream that has been failing for this long is reported in the cluster's status. */
-  readonly troubleMs: number
+  readonly reportFailureAfterMs: number
 }
 
 export const apiLimits: ApiLimits = {
   pageObjects: 500,
-  answerBytes: 256 * 1024 * 1024,
+  responseBytes: 256 * 1024 * 1024,
   lineBytes: 16 * 1024 * 1024,
-  answerMs: 30_000,
+  responseTimeoutMs: 30_000,
   credentialMs: 60_000,
   credentialKeepMs: 60_000,
   watchSeconds: 300,
-  unmarkedWatchSeconds: 60,
+  noBookmarkWatchSeconds: 60,
   backlogMs: 30_000,
   silenceMs: 150_000,
   discoverEveryMs: 60_000,
@@ -59,5 +59,5 @@ export const apiLimits: ApiLimits = {
   settleMs: 100,
   heldBytes: 64 * 1024 * 1024,
   requests: 8,
-  troubleMs: 10_000,
+  reportFailureAfterMs: 10_000,
 }

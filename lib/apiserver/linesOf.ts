@@ -1,4 +1,4 @@
-import { unreadable } from './parseObject'
+import { parseError } from './parseObject'
 
 /**
  * Yields the lines of a stream. An unterminated last line is dropped, because it was truncated and will be requested
@@ -11,15 +11,15 @@ export async function* linesOf(chunks: AsyncIterable<Buffer>, limitBytes: number
     let from = 0
     for (let end = chunk.indexOf(0x0a); end !== -1; end = chunk.indexOf(0x0a, from)) {
       const line = chunk.subarray(from, end)
-      const whole = parts.length === 0 ? line : Buffer.concat([...parts, line])
+      const completeLine = parts.length === 0 ? line : Buffer.concat([...parts, line])
       parts = []
       bytes = 0
       from = end + 1
-      if (whole.length > 0) yield whole.toString('utf8')
+      if (completeLine.length > 0) yield completeLine.toString('utf8')
     }
     if (from === chunk.length) continue
     parts.push(from === 0 ? chunk : chunk.subarray(from))
     bytes += chunk.length - from
-    if (bytes > limitBytes) throw unreadable(`a watch event exceeds ${limitBytes} bytes`)
+    if (bytes > limitBytes) throw parseError(`a watch event exceeds ${limitBytes} bytes`)
   }
 }

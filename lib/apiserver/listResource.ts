@@ -21,28 +21,28 @@ export interface ListPage {
 export async function* listResource(
   client: ApiClient,
   resource: ApiResource,
-  at: bigint,
+  revision: bigint,
   limits: ApiLimits,
   signal: AbortSignal,
 ): AsyncGenerator<ListPage> {
   const path = pathOf(resource)
-  const pinned = { resourceVersion: String(at), resourceVersionMatch: 'Exact' }
+  const pinned = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' }
   const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
   for (let next: string | null = ''; next !== null; ) {
     // After the first page, only the continue token specifies the revision.
-    const place: Readonly<Record<string, string>> = next === '' ? pinned : { continue: next }
-    const text = await client.text(path, { limit: String(limits.pageObjects), ...place }, signal)
-    const answer = parseJson(text, `the list of ${path}`)
-    const items = Array.isArray(answer.items) ? answer.items.filter(isJson) : []
-    const metadata = isJson(answer.metadata) ? answer.metadata : {}
+    const position: Readonly<Record<string, string>> = next === '' ? pinned : { continue: next }
+    const text = await client.text(path, { limit: String(limits.pageObjects), ...position }, signal)
+    const list = parseJson(text, `the list of ${path}`)
+    const items = Array.isArray(list.items) ? list.items.filter(isJson) : []
+    const metadata = isJson(list.metadata) ? list.metadata : {}
     next = typeof metadata.continue === 'string' && metadata.continue !== '' ? metadata.continue : null
     const found = memberOf(text, text.indexOf('{'), 'items')
-    const places = found === null || text[found.from] !== '[' ? [] : [...elementsOf(text, found.from)]
+    const spans = found === null || text[found.from] !== '[' ? [] : [...elementsOf(text, found.from)]
     const objects = items.flatMap((item, i) => {
-      const span = places[i]
+      const span = spans[i]
       if (span === undefined) return []
-      const own = withKind(item, text.slice(span.from, span.to), { apiVersion, kind: resource.kind })
-      return [{ ...servedObject(item), value: storedValueOf(own) }]
+      const objectText = withKind(item, text.slice(span.from, span.to), { apiVersion, kind: resource.kind })
+      return [{ ...servedObject(item), value: storedValueOf(objectText) }]
     })
     yield { objects, isLast: next === null }
   }

@@ -18,7 +18,7 @@ export class ObjectStream {
   #frontier: bigint
   /** The newest revision received. More of its events may follow. */
   #newest: bigint
-  readonly #toldOfNewest = new Set<string>()
+  readonly #seenInNewest = new Set<string>()
   readonly #isRecorded: (key: Uint8Array) => boolean
 
   constructor(
@@ -41,7 +41,7 @@ export class ObjectStream {
   }
 
   /** Updates the API version, which can change in a cluster upgrade. Objects and revisions are unaffected. */
-  servedAs(resource: ApiResource): void {
+  updateResource(resource: ApiResource): void {
     this.#resource = resource
   }
 
@@ -61,14 +61,14 @@ export class ObjectStream {
   }
 
   /** Converts a watch event. Returns null for a duplicate from this or an earlier watch. */
-  take({ type, object, text }: Change): ObjectEvent | null {
+  accept({ type, object, text }: Change): ObjectEvent | null {
     const { revision } = object
     const name = keyTail(object)
     this.#reach(revision)
     const known = this.#known.get(name)
-    if (this.#toldOfNewest.has(name) && revision === this.#newest) return null
+    if (this.#seenInNewest.has(name) && revision === this.#newest) return null
     if (known !== undefined && known.modRevision >= revision) return null
-    if (revision === this.#newest) this.#toldOfNewest.add(name)
+    if (revision === this.#newest) this.#seenInNewest.add(name)
     if (type === 'DELETED') {
       this.#known.delete(name)
       return deletion(this.keyPrefix + name, revision)
@@ -80,7 +80,7 @@ export class ObjectStream {
   }
 
   /** Converts a listed object and adds its name to `alive`. Returns null if this version is already known. */
-  takeListed(object: ListedObject, alive: Set<string>): ObjectEvent | null {
+  acceptListed(object: ListedObject, alive: Set<string>): ObjectEvent | null {
     const name = keyTail(object)
     alive.add(name)
     const key = Buffer.from(this.keyPrefix + name)
@@ -92,7 +92,7 @@ export class ObjectStream {
   }
 
   /** Yields deletes for the known objects that are missing from the list at `revision`. */
-  *endOthers(alive: ReadonlySet<string>, revision: bigint): Generator<ObjectEvent> {
+  *deleteUnlisted(alive: ReadonlySet<string>, revision: bigint): Generator<ObjectEvent> {
     for (const name of [...this.#known.keys()]) {
       if (alive.has(name)) continue
       this.#known.delete(name)
@@ -106,14 +106,14 @@ export class ObjectStream {
     if (revision > this.#frontier) this.#frontier = revision
     if (revision <= this.#newest) return
     this.#newest = revision
-    this.#toldOfNewest.clear()
+    this.#seenInNewest.clear()
   }
 
   /** One revision can change several objects, so an event completes only the revisions before its own. */
   #reach(revision: bigint): void {
     if (revision <= this.#newest) return
     this.#newest = revision
-    this.#toldOfNewest.clear()
+    this.#seenInNewest.clear()
     if (revision - 1n > this.#frontier) this.#frontier = revision - 1n
   }
 }

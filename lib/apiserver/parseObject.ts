@@ -20,7 +20,7 @@ export function isJson(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-export function unreadable(what: string): ScopeError {
+export function parseError(what: string): ScopeError {
   return new ScopeError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
 }
 
@@ -30,22 +30,22 @@ export function parseJson(text: string, what: string): Json {
   try {
     parsed = JSON.parse(text)
   } catch {
-    throw unreadable(`${what} is not valid JSON`)
+    throw parseError(`${what} is not valid JSON`)
   }
-  if (!isJson(parsed)) throw unreadable(`${what} is not a JSON object`)
+  if (!isJson(parsed)) throw parseError(`${what} is not a JSON object`)
   return parsed
 }
 
 export function parseWatchLine(line: string): WatchLine {
   const { type, object } = parseJson(line, 'a watch event')
-  if (!isJson(object)) throw unreadable('a watch event has no object')
+  if (!isJson(object)) throw parseError('a watch event has no object')
   if (type === 'ERROR') return errorLine(object)
   if (type === 'BOOKMARK') return { type, revision: revisionOf(object) }
   if (type !== 'ADDED' && type !== 'MODIFIED' && type !== 'DELETED') {
-    throw unreadable('a watch event has an unknown type')
+    throw parseError('a watch event has an unknown type')
   }
-  const place = memberOf(line, line.indexOf('{'), 'object')
-  return { type, object: servedObject(object), text: place === null ? '' : line.slice(place.from, place.to) }
+  const span = memberOf(line, line.indexOf('{'), 'object')
+  return { type, object: servedObject(object), text: span === null ? '' : line.slice(span.from, span.to) }
 }
 
 function errorLine(status: Json): WatchLine {
@@ -62,7 +62,7 @@ function errorLine(status: Json): WatchLine {
 export function servedObject(object: Json): ServedObject {
   const metadata = object.metadata
   if (!isJson(metadata) || typeof metadata.name !== 'string' || metadata.name === '') {
-    throw unreadable('an object has no name')
+    throw parseError('an object has no name')
   }
   const namespace = typeof metadata.namespace === 'string' && metadata.namespace !== '' ? metadata.namespace : null
   return { namespace, name: metadata.name, revision: revisionOf(object) }
@@ -73,7 +73,7 @@ export function revisionOf(object: Json): bigint {
   const metadata = object.metadata
   const text = isJson(metadata) ? metadata.resourceVersion : undefined
   if (typeof text !== 'string' || !/^\d{1,19}$/.test(text))
-    throw unreadable('a resourceVersion is not a valid revision')
+    throw parseError('a resourceVersion is not a valid revision')
   return BigInt(text)
 }
 

@@ -54,8 +54,8 @@ export function withoutMember(text: string, path: readonly string[]): string {
   const after = skipSpace(text, member.to)
   if (text[after] === ',') return text.slice(0, member.nameAt) + text.slice(skipSpace(text, after + 1))
   const before = text.lastIndexOf(',', member.nameAt)
-  const alone = text.slice(before + 1, member.nameAt).trim() !== ''
-  return text.slice(0, alone ? member.nameAt : before) + text.slice(member.to)
+  const isOnlyMember = text.slice(before + 1, member.nameAt).trim() !== ''
+  return text.slice(0, isOnlyMember ? member.nameAt : before) + text.slice(member.to)
 }
 
 function valueEnd(text: string, from: number): number {

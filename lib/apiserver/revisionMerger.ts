@@ -19,7 +19,7 @@ export interface Mergeable {
   readonly type: 'put' | 'delete'
 }
 
-export interface Taken<E> {
+export interface Released<E> {
   /** Events at or below a revision that was already released. */
   readonly late: readonly E[]
   /** Events in ascending order, all after the previously released revisions. */
@@ -33,12 +33,12 @@ export interface Taken<E> {
 interface Stream {
   frontier: bigint
   /** When it last delivered an event or advanced. */
-  heardMs: number
+  activeMs: number
   /** When it was closed, or null while it is open. */
   unopenedMs: number | null
 }
 
-interface Held<E> {
+interface BufferedRevision<E> {
   readonly revision: bigint
   readonly stream: string
   readonly arrivedMs: number
@@ -50,7 +50,7 @@ export class RevisionMerger<E extends Mergeable> {
   readonly #limits: MergerLimits
   readonly #streams = new Map<string, Stream>()
   /** Sorted by revision, starting at index `#first`. */
-  #held: Held<E>[] = []
+  #buffer: BufferedRevision<E>[] = []
   #first = 0
   #bytes = 0
   #late: E[] = []
@@ -61,7 +61,7 @@ export class RevisionMerger<E extends Mergeable> {
     this.#limits = limits
   }
 
-  get heldBytes(): number {
+  get bufferedBytes(): number {
     return this.#bytes
   }
 
@@ -70,7 +70,7 @@ export class RevisionMerger<E extends Mergeable> {
   }
 
   addStream(stream: string, frontier: bigint, nowMs: number): void {
-    this.#streams.set(stream, { frontier, heardMs: nowMs, unopenedMs: nowMs })
+    this.#streams.set(stream, { frontier, activeMs: nowMs, unopenedMs: nowMs })
   }
 
   removeStream(stream: string): void {
@@ -84,40 +84,40 @@ export class RevisionMerger<E extends Mergeable> {
 
   push(stream: string, event: E, bytes: number, nowMs: number): void {
     const revision = event.modRevision
-    this.#hear(stream, nowMs)
+    this.#markActive(stream, nowMs)
     if (revision <= this.#through) {
       this.#late.push(event)
       return
     }
     this.#bytes += bytes
-    const at = this.#placeOf(revision)
-    const there = this.#held[at]
-    if (there?.revision === revision) {
-      there.events.push({ event, bytes })
-      there.hasPut ||= event.type === 'put'
+    const at = this.#indexOf(revision)
+    const existing = this.#buffer[at]
+    if (existing?.revision === revision) {
+      existing.events.push({ event, bytes })
+      existing.hasPut ||= event.type === 'put'
       return
     }
-    const held = { revision, stream, arrivedMs: nowMs, events: [{ event, bytes }], hasPut: event.type === 'put' }
-    this.#held.splice(at, 0, held)
+    const buffered = { revision, stream, arrivedMs: nowMs, events: [{ event, bytes }], hasPut: event.type === 'put' }
+    this.#buffer.splice(at, 0, buffered)
   }
 
   /** Marks the stream as complete up to `revision`. */
   advance(stream: string, revision: bigint, nowMs: number): void {
     const known = this.#streams.get(stream)
     if (known !== undefined) known.frontier = maxBigInt(known.frontier, revision)
-    this.#hear(stream, nowMs)
+    this.#markActive(stream, nowMs)
   }
 
-  take(nowMs: number): Taken<E> {
+  take(nowMs: number): Released<E> {
     const late = this.#late
     this.#late = []
-    const proven = this.#proven()
+    const minFrontier = this.#minFrontier()
     const events: E[] = []
     let wakeAtMs: number | null = null
     for (;;) {
-      const next = this.#held[this.#first]
+      const next = this.#buffer[this.#first]
       if (next === undefined) break
-      const dueMs = this.#dueMs(next, proven, nowMs)
+      const dueMs = this.#dueMs(next, minFrontier, nowMs)
       if (nowMs < dueMs && !this.isFull) {
         wakeAtMs = dueMs
         break
@@ -130,50 +130,50 @@ export class RevisionMerger<E extends Mergeable> {
       this.#first++
     }
     this.#compact()
-    const next = this.#held[this.#first]
-    const reachable = next === undefined || proven < next.revision ? proven : next.revision - 1n
+    const next = this.#buffer[this.#first]
+    const reachable = next === undefined || minFrontier < next.revision ? minFrontier : next.revision - 1n
     this.#through = maxBigInt(this.#through, reachable)
     return { late, events, through: this.#through, wakeAtMs }
   }
 
   /** Returns when the revision can be released. The time is in the past if nothing blocks it. */
-  #dueMs(next: Held<E>, proven: bigint, nowMs: number): number {
-    if (proven >= next.revision) return next.arrivedMs
-    if (next.revision > this.#through + 1n && proven < next.revision - 1n) return this.#afterHoleMs(next, nowMs)
-    const whole = next.hasPut || (this.#streams.get(next.stream)?.frontier ?? 0n) >= next.revision
-    return next.arrivedMs + (whole ? 0 : this.#limits.settleMs)
+  #dueMs(next: BufferedRevision<E>, minFrontier: bigint, nowMs: number): number {
+    if (minFrontier >= next.revision) return next.arrivedMs
+    if (next.revision > this.#through + 1n && minFrontier < next.revision - 1n) return this.#afterHoleMs(next, nowMs)
+    const isComplete = next.hasPut || (this.#streams.get(next.stream)?.frontier ?? 0n) >= next.revision
+    return next.arrivedMs + (isComplete ? 0 : this.#limits.settleMs)
   }
 
   /** Waits for a lagging stream as long as it is active. The wait for a silent or closed stream is bounded. */
-  #afterHoleMs({ revision, arrivedMs }: Held<E>, nowMs: number): number {
+  #afterHoleMs({ revision, arrivedMs }: BufferedRevision<E>, nowMs: number): number {
     const { holdMs, holdUnopenedMs } = this.#limits
     let dueMs = arrivedMs
-    for (const { frontier, heardMs, unopenedMs } of this.#streams.values()) {
+    for (const { frontier, activeMs, unopenedMs } of this.#streams.values()) {
       if (frontier >= revision - 1n) continue
       const opening = unopenedMs !== null && nowMs - unopenedMs < holdUnopenedMs
-      dueMs = Math.max(dueMs, Math.max(arrivedMs, heardMs) + (opening ? holdUnopenedMs : holdMs))
+      dueMs = Math.max(dueMs, Math.max(arrivedMs, activeMs) + (opening ? holdUnopenedMs : holdMs))
     }
     return dueMs
   }
 
-  #hear(stream: string, nowMs: number): void {
+  #markActive(stream: string, nowMs: number): void {
     const known = this.#streams.get(stream)
-    if (known !== undefined) known.heardMs = nowMs
+    if (known !== undefined) known.activeMs = nowMs
   }
 
-  #proven(): bigint {
+  #minFrontier(): bigint {
     let least: bigint | null = null
     for (const { frontier } of this.#streams.values()) if (least === null || frontier < least) least = frontier
     return least ?? this.#through
   }
 
   /** Returns the index of the first entry at or above the revision. */
-  #placeOf(revision: bigint): number {
+  #indexOf(revision: bigint): number {
     let low = this.#first
-    let high = this.#held.length
+    let high = this.#buffer.length
     while (low < high) {
       const middle = (low + high) >> 1
-      if ((this.#held[middle] as Held<E>).revision < revision) low = middle + 1
+      if ((this.#buffer[middle] as BufferedRevision<E>).revision < revision) low = middle + 1
       else high = middle
     }
     return low
@@ -181,8 +181,8 @@ export class RevisionMerger<E extends Mergeable> {
 
   /** Drops released entries in bulk, because removing them one by one would be quadratic. */
   #compact(): void {
-    if (this.#first < 1_024 && this.#first < this.#held.length) return
-    this.#held = this.#held.slice(this.#first)
+    if (this.#first < 1_024 && this.#first < this.#buffer.length) return
+    this.#buffer = this.#buffer.slice(this.#first)
     this.#first = 0
   }
 }

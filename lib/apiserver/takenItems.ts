@@ -1,5 +1,5 @@
 import type { ObjectEvent } from './apiEvent'
-import type { Taken } from './revisionMerger'
+import type { Released } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
 
 export interface Received extends ObjectEvent {
@@ -8,26 +8,32 @@ export interface Received extends ObjectEvent {
 }
 
 /** Events that arrive within this interval share the receive time of the last one. */
-const sameMomentMs = 250
+const sameTimeWindowMs = 250
 
 /** Converts released events to items, each entirely live or entirely catching up. Only the last reaches `through`. */
-export function* itemsOf(taken: Taken<Received>, told: bigint): Generator<SourceItem> {
-  const { late, events, through } = taken
+export function* itemsOf(released: Released<Received>, deliveredThrough: bigint): Generator<SourceItem> {
+  const { late, events, through } = released
   if (late.length > 0) {
     yield {
       kind: 'late',
-      events: late.map(plain),
+      events: late.map(withoutTiming),
       receivedAtMs: late.reduce((ms, e) => Math.max(ms, e.receivedAtMs), 0),
     }
   }
-  let last = told
+  let last = deliveredThrough
   for (const group of groupsOf(events)) {
     const [first] = group
     const end = group.at(-1)
     if (first === undefined || end === undefined) continue
     last = end.modRevision
     const receivedAtMs = group.reduce((ms, event) => Math.max(ms, event.receivedAtMs), 0)
-    yield { kind: 'events', events: group.map(plain), through: last, receivedAtMs, catchingUp: first.catchingUp }
+    yield {
+      kind: 'events',
+      events: group.map(withoutTiming),
+      through: last,
+      receivedAtMs,
+      catchingUp: first.catchingUp,
+    }
   }
   if (through > last) yield { kind: 'progress', through }
 }
@@ -38,7 +44,7 @@ function* groupsOf(events: readonly Received[]): Generator<readonly Received[]> 
   for (let i = 1; i < events.length; i++) {
     const [first, before, event] = [events[start] as Received, events[i - 1] as Received, events[i] as Received]
     if (before.modRevision === event.modRevision) continue
-    const apart = Math.abs(event.receivedAtMs - first.receivedAtMs) > sameMomentMs
+    const apart = Math.abs(event.receivedAtMs - first.receivedAtMs) > sameTimeWindowMs
     if (first.catchingUp === event.catchingUp && (!apart || event.catchingUp)) continue
     yield events.slice(start, i)
     start = i
@@ -46,6 +52,6 @@ function* groupsOf(events: readonly Received[]): Generator<readonly Received[]> 
   if (start < events.length) yield events.slice(start)
 }
 
-function plain({ receivedAtMs: _, catchingUp: __, ...event }: Received): ObjectEvent {
+function withoutTiming({ receivedAtMs: _, catchingUp: __, ...event }: Received): ObjectEvent {
   return event
 }

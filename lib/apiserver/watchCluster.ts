@@ -4,10 +4,10 @@ import { ScopeError, sentenceOf } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import type { ApiClient } from './apiClient'
 import { type ObjectEvent, resourceName } from './apiEvent'
-import { setBack } from './callFailure'
+import { rolledBackError } from './callFailure'
 import type { ApiLimits } from './limits'
 import type { ObjectStream } from './objectStream'
-import { readAgain } from './readAgain'
+import { relist } from './readAgain'
 import { RevisionMerger } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
 import { itemsOf, type Received } from './takenItems'
@@ -37,7 +37,7 @@ export interface WatchClusterOptions {
   ) => Promise<{ readonly streams: readonly ObjectStream[]; readonly head: bigint }>
   readonly readHead: (signal: AbortSignal) => Promise<bigint>
   /** Receives a message while a resource cannot be read, and null otherwise. */
-  readonly onTrouble: (sentence: string | null) => void
+  readonly onError: (errorText: string | null) => void
   readonly log: (message: string) => void
   readonly random?: () => number
 }
@@ -53,10 +53,10 @@ interface Watch {
   readonly absentAt: bigint
   watchedMs: number | null
   /** It is waiting for a re-list, or being re-listed. */
-  isUnheard: boolean
+  needsRelist: boolean
   /** Its path returned 404. Discovery determines whether it was removed or has a new version. */
-  isAstray: boolean
-  trouble: { readonly sinceMs: number; readonly error: ScopeError } | null
+  isNotFound: boolean
+  failure: { readonly sinceMs: number; readonly error: ScopeError } | null
 }
 
 /** A change to one of these resources can add or remove other resources. */
@@ -66,32 +66,32 @@ const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
   const { client, clock, limits, random = Math.random } = options
-  const own = new AbortController()
-  const signal = AbortSignal.any([options.signal, own.signal])
+  const sessionAbort = new AbortController()
+  const signal = AbortSignal.any([options.signal, sessionAbort.signal])
   const merger = new RevisionMerger<Received>(options.through, limits)
   const watches = new Map<string, Watch>()
-  const asides: SourceItem[] = []
-  const failures: unknown[] = []
+  const controlItems: SourceItem[] = []
+  const fatalErrors: unknown[] = []
   /** Watches that need a re-list. They are batched, because many usually need one at the same time. */
-  let unheard: Watch[] = []
-  let unheardMs: number | null = null
+  let relistQueue: Watch[] = []
+  let relistQueuedMs: number | null = null
   let connected = false
-  let lostWords = ''
+  let lastLostMessage = ''
   let newest = options.head
-  let told = options.through
+  let deliveredThrough = options.through
   /** A revision from before the latest discovery. */
   let discoveredAt = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
   let discovering: Promise<void> | null = null
-  const readings = new Set<Promise<void>>()
-  let nap = new AbortController()
-  let roomWaiters: (() => void)[] = []
-  const wake = () => nap.abort()
+  const relists = new Set<Promise<void>>()
+  let sleepAbort = new AbortController()
+  let blockedProducers: (() => void)[] = []
+  const wake = () => sleepAbort.abort()
   const backoffOf = () => createBackoff({ firstMs: 200, limitMs: 10_000, random })
   signal.addEventListener('abort', wake)
 
-  function begin(stream: ObjectStream, isGone: boolean, absentAt = options.through): void {
+  function addWatch(stream: ObjectStream, isGone: boolean, absentAt = options.through): void {
     const name = resourceName(stream.resource)
     const abort = new AbortController()
     const watch: Watch = {
@@ -103,19 +103,19 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       isGone,
       absentAt,
       watchedMs: null,
-      isUnheard: false,
-      isAstray: false,
-      trouble: null,
+      needsRelist: false,
+      isNotFound: false,
+      failure: null,
     }
     watches.set(name, watch)
     merger.addStream(name, stream.frontier, clock.nowMs())
-    if (isGone || stream.frontier === 0n) hearNothing(watch, limits.holdMs)
-    else follow(watch)
+    if (isGone || stream.frontier === 0n) queueRelist(watch, limits.holdMs)
+    else startWatch(watch)
   }
 
-  function follow(watch: Watch): void {
+  function startWatch(watch: Watch): void {
     watch.running = run(watch).catch((error: unknown) => {
-      if (!signal.aborted) failures.push(error)
+      if (!signal.aborted) fatalErrors.push(error)
       wake()
     })
   }
@@ -154,45 +154,45 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     )
     if (end === 'stopped') return
     setOpen(watch, false, null)
-    if (end === 'expired') return hearNothing(watch, 0)
-    watch.isAstray = true
+    if (end === 'expired') return queueRelist(watch, 0)
+    watch.isNotFound = true
     discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + limits.holdMs)
     wake()
   }
 
   /** Queues a re-list. `sinceMs` backdates the request, which shortens the wait. */
-  function hearNothing(watch: Watch, sinceMs: number): void {
-    watch.isUnheard = true
-    unheard.push(watch)
-    unheardMs = Math.min(unheardMs ?? Number.POSITIVE_INFINITY, clock.nowMs() - sinceMs)
+  function queueRelist(watch: Watch, sinceMs: number): void {
+    watch.needsRelist = true
+    relistQueue.push(watch)
+    relistQueuedMs = Math.min(relistQueuedMs ?? Number.POSITIVE_INFINITY, clock.nowMs() - sinceMs)
     wake()
   }
 
-  async function read(flock: readonly Watch[]): Promise<void> {
-    await readAgain(flock, {
+  async function relistWatches(batch: readonly Watch[]): Promise<void> {
+    await relist(batch, {
       client,
       limits,
       clock,
       signal,
       backoff: backoffOf(),
-      birthOf: (name) => watches.get(definitionsName)?.stream.createRevisionOf(name) ?? null,
-      told: () => told,
+      definitionRevisionOf: (name) => watches.get(definitionsName)?.stream.createRevisionOf(name) ?? null,
+      deliveredThrough: () => deliveredThrough,
       watched: () => watches.size,
       readHead: () => options.readHead(signal),
       onGap: (gap) => {
-        asides.push(gap)
+        controlItems.push(gap)
         wake()
       },
       push: ({ name }, event) => push(name, event, event.key.byteLength + event.value.byteLength, true),
-      onTrouble: (watch, error) => {
-        watch.trouble ??= { sinceMs: clock.nowMs(), error }
+      onError: (watch, error) => {
+        watch.failure ??= { sinceMs: clock.nowMs(), error }
       },
-      onRead: (watch) => {
-        watch.trouble = null
-        watch.isUnheard = false
+      onListed: (watch) => {
+        watch.failure = null
+        watch.needsRelist = false
         advanced(watch)
-        if (watch.isGone) leave(watch)
-        else follow(watch)
+        if (watch.isGone) removeWatch(watch)
+        else startWatch(watch)
       },
     })
   }
@@ -207,34 +207,38 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     merger.push(name, { ...event, receivedAtMs, catchingUp }, bytes, receivedAtMs)
     if (event.modRevision > newest) newest = event.modRevision
     wake()
-    if (merger.isFull) await new Promise<void>((resolve) => roomWaiters.push(resolve))
+    if (merger.isFull) await new Promise<void>((resolve) => blockedProducers.push(resolve))
   }
 
   function setOpen(watch: Watch, isOpen: boolean, error: ScopeError | null): void {
     const now = clock.nowMs()
     watch.isOpen = isOpen
     merger.setOpen(watch.name, isOpen, now)
-    if (isOpen) watch.trouble = null
-    else if (error !== null) watch.trouble = { sinceMs: watch.trouble?.sinceMs ?? now, error }
+    if (isOpen) watch.failure = null
+    else if (error !== null) watch.failure = { sinceMs: watch.failure?.sinceMs ?? now, error }
     if (isOpen && !connected) {
       connected = true
-      lostWords = ''
-      asides.push({ kind: 'connection', state: 'open', error: null })
-    } else if (error !== null && error.message !== lostWords && [...watches.values()].every((one) => !one.isOpen)) {
+      lastLostMessage = ''
+      controlItems.push({ kind: 'connection', state: 'open', error: null })
+    } else if (
+      error !== null &&
+      error.message !== lastLostMessage &&
+      [...watches.values()].every((one) => !one.isOpen)
+    ) {
       // Each distinct error is reported, because a denial after a disconnect explains why it does not recover.
       connected = false
-      lostWords = error.message
-      asides.push({ kind: 'connection', state: 'lost', error })
+      lastLostMessage = error.message
+      controlItems.push({ kind: 'connection', state: 'lost', error })
     }
     wake()
   }
 
   /** Removes a watch. If it still has objects, a final empty re-list first deletes them. */
-  function leave(watch: Watch): void {
+  function removeWatch(watch: Watch): void {
     watch.abort.abort()
-    if (watch.isUnheard || !watch.stream.isEmpty) {
+    if (watch.needsRelist || !watch.stream.isEmpty) {
       watch.isGone = true
-      if (!watch.isUnheard) hearNothing(watch, 0)
+      if (!watch.needsRelist) queueRelist(watch, 0)
       return
     }
     watches.delete(watch.name)
@@ -242,40 +246,42 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  async function lookAround(): Promise<void> {
+  async function runDiscovery(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
       // Watches continue during discovery, so only revisions that were delivered earlier can contradict its head.
-      const delivered = told
+      const delivered = deliveredThrough
       const { streams, head } = await options.rediscover(watched)
-      if (head < delivered) throw setBack(head, delivered)
+      if (head < delivered) throw rolledBackError(head, delivered)
       const absentAt = discoveredAt
       discoveredAt = delivered
-      const now = new Map(streams.map((stream) => [resourceName(stream.resource), stream]))
-      for (const [name, watch] of watches) if (!now.has(name) && !watch.isGone && watched.has(name)) leave(watch)
-      for (const [name, stream] of now) {
+      const current = new Map(streams.map((stream) => [resourceName(stream.resource), stream]))
+      for (const [name, watch] of watches)
+        if (!current.has(name) && !watch.isGone && watched.has(name)) removeWatch(watch)
+      for (const [name, stream] of current) {
         const watch = watches.get(name)
-        if (watch === undefined) begin(stream, false, absentAt)
-        else if (watch.isAstray) {
-          watch.isAstray = false
-          follow(watch)
+        if (watch === undefined) addWatch(stream, false, absentAt)
+        else if (watch.isNotFound) {
+          watch.isNotFound = false
+          startWatch(watch)
         }
       }
     } catch (error) {
-      if (error instanceof ScopeError && error.code === 'NOT_COVERED') failures.push(error)
+      if (error instanceof ScopeError && error.code === 'NOT_COVERED') fatalErrors.push(error)
       // Existing watches continue, and discovery is retried.
       else if (!signal.aborted) {
         options.log(`discovery failed: ${sentenceOf(error)}`)
-        if ([...watches.values()].some(({ isAstray }) => isAstray)) discoverAtMs = clock.nowMs() + limits.troubleMs
+        if ([...watches.values()].some(({ isNotFound }) => isNotFound))
+          discoverAtMs = clock.nowMs() + limits.reportFailureAfterMs
       }
     }
     wake()
   }
 
-  function letGo(): void {
+  function releaseProducers(): void {
     if (merger.isFull) return
-    const waiting = roomWaiters
-    roomWaiters = []
+    const waiting = blockedProducers
+    blockedProducers = []
     for (const resume of waiting) resume()
   }
 
@@ -286,78 +292,80 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   }
 
   /** Each watch notices a server restart separately, so the re-list waits longer while some are still disconnected. */
-  function readAtMs(): number {
-    if (unheardMs === null) return Number.POSITIVE_INFINITY
-    const areAway = [...watches.values()].some((watch) => !watch.isOpen && !watch.isUnheard && !watch.isAstray)
-    return unheardMs + (areAway ? limits.holdUnopenedMs : limits.holdMs)
+  function relistAtMs(): number {
+    if (relistQueuedMs === null) return Number.POSITIVE_INFINITY
+    const hasDisconnected = [...watches.values()].some(
+      (watch) => !watch.isOpen && !watch.needsRelist && !watch.isNotFound,
+    )
+    return relistQueuedMs + (hasDisconnected ? limits.holdUnopenedMs : limits.holdMs)
   }
 
   /** Starts the re-lists and discovery that are due, and returns the next due time. */
-  function tend(now: number): number {
-    if (now >= readAtMs()) {
-      const flock = unheard
-      unheard = []
-      unheardMs = null
-      const reading: Promise<void> = read(flock)
+  function runDueTasks(now: number): number {
+    if (now >= relistAtMs()) {
+      const batch = relistQueue
+      relistQueue = []
+      relistQueuedMs = null
+      const relisting: Promise<void> = relistWatches(batch)
         .catch((error: unknown) => {
-          if (!signal.aborted) failures.push(error)
+          if (!signal.aborted) fatalErrors.push(error)
         })
         .finally(() => {
-          readings.delete(reading)
+          relists.delete(relisting)
           wake()
         })
-      readings.add(reading)
+      relists.add(relisting)
     }
     if (now >= discoverAtMs && discovering === null) {
       discoverAtMs = now + limits.discoverEveryMs
-      discovering = lookAround().finally(() => {
+      discovering = runDiscovery().finally(() => {
         discovering = null
       })
     }
-    options.onTrouble(troubleOf(watches, now - limits.troubleMs))
-    return Math.min(discoverAtMs, frontiersAtMs, readAtMs())
+    options.onError(failureMessage(watches, now - limits.reportFailureAfterMs))
+    return Math.min(discoverAtMs, frontiersAtMs, relistAtMs())
   }
 
-  for (const stream of options.streams) begin(stream, false)
-  for (const stream of options.gone) begin(stream, true)
+  for (const stream of options.streams) addWatch(stream, false)
+  for (const stream of options.gone) addWatch(stream, true)
   try {
     while (!signal.aborted) {
       const now = clock.nowMs()
-      const taken = merger.take(now)
-      const frontiers = now >= frontiersAtMs ? frontiersAt(taken.through) : null
-      letGo()
+      const released = merger.take(now)
+      const frontiers = now >= frontiersAtMs ? frontiersAt(released.through) : null
+      releaseProducers()
       // A gap must precede the events of its re-list.
-      yield* asides.splice(0)
-      yield* itemsOf(taken, told)
-      told = taken.through
+      yield* controlItems.splice(0)
+      yield* itemsOf(released, deliveredThrough)
+      deliveredThrough = released.through
       if (frontiers !== null) {
         frontiersAtMs = now + limits.frontiersEveryMs
         yield { kind: 'frontiers', frontiers }
       }
-      if (failures.length > 0) throw failures[0]
-      const dueMs = tend(now)
-      const untilMs = Math.min(taken.wakeAtMs ?? dueMs, dueMs)
-      if (!nap.signal.aborted) await clock.sleep(Math.max(1, untilMs - clock.nowMs()), nap.signal)
-      nap = new AbortController()
+      if (fatalErrors.length > 0) throw fatalErrors[0]
+      const dueMs = runDueTasks(now)
+      const untilMs = Math.min(released.wakeAtMs ?? dueMs, dueMs)
+      if (!sleepAbort.signal.aborted) await clock.sleep(Math.max(1, untilMs - clock.nowMs()), sleepAbort.signal)
+      sleepAbort = new AbortController()
     }
   } finally {
-    own.abort()
+    sessionAbort.abort()
     signal.removeEventListener('abort', wake)
-    for (const resume of roomWaiters) resume()
+    for (const resume of blockedProducers) resume()
     await Promise.all([...watches.values()].map(({ running }) => running))
-    await Promise.all(readings)
+    await Promise.all(relists)
     await discovering
   }
 }
 
 /** Lists the resources that cannot be read, with the error of the first. */
-function troubleOf(watches: ReadonlyMap<string, Watch>, sinceMs: number): string | null {
-  const bad = [...watches].flatMap(([name, { trouble }]) =>
-    trouble !== null && trouble.sinceMs <= sinceMs ? [{ name, error: trouble.error }] : [],
+function failureMessage(watches: ReadonlyMap<string, Watch>, sinceMs: number): string | null {
+  const failing = [...watches].flatMap(([name, { failure }]) =>
+    failure !== null && failure.sinceMs <= sinceMs ? [{ name, error: failure.error }] : [],
   )
-  const [first] = bad
+  const [first] = failing
   if (first === undefined) return null
-  const names = bad.slice(0, 3).map(({ name }) => name)
-  const rest = bad.length > names.length ? ` and ${bad.length - names.length} more` : ''
-  return `${bad.length} of ${watches.size} resources cannot be read (${names.join(', ')}${rest}): ${first.error.message}`
+  const names = failing.slice(0, 3).map(({ name }) => name)
+  const rest = failing.length > names.length ? ` and ${failing.length - names.length} more` : ''
+  return `${failing.length} of ${watches.size} resources cannot be read (${names.join(', ')}${rest}): ${first.error.message}`
 }

@@ -38,11 +38,11 @@ export type WatchEnd = 'expired' | 'gone' | 'stopped'
 export async function watchResource(stream: ObjectStream, sink: WatchSink, context: WatchContext): Promise<WatchEnd> {
   const { clock, signal, backoff } = context
   // Events have no watch cache, and therefore no bookmarks. For other resources, this is learned from the stream.
-  const habits = { hasBookmarks: stream.resource.plural !== 'events' }
+  const features = { hasBookmarks: stream.resource.plural !== 'events' }
   while (!signal.aborted) {
     const from = stream.frontier
     try {
-      await watchOnce(stream, sink, context, habits)
+      await watchOnce(stream, sink, context, features)
       sink.ended(null)
       // Backs off if the watch made no progress, to avoid a busy loop.
       if (stream.frontier > from) backoff.reset()
@@ -64,12 +64,12 @@ async function watchOnce(
   stream: ObjectStream,
   sink: WatchSink,
   context: WatchContext,
-  habits: { hasBookmarks: boolean },
+  features: { hasBookmarks: boolean },
 ): Promise<void> {
   const { client, limits, signal, random } = context
   const path = pathOf(stream.resource)
   // The timeout is randomized, so that the watches of a cluster do not all end at once.
-  const seconds = habits.hasBookmarks ? limits.watchSeconds : limits.unmarkedWatchSeconds
+  const seconds = features.hasBookmarks ? limits.watchSeconds : limits.noBookmarkWatchSeconds
   const timeoutSeconds = Math.ceil(seconds * (1 + random()))
   const response = await client.open(
     path,
@@ -81,22 +81,22 @@ async function watchOnce(
     },
     signal,
   )
-  let isMarked = false
+  let sawBookmark = false
   response.setTimeout(limits.silenceMs, () => {
-    habits.hasBookmarks = isMarked
+    features.hasBookmarks = sawBookmark
     response.destroy(new ScopeError('UNREACHABLE', `The watch of ${path} timed out waiting for data.`))
   })
   sink.opened()
   try {
     for await (const line of linesOf(response, limits.lineBytes)) {
-      if ((await takeLine(line, stream, sink)) === 'BOOKMARK') isMarked = true
+      if ((await handleLine(line, stream, sink)) === 'BOOKMARK') sawBookmark = true
     }
   } finally {
     response.destroy()
   }
 }
 
-async function takeLine(line: string, stream: ObjectStream, sink: WatchSink): Promise<string> {
+async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): Promise<string> {
   const parsed = parseWatchLine(line)
   if (parsed.type === 'ERROR') throw errorOf(parsed, pathOf(stream.resource))
   if (parsed.type === 'BOOKMARK') {
@@ -105,10 +105,10 @@ async function takeLine(line: string, stream: ObjectStream, sink: WatchSink): Pr
     return parsed.type
   }
   const before = stream.frontier
-  const event = stream.take(parsed)
-  const room = event === null ? null : sink.event(event, event.key.byteLength + event.value.byteLength)
+  const event = stream.accept(parsed)
+  const capacity = event === null ? null : sink.event(event, event.key.byteLength + event.value.byteLength)
   if (stream.frontier > before) sink.advanced()
-  if (room !== null) await room
+  if (capacity !== null) await capacity
   return parsed.type
 }
 

@@ -39,7 +39,7 @@ export const quickLimits: ApiLimits = {
   settleMs: 20,
   discoverSoonMs: 10,
   frontiersEveryMs: 50,
-  troubleMs: 50,
+  reportFailureAfterMs: 50,
   credentialMs: 5_000,
 }
 

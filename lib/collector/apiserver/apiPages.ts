@@ -1,4 +1,11 @@
-import { type ApiClient, type ApiLimits, type ApiResource, keyTail, listResource, ownPrefix } from '../../apiserver'
+import {
+  type ApiClient,
+  type ApiLimits,
+  type ApiResource,
+  keyTail,
+  listResource,
+  namespacedPrefix,
+} from '../../apiserver'
 import { ScopeError } from '../../core/errors'
 import type { KeyspacePage } from '../resync'
 
@@ -15,8 +22,8 @@ export async function* apiPages(
   read: { readonly client: ApiClient; readonly limits: ApiLimits; readonly signal: AbortSignal },
 ): AsyncGenerator<KeyspacePage> {
   for (const { keyPrefix, resource } of ranges) {
-    const end = prefixEnd(ownPrefix(keyPrefix, resource))
-    let fromKey: Uint8Array = Buffer.from(ownPrefix(keyPrefix, resource))
+    const end = prefixEnd(namespacedPrefix(keyPrefix, resource))
+    let fromKey: Uint8Array = Buffer.from(namespacedPrefix(keyPrefix, resource))
     for await (const page of listResource(read.client, resource, pinned, read.limits, read.signal)) {
       const kvs = page.objects
         .map((object) => ({

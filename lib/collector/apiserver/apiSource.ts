@@ -5,8 +5,8 @@ import {
   apiLimits,
   createApiClient,
   headOf,
+  namespacedPrefix,
   ObjectStream,
-  ownPrefix,
   resourceName,
   watchCluster,
 } from '../../apiserver'
@@ -94,7 +94,7 @@ function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }:
 function wholeState(shared: Shared, { readable, head }: ApiInventory, cursor: Cursor, signal: AbortSignal): WholeState {
   const { writer, cluster, client, limits, settings } = shared
   const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
-  const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(ownPrefix(keyPrefix, resource))
+  const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(namespacedPrefix(keyPrefix, resource))
   ranges.sort((a, b) => Buffer.compare(start(a), start(b)))
   const cursors = new Map(readable.map((resource) => [resourceName(resource), head]))
   return {
@@ -113,7 +113,7 @@ async function streamOf(
   epoch: number,
 ): Promise<ObjectStream> {
   const keyPrefix = prefixOf(settings, resource)
-  const start = ownPrefix(keyPrefix, resource)
+  const start = namespacedPrefix(keyPrefix, resource)
   const live = await writer.liveKeys(cluster, epoch, Buffer.from(start), prefixEnd(start))
   const known = live.map((own) => [Buffer.from(own.key).toString('utf8').slice(keyPrefix.length), own] as const)
   const isRecorded = scopeFilter(settings.scope ?? null, settings.kubernetesPrefixes)
@@ -163,10 +163,10 @@ async function* watch(
       for (const resource of fresh) log(`${cluster.name}: started recording ${resourceName(resource)}`)
       const begun = await Promise.all(fresh.map((resource) => streamOf(shared, resource, parked, cursor.epoch)))
       for (const resource of fresh) parked.delete(resourceName(resource))
-      for (const [name, stream] of kept) stream.servedAs(now.served.get(name) ?? stream.resource)
+      for (const [name, stream] of kept) stream.updateResource(now.served.get(name) ?? stream.resource)
       return { streams: [...kept.map(([, stream]) => stream), ...begun], head: now.head }
     },
-    onTrouble(sentence) {
+    onError(sentence) {
       trouble = sentence
       tell()
     },
@@ -209,7 +209,7 @@ function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResou
       : resource.namespaced
         ? namespaces.map((namespace) => ({ ...resource, namespace }))
         : []
-    ).filter((part) => mayRecordUnder(scope, ownPrefix(prefixOf(settings, part), part)))
+    ).filter((part) => mayRecordUnder(scope, namespacedPrefix(prefixOf(settings, part), part)))
 }
 
 /** The inverse of `resourceName`. Plurals have no dot. */

@@ -52,10 +52,10 @@ describe('a kubeconfig', () => {
     writeFileSync(path.join(folder, 'ca.crt'), 'a certificate')
     const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: 'x', provideClusterInfo: true }
     const { exec: completed } = await login({ exec }, { 'certificate-authority': 'ca.crt' })
-    const told = JSON.parse((completed as { env: [{ value: string }] }).env[0].value).spec.cluster[
+    const caData = JSON.parse((completed as { env: [{ value: string }] }).env[0].value).spec.cluster[
       'certificate-authority-data'
     ]
-    expect(Buffer.from(told, 'base64').toString()).toBe('a certificate')
+    expect(Buffer.from(caData, 'base64').toString()).toBe('a certificate')
   })
 })
 
@@ -79,8 +79,8 @@ describe('a credential plugin', () => {
     ],
     ['hides a printed key', 'echo "bad key AKIAIOSFODNN7EXAMPLEAKIAIOSFODNN7" >&2; exit 1', /"bad key …"/],
     ['reports invalid output', 'echo hello', /not a valid ExecCredential/],
-  ])('fails with a message that %s', async (_, script, words) => {
-    await expect(runPlugin({ command: plugin('bad', script) })).rejects.toThrow(words)
+  ])('fails with a message that %s', async (_, script, expected) => {
+    await expect(runPlugin({ command: plugin('bad', script) })).rejects.toThrow(expected)
   })
 
   it('suggests what to install if it is missing', async () => {

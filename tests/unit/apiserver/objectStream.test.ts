@@ -16,7 +16,7 @@ const stream = (known: [string, { modRevision: bigint; createRevision: bigint; v
 
 describe('ObjectStream', () => {
   it('produces etcd keys, and values without the resourceVersion', () => {
-    expect(stream().take(line('ADDED', 101))).toEqual({
+    expect(stream().accept(line('ADDED', 101))).toEqual({
       type: 'put',
       key: Buffer.from('/registry/pods/shop/web'),
       value: Buffer.from('{"kind":"Pod","metadata":{"name":"web","namespace":"shop"}}'),
@@ -28,46 +28,46 @@ describe('ObjectStream', () => {
   })
 
   it('counts versions only if the creation was seen', () => {
-    const own = stream([['shop/old', { modRevision: 50n, createRevision: 0n, version: 0n }]])
-    expect(own.take(line('ADDED', 101))).toMatchObject({ version: 1n, createRevision: 101n })
-    expect(own.take(line('MODIFIED', 102))).toMatchObject({ version: 2n, createRevision: 101n })
-    expect(own.take(line('MODIFIED', 103, 'old'))).toMatchObject({ version: 0n, createRevision: 0n })
-    expect(own.take(line('DELETED', 104))).toMatchObject({ type: 'delete', version: 0n, createRevision: 0n })
-    expect(own.take(line('ADDED', 105))).toMatchObject({ version: 1n, createRevision: 105n })
+    const objects = stream([['shop/old', { modRevision: 50n, createRevision: 0n, version: 0n }]])
+    expect(objects.accept(line('ADDED', 101))).toMatchObject({ version: 1n, createRevision: 101n })
+    expect(objects.accept(line('MODIFIED', 102))).toMatchObject({ version: 2n, createRevision: 101n })
+    expect(objects.accept(line('MODIFIED', 103, 'old'))).toMatchObject({ version: 0n, createRevision: 0n })
+    expect(objects.accept(line('DELETED', 104))).toMatchObject({ type: 'delete', version: 0n, createRevision: 0n })
+    expect(objects.accept(line('ADDED', 105))).toMatchObject({ version: 1n, createRevision: 105n })
   })
 
   it('keeps the frontier below the newest revision, which may have more events', () => {
-    const own = stream()
-    own.take(line('DELETED', 110, 'a'))
-    expect(own.frontier).toBe(109n)
-    own.bookmark(110n)
-    expect(own.frontier).toBe(110n)
+    const objects = stream()
+    objects.accept(line('DELETED', 110, 'a'))
+    expect(objects.frontier).toBe(109n)
+    objects.bookmark(110n)
+    expect(objects.frontier).toBe(110n)
   })
 
   it('drops repeated events but delivers the rest of an interrupted revision', () => {
-    const own = stream([
+    const objects = stream([
       ['shop/a', { modRevision: 90n, createRevision: 90n, version: 1n }],
       ['shop/b', { modRevision: 90n, createRevision: 90n, version: 1n }],
     ])
-    expect(own.take(line('DELETED', 110, 'a'))).not.toBeNull()
+    expect(objects.accept(line('DELETED', 110, 'a'))).not.toBeNull()
     // The watch was interrupted here and restarts at 109.
-    expect(own.take(line('DELETED', 110, 'a'))).toBeNull()
-    expect(own.take(line('DELETED', 110, 'b'))).not.toBeNull()
+    expect(objects.accept(line('DELETED', 110, 'a'))).toBeNull()
+    expect(objects.accept(line('DELETED', 110, 'b'))).not.toBeNull()
   })
 
   it('drops events that are already recorded', () => {
-    const own = stream([['shop/web', { modRevision: 120n, createRevision: 101n, version: 3n }]])
-    expect(own.take(line('MODIFIED', 120))).toBeNull()
-    expect(own.take(line('MODIFIED', 121))).toMatchObject({ version: 4n })
+    const objects = stream([['shop/web', { modRevision: 120n, createRevision: 101n, version: 3n }]])
+    expect(objects.accept(line('MODIFIED', 120))).toBeNull()
+    expect(objects.accept(line('MODIFIED', 121))).toMatchObject({ version: 4n })
   })
 })
 
 it('ignores objects outside the scope during a re-list', () => {
-  const own = new ObjectStream(pods, '/registry/pods/', 100n, [], (key) => !String(key).endsWith('/excluded'))
-  own.take(line('ADDED', 101, 'excluded'))
-  expect([...own.endOthers(new Set(), 200n)]).toEqual([])
+  const objects = new ObjectStream(pods, '/registry/pods/', 100n, [], (key) => !String(key).endsWith('/excluded'))
+  objects.accept(line('ADDED', 101, 'excluded'))
+  expect([...objects.deleteUnlisted(new Set(), 200n)]).toEqual([])
   const listed = (name) =>
-    own.takeListed({ namespace: 'shop', name, revision: 5n, value: Buffer.from('{}') }, new Set())
+    objects.acceptListed({ namespace: 'shop', name, revision: 5n, value: Buffer.from('{}') }, new Set())
   expect(listed('excluded')).toBeNull()
   expect(listed('web')).toMatchObject({ type: 'put' })
 })

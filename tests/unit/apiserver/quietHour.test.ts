@@ -21,7 +21,7 @@ afterEach(() => {
 })
 
 const minute = 60_000
-const forgetsAfterMs = 5 * minute
+const compactAfterMs = 5 * minute
 
 interface Write {
   readonly plural: string
@@ -40,7 +40,7 @@ class QuietServer {
 
   write(plural: string): void {
     this.writes.push({ plural, revision: ++this.#revision, atMs: Date.now() })
-    for (const watch of this.#watches) this.#tell(watch)
+    for (const watch of this.#watches) this.#sendPending(watch)
   }
 
   /** Returns a stream that behaves like a response socket, including its idle timeout. */
@@ -52,21 +52,21 @@ class QuietServer {
     const watch = { plural, body, sent: Number(query.resourceVersion) }
     let silence: NodeJS.Timeout | undefined
     const end = setTimeout(() => body.end(), Number(query.timeoutSeconds) * 1000)
-    const marks = setInterval(() => plural !== 'events' && this.#mark(watch), minute)
+    const marks = setInterval(() => plural !== 'events' && this.#sendBookmark(watch), minute)
     body.once('close', () => {
       for (const timer of [silence, end, marks]) clearTimeout(timer)
       signal.removeEventListener('abort', onAbort)
       this.#watches.delete(watch)
     })
-    const isForgotten = this.writes.some(
-      ({ revision, atMs }) => revision > watch.sent && atMs < Date.now() - forgetsAfterMs,
+    const isCompacted = this.writes.some(
+      ({ revision, atMs }) => revision > watch.sent && atMs < Date.now() - compactAfterMs,
     )
-    if (plural === 'events' && isForgotten) {
+    if (plural === 'events' && isCompacted) {
       body.end(`{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n`)
       return body
     }
     this.#watches.add(watch)
-    this.#tell(watch)
+    this.#sendPending(watch)
     return Object.assign(body, {
       setTimeout: (ms: number, onSilence: () => void) => {
         const restart = () => {
@@ -79,14 +79,14 @@ class QuietServer {
     })
   }
 
-  #tell(watch: { plural: string; body: PassThrough; sent: number }): void {
+  #sendPending(watch: { plural: string; body: PassThrough; sent: number }): void {
     for (const { plural, revision } of this.writes.filter((one) => one.revision > watch.sent)) {
       if (plural === watch.plural) watch.body.write(line('ADDED', plural, revision))
       watch.sent = revision
     }
   }
 
-  #mark({ plural, body, sent }: { plural: string; body: PassThrough; sent: number }): void {
+  #sendBookmark({ plural, body, sent }: { plural: string; body: PassThrough; sent: number }): void {
     body.write(line('BOOKMARK', plural, Math.max(sent, this.#revision)))
   }
 }
@@ -114,7 +114,7 @@ describe('a mostly idle hour', () => {
     const server = new QuietServer()
     const stop = new AbortController()
     const items: SourceItem[] = []
-    const troubles = new Set<string | null>()
+    const errors = new Set<string | null>()
     const plurals = ['configmaps', 'leases', 'events']
     const streams = plurals.map((plural) => new ObjectStream(resource(plural), `/registry/${plural}/`, 100n))
     const client = { open: async (...request: Parameters<QuietServer['open']>) => server.open(...request) }
@@ -134,7 +134,7 @@ describe('a mostly idle hour', () => {
           return { streams, head }
         },
         readHead: async () => server.head,
-        onTrouble: (sentence: string | null) => troubles.add(sentence),
+        onError: (message: string | null) => errors.add(message),
         log: () => {},
         random: () => 0.5,
       }
@@ -151,9 +151,11 @@ describe('a mostly idle hour', () => {
     await watched
 
     expect(items.filter(({ kind }) => kind === 'gap')).toEqual([])
-    expect([...troubles]).toEqual([null])
-    const told = items.flatMap((item) => (item.kind === 'events' || item.kind === 'late' ? item.events : []))
-    expect(told.map(({ modRevision }) => Number(modRevision))).toEqual(server.writes.map(({ revision }) => revision))
-    expect(told.length).toBe(360 + eventMinutes.length)
+    expect([...errors]).toEqual([null])
+    const delivered = items.flatMap((item) => (item.kind === 'events' || item.kind === 'late' ? item.events : []))
+    expect(delivered.map(({ modRevision }) => Number(modRevision))).toEqual(
+      server.writes.map(({ revision }) => revision),
+    )
+    expect(delivered.length).toBe(360 + eventMinutes.length)
   })
 })
