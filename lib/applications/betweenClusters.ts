@@ -50,10 +50,12 @@ function differenceOf(
   }
   if (before.fingerprint !== null || after.fingerprint !== null) return betweenRedacted(before, after)
   if (before.object !== null && after.object !== null) return betweenObjects(before.object, after.object)
-  const [madeFirst, madeSecond] = [before, after].map(({ isObject, object }) => isObject && object === null)
-  if (madeFirst !== madeSecond) {
-    const [made, written] = madeFirst ? [first, second] : [second, first]
-    return { summary: `made by its owner in ${made}, written by people in ${written}`, significance: 'spec' }
+  const [isFirstGenerated, isSecondGenerated] = [before, after].map(
+    ({ isObject, object }) => isObject && object === null,
+  )
+  if (isFirstGenerated !== isSecondGenerated) {
+    const [generatedIn, writtenIn] = isFirstGenerated ? [first, second] : [second, first]
+    return { summary: `made by its owner in ${generatedIn}, written by people in ${writtenIn}`, significance: 'spec' }
   }
   if (before.value === null || after.value === null || Buffer.compare(before.value, after.value) === 0) return null
   return { summary: plainUpdate(key, before.value, after.value).summary, significance: 'spec' }

@@ -21,7 +21,7 @@ export class BusyKeys {
    * `group` is a prefix that ends in a slash. A new group counts against its parent, so that one lock for each order is
    * recognized as well as one busy lock.
    */
-  see(group: string, observedMs: number | null): Activity {
+  record(group: string, observedMs: number | null): Activity {
     const isNew = this.#counts.get(group) === undefined
     const ofParent = isNew ? this.#count(`\0${group.replace(/[^/]*\/$/, '')}`, observedMs, false) : 'calm'
     const own = this.#count(group, observedMs, ofParent !== 'calm')

@@ -7,16 +7,16 @@ import { recognize } from './recognize'
 /** The net difference between two stored versions of any key. */
 export function describeDifference(
   profiles: readonly Profile[],
-  place: NetPlace & { readonly leaseId: bigint },
+  subject: NetPlace & { readonly leaseId: bigint },
   before: NetSide,
   after: NetSide,
 ): NetDescription {
-  return describeNet(place, before, after, (old, now) => {
+  return describeNet(subject, before, after, (old, now) => {
     const values = [now, old].filter((value) => value !== null)
-    const found = recognize(profiles, { key: place.key, leaseId: place.leaseId, values })
-    if (old !== null && now !== null) return describeUpdate(place.key, old, now, found, place.leaseId)
+    const found = recognize(profiles, { key: subject.key, leaseId: subject.leaseId, values })
+    if (old !== null && now !== null) return describeUpdate(subject.key, old, now, found, subject.leaseId)
     const type = found?.rule.type
-    const isEvent = type === 'event' || found?.rule.role !== undefined || (type === undefined && place.leaseId !== 0n)
+    const isEvent = type === 'event' || found?.rule.role !== undefined || (type === undefined && subject.leaseId !== 0n)
     const significance = isEvent ? 'metadata' : type === 'status' || type === 'heartbeat' ? type : 'spec'
     return { significance, summary: now === null ? 'deleted' : plainCreateSummary(now) }
   })

@@ -10,7 +10,7 @@ import { type PlainUpdate, parseJson, plainCreateSummary, plainUpdate } from './
 import type { KeyRule, Profile } from './profile'
 import { claimantOf, objectName, type Recognized, recognize, resourceOf } from './recognize'
 
-type Words = Pick<Described, 'significance' | 'summary'>
+type Classification = Pick<Described, 'significance' | 'summary'>
 
 const significances = { configuration: 'spec', event: 'metadata', status: 'status', heartbeat: 'heartbeat' } as const
 
@@ -66,7 +66,7 @@ export class PlainDescriber {
     }
   }
 
-  #createdOrDeleted(life: {
+  #createdOrDeleted(event: {
     change: ChangeToDescribe
     op: ChangeOp
     key: string
@@ -74,20 +74,20 @@ export class PlainDescriber {
     holder: string | null
     isLeased: boolean
     redacted: Described | null
-  }): Words {
-    const { change, op, key, found, holder, redacted } = life
+  }): Classification {
+    const { change, op, key, found, holder, redacted } = event
     const role = found?.rule.role
     const summary =
       role !== undefined
         ? `${holder} ${verbs[role][op === 'create' ? 0 : 1]}`
         : (redacted?.summary ??
-          (op === 'delete' ? 'deleted' : (ownSummary(found, change.value) ?? plainCreateSummary(change.value))))
+          (op === 'delete' ? 'deleted' : (ruleSummary(found, change.value) ?? plainCreateSummary(change.value))))
     if (role === 'leader')
       return { significance: 'metadata', summary: this.#handover(change, key, holder ?? '') ?? summary }
     const type = found === null ? 'configuration' : typeOf(found.rule)
-    if (role === undefined && (!life.isLeased || type !== 'configuration'))
+    if (role === undefined && (!event.isLeased || type !== 'configuration'))
       return { significance: significances[type], summary }
-    const activity = this.#busy.see(key.replace(/[^/]*$/, ''), change.observedMs ?? null)
+    const activity = this.#busy.record(key.replace(/[^/]*$/, ''), change.observedMs ?? null)
     if (activity === 'starts')
       return {
         significance: 'metadata',
@@ -123,7 +123,7 @@ export class PlainDescriber {
   }
 }
 
-function ownSummary(found: Recognized | null, value: Uint8Array): string | null {
+function ruleSummary(found: Recognized | null, value: Uint8Array): string | null {
   const summary = found?.rule.summaryOf?.(parseJson(value)) ?? null
   return summary && cut(summary)
 }
@@ -143,7 +143,7 @@ export function describeUpdate(
   const isHandover = found?.rule.role === 'leader' && before !== null
   const [from, to] = isHandover ? [before, after].map((value) => claimantOf(found, value, leaseId)) : []
   if (from !== to) return { significance: 'metadata', summary: `leader ${from} → ${to}` }
-  return { significance, summary: ownSummary(found, after) ?? update.summary }
+  return { significance, summary: ruleSummary(found, after) ?? update.summary }
 }
 
 function significanceOf(
@@ -166,7 +166,11 @@ const isProgress = ({ path, before, after }: Difference) =>
   !/port$/i.test(String(path.at(-1))) &&
   [before, after].map(String).every((value) => counterOrTime.test(value) && !addressOrVersion.test(value))
 
-function redactedUpdate({ significance, summary }: Described, found: Recognized | null, isLeased: boolean): Words {
+function redactedUpdate(
+  { significance, summary }: Described,
+  found: Recognized | null,
+  isLeased: boolean,
+): Classification {
   if (significance === 'none') return { significance, summary }
   const type = found?.rule.type ?? (isLeased ? 'heartbeat' : 'configuration')
   return { significance: type === 'configuration' ? significance : significances[type], summary }

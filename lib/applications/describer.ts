@@ -28,11 +28,11 @@ export function createDescriber(options: DescriberOptions): Describer {
   const withTenant = tenantNames(options.prefixes)
   const prefixes = keyPrefixes(options.prefixes)
 
-  function describe(change: ChangeToDescribe, subject: KeySubject, typed: Uint8Array): Described {
+  function describe(change: ChangeToDescribe, subject: KeySubject, valueForType: Uint8Array): Described {
     const { printable, parsed } = subject
     const isSecret = subject.isSecret || wasSecret(change)
-    const isPlain = parsed === null && !isSecret && !isKubernetesProtobuf(typed)
-    const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, typed)
+    const isPlain = parsed === null && !isSecret && !isKubernetesProtobuf(valueForType)
+    const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, valueForType)
     if (kept === 'secret' || kept === 'whole') {
       const {
         resource,
@@ -64,9 +64,9 @@ export function createDescriber(options: DescriberOptions): Describer {
     isPlain: (key) => parseKeyText(textOfKey(key), prefixes) === null,
     describe(change) {
       // A deletion has no value, so its type comes from the previous one.
-      const typed = change.op === 'delete' ? (change.previous ?? change.value) : change.value
-      const subject = redactor.subjectOf(change.key, typed)
-      const described = describe(change, subject, typed)
+      const valueForType = change.op === 'delete' ? (change.previous ?? change.value) : change.value
+      const subject = redactor.subjectOf(change.key, valueForType)
+      const described = describe(change, subject, valueForType)
       return subject.parsed === null ? described : withTenant(subject.printable, described)
     },
   }

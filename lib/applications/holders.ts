@@ -1,4 +1,4 @@
-import type { Moment, Takeover } from './profile'
+import type { RecordedTime, Takeover } from './profile'
 
 /** A key that competes for a lock or for leadership. */
 export interface Claim {
@@ -8,23 +8,23 @@ export interface Claim {
 }
 
 /** `claim` is null if the key was deleted. */
-export interface ClaimEvent extends Moment {
+export interface ClaimEvent extends RecordedTime {
   readonly key: string
   readonly claim: Claim | null
 }
 
 /** The state from this revision on: `queue[0]` is the holder, and the others are waiting. */
-export interface Standing extends Moment {
+export interface HolderState extends RecordedTime {
   readonly queue: readonly string[]
   readonly waiters: number
 }
 
-const queueShown = 21
+const maxQueueNames = 21
 
-export interface Start extends Moment {
+export interface ReplayStart extends RecordedTime {
   readonly claims: readonly Claim[]
   /** The previous holder, if the key has no holder at the start. */
-  readonly vacancy: { readonly holder: string; readonly since: Moment } | null
+  readonly vacancy: { readonly holder: string; readonly since: RecordedTime } | null
 }
 
 /**
@@ -33,36 +33,36 @@ export interface Start extends Moment {
  * means a new holder.
  */
 export function replayClaims(
-  start: Start,
+  start: ReplayStart,
   events: readonly ClaimEvent[],
   isOneKey: boolean,
-): { readonly standings: Standing[]; readonly takeovers: Takeover[] } {
+): { readonly standings: HolderState[]; readonly takeovers: Takeover[] } {
   const live = new Map(start.claims.map((claim) => [claim.key, claim]))
-  const standings: Standing[] = []
+  const standings: HolderState[] = []
   const takeovers: Takeover[] = []
-  const stand = ({ revision, atMs, isEstimated }: Moment): Claim | undefined => {
+  const recordState = ({ revision, atMs, isEstimated }: RecordedTime): Claim | undefined => {
     const queue = [...live.values()].sort((a, b) => Number(a.createRevision - b.createRevision))
-    const names = queue.slice(0, queueShown).map(({ name }) => name)
+    const names = queue.slice(0, maxQueueNames).map(({ name }) => name)
     standings.push({ revision, atMs, isEstimated, queue: names, waiters: Math.max(0, queue.length - 1) })
     return queue[0]
   }
-  let holder = stand(start)
+  let holder = recordState(start)
   let { vacancy } = start
   for (const [at, event] of events.entries()) {
-    const { key, claim, ...moment } = event
+    const { key, claim, ...time } = event
     if (claim === null) live.delete(key)
     else live.set(key, claim)
     // The changes of one revision are atomic, so intermediate states are skipped.
     if (events[at + 1]?.revision === event.revision) continue
-    const next = stand(moment)
+    const next = recordState(time)
     const isSame =
       next?.key === holder?.key &&
       next?.createRevision === holder?.createRevision &&
       (!isOneKey || next?.name === holder?.name)
     if (!isSame && next !== undefined) {
       const released = holder === undefined ? (vacancy?.since ?? null) : null
-      takeovers.push({ ...moment, from: holder?.name ?? vacancy?.holder ?? null, to: next.name, released })
-    } else if (!isSame && holder !== undefined) vacancy = { holder: holder.name, since: moment }
+      takeovers.push({ ...time, from: holder?.name ?? vacancy?.holder ?? null, to: next.name, released })
+    } else if (!isSame && holder !== undefined) vacancy = { holder: holder.name, since: time }
     holder = next
   }
   return { standings, takeovers }

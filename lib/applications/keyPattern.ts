@@ -9,7 +9,7 @@ export type KeyPattern = (key: string, leaseId: bigint | null) => PatternMatch |
 
 const leaseRadix: Readonly<Record<string, number>> = { '{lease}': 16, '{leaseDecimal}': 10 }
 
-export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+export const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 /** The longest text that every matching key contains. It can be empty. */
 export const literalOf = (pattern: string): string =>
@@ -20,7 +20,7 @@ export function compilePattern(pattern: string): KeyPattern {
   const pieces = pattern.split(/(\{[^}]*\})/)
   const placeholders = pieces.filter((_, at) => at % 2 === 1)
   const source = pieces
-    .map((piece, at) => (at % 2 === 0 ? escaped(piece) : piece.endsWith('...}') ? '(.+)' : '([^/]+)'))
+    .map((piece, at) => (at % 2 === 0 ? escapeRegExp(piece) : piece.endsWith('...}') ? '(.+)' : '([^/]+)'))
     .join('')
   const isWholeKey = pattern.startsWith('/')
   const expression = new RegExp(`${isWholeKey ? '^' : '(?<=^|/)'}${source}$`)

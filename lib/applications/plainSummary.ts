@@ -48,15 +48,15 @@ function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: 
   const fresh = old === undefined ? undefined : parseJson(after)
   if (fresh === undefined) return null
   const all = differences(old, fresh, [], maxDifferences)
-  const meant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
-  const isNoise = meant.length === 0 && all.length > 0 && all.length < maxDifferences
-  const phrases = (meant.length === 0 ? all : meant).map((difference) => {
+  const significant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
+  const isNoise = significant.length === 0 && all.length > 0 && all.length < maxDifferences
+  const phrases = (significant.length === 0 ? all : significant).map((difference) => {
     const path = dotted(difference.path) || 'document'
     const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
     return shown === null ? `${path} changed` : `${path} ${shown}`
   })
   const summary = joinPhrases(phrases) ?? 'laid out differently, same JSON'
-  return { summary, differences: all.length < maxDifferences ? meant : null, isNoise }
+  return { summary, differences: all.length < maxDifferences ? significant : null, isNoise }
 }
 
 /** Undefined unless the value is a JSON object or array of a moderate size. */

@@ -36,7 +36,7 @@ export interface Check extends ApplicationCheck {
   readonly isVolatile?: true
 }
 
-export interface Moment {
+export interface RecordedTime {
   readonly revision: bigint
   readonly atMs: number
   readonly isEstimated: boolean
@@ -44,11 +44,11 @@ export interface Moment {
   readonly isInGap?: boolean
 }
 
-export interface Takeover extends Moment {
+export interface Takeover extends RecordedTime {
   readonly from: string | null
   readonly to: string
   /** When the previous holder's key was deleted. Null if the new holder replaced it directly. */
-  readonly released: Moment | null
+  readonly released: RecordedTime | null
 }
 
 export interface Explanation extends Pick<HolderChange, 'classification' | 'detail' | 'unavailableAtMostMs'> {
@@ -56,7 +56,7 @@ export interface Explanation extends Pick<HolderChange, 'classification' | 'deta
   readonly atMs?: number | undefined
 }
 
-export interface Version extends Moment {
+export interface Version extends RecordedTime {
   /** The key relative to the application's root. */
   readonly key: string
   readonly isDeleted: boolean

@@ -2,7 +2,7 @@ import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { mayQuote } from '../kubernetes/redact/credentials'
-import { compilePattern, escaped, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
+import { compilePattern, escapeRegExp, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
 import { fieldOf, type KeyRule, type Profile } from './profile'
 
 export interface Recognized extends PatternMatch {
@@ -49,7 +49,7 @@ function indexOf(profiles: readonly Profile[]): RuleIndex {
   if (known !== undefined) return known
   const all = profiles.flatMap((profile) => profile.keys.map((rule) => ({ profile, rule, pattern: patternOf(rule) })))
   const literals = all.map(({ rule }) => literalOf(rule.key))
-  const anyLiteral = new RegExp(literals.filter(Boolean).map(escaped).join('|'))
+  const anyLiteral = new RegExp(literals.filter(Boolean).map(escapeRegExp).join('|'))
   const index = { anyLiteral, all, general: all.filter((_, at) => literals[at] === '') }
   indexes.set(profiles, index)
   return index

@@ -11,10 +11,10 @@ export interface DescriberOptions extends RedactorOptions {
 
 /** Built-in redaction rules still apply when a user's profile replaces the built-in profile. */
 export function createRedactor(options: DescriberOptions): Redactor {
-  const own = (options.profiles ?? []).flatMap(({ keys }) => keys)
+  const userRules = (options.profiles ?? []).flatMap(({ keys }) => keys)
   return redactorOf(options, [
     ...builtInProfiles.flatMap(({ redaction = [] }) => redaction),
-    ...own.flatMap((rule): DefaultRule[] => {
+    ...userRules.flatMap((rule): DefaultRule[] => {
       const { secret } = rule
       if (secret === undefined) return []
       const applies: DefaultRule['applies'] = ({ text }) => patternOf(rule)(text, null) !== null

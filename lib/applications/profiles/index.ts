@@ -11,7 +11,7 @@ import { vault } from './vault'
 export const builtInProfiles: readonly Profile[] = [patroni, apisix, coredns, calico, vault, milvus, conventions]
 
 /** Returns the profiles in matching order. A user's profile replaces the built-in one of the same name. */
-export function profilesWith(own: readonly ProfileInput[] = []): readonly Profile[] {
-  if (own.length === 0) return builtInProfiles
-  return [...own, ...builtInProfiles.filter(({ name }) => !own.some((one) => one.name === name))]
+export function profilesWith(userProfiles: readonly ProfileInput[] = []): readonly Profile[] {
+  if (userProfiles.length === 0) return builtInProfiles
+  return [...userProfiles, ...builtInProfiles.filter(({ name }) => !userProfiles.some((one) => one.name === name))]
 }

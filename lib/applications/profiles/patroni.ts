@@ -5,8 +5,8 @@ import { assessPatroni, explainPromotion, findRepromotions } from './patroniStat
 function requestSummary(request: unknown): string {
   const [leader, member, at] = ['leader', 'member', 'scheduled_at'].map((name) => fieldOf(request, name))
   if (!leader && !member) return 'request cleared'
-  const places = `${leader ? ` from ${leader}` : ''}${member ? ` to ${member}` : ''}`
-  return `${leader ? 'switchover' : 'failover'} requested${places}${at ? ` at ${at}` : ''}`
+  const fromTo = `${leader ? ` from ${leader}` : ''}${member ? ` to ${member}` : ''}`
+  return `${leader ? 'switchover' : 'failover'} requested${fromTo}${at ? ` at ${at}` : ''}`
 }
 
 function historySummary(rows: unknown): string | null {

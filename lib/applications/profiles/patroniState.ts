@@ -4,7 +4,7 @@ import { type ApplicationKeys, type Check, type Explanation, fieldOf, type Takeo
 /** Patroni's defaults. */
 const defaults = { ttl: 30, maximum_lag_on_failover: 1_048_576, synchronous_node_count: 1 }
 /** The assumed maximum clock skew between Patroni's hosts and etcdscope. */
-const clockSlackMs = 5_000
+const maxClockSkewMs = 5_000
 
 const setting = (config: Version | null, name: keyof typeof defaults) =>
   Number(fieldOf(config?.json, name) ?? defaults[name])
@@ -29,22 +29,23 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   const [history] = histories
   const ready = versions.find(isPrimary)
   const [later] = await keys.after('leader', revision).then((all) => all.filter(({ isDeleted }) => isDeleted))
-  const isOwn = (version: Version | undefined) =>
+  const isInSameTerm = (version: Version | undefined) =>
     version !== undefined && version.revision < (later?.revision ?? version.revision + 1n)
-  const row: unknown = isOwn(history) && Array.isArray(history?.json) ? history.json.at(-1) : null
+  const row: unknown = isInSameTerm(history) && Array.isArray(history?.json) ? history.json.at(-1) : null
   const promotion = Array.isArray(row) && (row[4] ?? to) === to ? row : null
   const atMs = Date.parse(String(promotion?.[3])) || undefined
 
   // Both keys share one lease, so its expiry deletes them in one revision.
   const hasExpired = previous?.isDeleted === true && previous.revision === released?.revision
-  const isDue = !scheduled || Date.parse(String(scheduled)) <= (atMs ?? takeover.atMs) + clockSlackMs
+  const isDue = !scheduled || Date.parse(String(scheduled)) <= (atMs ?? takeover.atMs) + maxClockSkewMs
   const isRequested = Boolean(leader || member) && isDue && (leader || from) === from && (member || to) === to
   const stoppedMs = hasExpired
     ? released.atMs - setting(config, 'ttl') * 1000
     : isRequested && !scheduled
       ? request?.atMs
       : undefined
-  const isTimed = isOwn(ready) && !takeover.isEstimated && released?.isEstimated === false && config?.text != null
+  const isTimed =
+    isInSameTerm(ready) && !takeover.isEstimated && released?.isEstimated === false && config?.text != null
   const unavailableAtMostMs = isTimed && ready && stoppedMs !== undefined ? ready.atMs - stoppedMs : null
   const explained = (classification: Explanation['classification'], cause: string | null) => {
     const detail = [cause, promotion && `Timeline ${Number(promotion[0]) + 1} started.`].filter(Boolean).join(' ')

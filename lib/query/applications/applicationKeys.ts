@@ -1,5 +1,5 @@
 import { parseJson } from '../../applications/plainSummary'
-import type { ApplicationKeys, Moment, Version } from '../../applications/profile'
+import type { ApplicationKeys, RecordedTime, Version } from '../../applications/profile'
 import { ScopeError } from '../../core/errors'
 import { plainText } from '../../kubernetes/decode/plainText'
 import type { ChangeRow, ClusterRow, RecordReader, ValueRow } from '../../store/store'
@@ -16,7 +16,7 @@ export const liveKeysLimit = 1_000
 const versionsAhead = 8
 const eventsLimit = 200
 
-export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): Moment => ({
+export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): RecordedTime => ({
   revision,
   atMs,
   isEstimated: atSource === 'bound' || origin === 'resync',

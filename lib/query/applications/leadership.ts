@@ -1,5 +1,5 @@
-import { replayClaims, type Standing } from '../../applications/holders'
-import type { Explanation, Moment, Takeover } from '../../applications/profile'
+import { type HolderState, replayClaims } from '../../applications/holders'
+import type { Explanation, RecordedTime, Takeover } from '../../applications/profile'
 import type { Application, HolderChange } from '../../contract'
 import { timeOf } from '../common/instant'
 import { applicationKeys, momentOf, type Place } from './applicationKeys'
@@ -10,7 +10,7 @@ export type Leadership = NonNullable<Application['leadership']>
 
 /** A range that starts with the state after `from` and ends with `toRevision`, whose state lasts until `toMs`. */
 export interface Span {
-  readonly from: Moment
+  readonly from: RecordedTime
   readonly toRevision: bigint
   readonly toMs: number
 }
@@ -64,11 +64,11 @@ export async function readLeadership(
 /** Refines the times of changes that were not seen live. */
 async function dated(
   place: Place,
-  standings: readonly Standing[],
+  standings: readonly HolderState[],
   changes: readonly HolderChange[],
-): Promise<Standing[]> {
+): Promise<HolderState[]> {
   const ownTimes = new Map(changes.flatMap(({ revision, at, estimated }) => (estimated ? [] : [[revision, at]])))
-  const all: Standing[] = []
+  const all: HolderState[] = []
   for (const standing of standings) {
     const last = all.at(-1)
     if (standing.isEstimated && last?.isEstimated === false) {
@@ -83,7 +83,7 @@ async function dated(
 }
 
 /** Returns the time of the last change seen live before `from`, or 0. Each iteration skips one backfill batch. */
-async function lastObservedMs({ reader, cluster, epoch }: Place, from: Moment): Promise<number> {
+async function lastObservedMs({ reader, cluster, epoch }: Place, from: RecordedTime): Promise<number> {
   let { atMs } = from
   for (let step = 0; step < backfillBatches; step++) {
     const toRevision = await reader.revisionAt(cluster, epoch, atMs - 1)
@@ -113,7 +113,7 @@ export function changeOf(epoch: number, takeover: Takeover, explained?: Explanat
   }
 }
 
-export function termsOf(standings: readonly Standing[], toMs: number): Leadership['terms'] {
+export function termsOf(standings: readonly HolderState[], toMs: number): Leadership['terms'] {
   const terms: Leadership['terms'] = []
   for (const [at, { atMs, queue, waiters }] of standings.entries()) {
     const next = standings[at + 1]

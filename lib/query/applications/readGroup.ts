@@ -1,5 +1,5 @@
-import type { Claim, ClaimEvent, Start } from '../../applications/holders'
-import type { Moment } from '../../applications/profile'
+import type { Claim, ClaimEvent, ReplayStart } from '../../applications/holders'
+import type { RecordedTime } from '../../applications/profile'
 import { claimantOf, patternOf, recognize } from '../../applications/recognize'
 import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
 import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../common/keyBytes'
@@ -9,14 +9,19 @@ import type { Group } from './discover'
 const eventsLimit = 1_000
 
 export interface GroupHistory {
-  readonly start: Start
+  readonly start: ReplayStart
   readonly events: readonly ClaimEvent[]
   /** The history starts later than requested, or has too many keys. */
   readonly truncated: boolean
 }
 
 /** Reads the keys of a group as of `from`, and their changes up to `toRevision`. */
-export async function readGroup(place: Place, group: Group, from: Moment, toRevision: bigint): Promise<GroupHistory> {
+export async function readGroup(
+  place: Place,
+  group: Group,
+  from: RecordedTime,
+  toRevision: bigint,
+): Promise<GroupHistory> {
   const { reader, cluster, epoch } = place
   const { path, rule, profile, isOneKey } = group
   const range = isOneKey ? keyRange(bytesOfText(path)) : prefixRange(path)
@@ -70,7 +75,7 @@ export async function readGroup(place: Place, group: Group, from: Moment, toRevi
     })),
   )
 
-  const vacancyAfter = async (deletion: ChangeRow | undefined): Promise<Start['vacancy']> => {
+  const vacancyAfter = async (deletion: ChangeRow | undefined): Promise<ReplayStart['vacancy']> => {
     const last = deletion && (await versionAt(place, deletion.key, deletion.revision - 1n))
     const claim = last && (await claimOf(last, last.revision))
     return deletion && claim ? { holder: claim.name, since: momentOf(deletion) } : null

@@ -17,12 +17,12 @@ beforeAll(async () => {
 })
 afterAll(() => recorded.dispose())
 
-async function found(name: string, from = '11:46:00', to = '11:51:00', { scope } = recorded) {
-  const answer = await applications(scope, { cluster: 'plain', from: String(at(from)), to: String(at(to)) })
-  return applicationsAnswer.parse(answer).items.find((item) => item.name === name)
+async function applicationNamed(name: string, from = '11:46:00', to = '11:51:00', { scope } = recorded) {
+  const response = await applications(scope, { cluster: 'plain', from: String(at(from)), to: String(at(to)) })
+  return applicationsAnswer.parse(response).items.find((item) => item.name === name)
 }
 
-async function own(...input: Parameters<typeof recordPlain>) {
+async function recordForTest(...input: Parameters<typeof recordPlain>) {
   const other = await recordPlain(...input)
   onTestFinished(() => other.dispose())
   return other
@@ -58,7 +58,7 @@ it('lists leader changes and configuration edits by default, and no WAL position
 })
 
 it('distinguishes the switchover from the failover', async () => {
-  const { title, leadership, instances } = await found('orders')
+  const { title, leadership, instances } = await applicationNamed('orders')
   expect(title).toBe('Patroni')
   expect(leadership.changes).toMatchObject([
     {
@@ -82,13 +82,13 @@ it('distinguishes the switchover from the failover', async () => {
 
 it('knows the previous leader if the range starts while there is none', async () => {
   const released = Date.parse(events.find(({ revision }) => revision === 91).at)
-  const { leadership } = await found('orders', new Date(released + 1).toISOString().slice(11, -1))
+  const { leadership } = await applicationNamed('orders', new Date(released + 1).toISOString().slice(11, -1))
   expect(leadership.changes).toMatchObject([{ from: 'birch', to: 'alder', classification: 'failover' }])
 })
 
 it('compares desired and actual state at the end of the range', async () => {
   const checks = async (to: string) =>
-    (await found('orders', '11:46:00', to)).checks.filter(({ state }) => state !== 'met')
+    (await applicationNamed('orders', '11:46:00', to)).checks.filter(({ state }) => state !== 'met')
   expect(await checks('11:48:10')).toEqual([])
   expect(await checks('11:48:25')).toEqual([
     { title: 'Pending restart', desired: 'none', actual: 'alder, birch', state: 'unmet' },
@@ -98,7 +98,7 @@ it('compares desired and actual state at the end of the range', async () => {
 
 it('finds missing synchronous replicas and lag, and ignores a switchover that is not yet due', async () => {
   const member = (role, xlog_location) => ({ conn_url: 'postgres://h/db', state: 'running', role, xlog_location })
-  const { scope } = await own(
+  const { scope } = await recordForTest(
     eventsOf([
       ['/db/x/0/config', { loop_wait: 10, synchronous_mode: true, synchronous_node_count: 2 }],
       ['/db/x/0/members/a', member('primary', 1), 1],
@@ -122,7 +122,7 @@ it('finds missing synchronous replicas and lag, and ignores a switchover that is
 it('lists a primary that was demoted and promoted again while it kept the leader key', async () => {
   const member = (role) => ['/db/x/members/a', { conn_url: 'postgres://h/db', state: 'running', role }, 1]
   const roles = ['promoted', 'master', 'replica', 'promoted', 'master']
-  const { scope } = await own(eventsOf([member('replica'), ['/db/x/leader', 'a', 1], ...roles.map(member)]))
+  const { scope } = await recordForTest(eventsOf([member('replica'), ['/db/x/leader', 'a', 1], ...roles.map(member)]))
   const [item] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
   expect(item.leadership.changes).toMatchObject([
     { revision: '8', from: 'a', to: 'a', classification: 'reacquired', leaderlessMs: null },
@@ -132,22 +132,22 @@ it('lists a primary that was demoted and promoted again while it kept the leader
 
 it('has no primary while the holder of the leader key runs as a replica', async () => {
   const member = ['/db/x/members/a', { conn_url: 'postgres://h/db', state: 'running', role: 'replica' }, 1]
-  const { scope } = await own(eventsOf([member, ['/db/x/leader', 'a', 1]]))
+  const { scope } = await recordForTest(eventsOf([member, ['/db/x/leader', 'a', 1]]))
   const [item] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
   expect(item.checks[0]).toMatchObject({ actual: 'a is running, but not as the primary', state: 'unmet' })
 })
 
 it('shows the holder and the waiters of an election and a lock', async () => {
-  expect((await found('election/scheduler', '11:46:00', '11:50:05')).leadership).toMatchObject({
+  expect((await applicationNamed('election/scheduler', '11:46:00', '11:50:05')).leadership).toMatchObject({
     holder: 'worker-a',
     waiters: ['worker-b'],
   })
-  expect((await found('election/scheduler')).leadership.changes[0]).toMatchObject({
+  expect((await applicationNamed('election/scheduler')).leadership.changes[0]).toMatchObject({
     revision: '144',
     from: 'worker-a',
     to: 'worker-b',
   })
-  const { leadership } = await found('locks/nightly')
+  const { leadership } = await applicationNamed('locks/nightly')
   expect(leadership).toMatchObject({ kind: 'lock', holder: 'lease 7200a2ad0515bbb5', waiters: [] })
   expect(leadership.changes[0].revision).toBe('149')
 })
@@ -172,8 +172,8 @@ it('feeds the alert states', async () => {
 })
 
 it("takes backfilled times from Patroni's history, and does not alert on old changes", async () => {
-  const later = await own(events, { backfilledAtMs: at('15:00:00') })
-  const { leadership } = await found('orders', '11:00:00', '15:00:01', later)
+  const later = await recordForTest(events, { backfilledAtMs: at('15:00:00') })
+  const { leadership } = await applicationNamed('orders', '11:00:00', '15:00:01', later)
   expect(leadership.changes.slice(0, 2)).toMatchObject([
     { at: '2026-12-25T11:48:47.177Z', estimated: false, classification: 'failover', leaderlessMs: null },
     { at: '2026-12-25T11:47:49.169Z', estimated: false, classification: 'switchover' },

@@ -152,12 +152,12 @@ it.each([
   ['one lock', () => 'hot'],
   ['a lock for each order', (at) => `order-${at}`],
 ])('keeps %s from flooding the history, without hiding a quiet lock', async (_, nameOf) => {
-  const held = (name, lease) => [
+  const acquireAndRelease = (name, lease) => [
     [`/locks/${name}/${lease.toString(16)}`, '', lease],
     [`/locks/${name}/${lease.toString(16)}`, null],
   ]
-  const busy = Array.from({ length: 200 }, (_, at) => held(nameOf(at), 10 + at)).flat()
-  const { rows } = await record([...held('nightly', 1), ...busy, ...held('nightly', 2)])
+  const busy = Array.from({ length: 200 }, (_, at) => acquireAndRelease(nameOf(at), 10 + at)).flat()
+  const { rows } = await record([...acquireAndRelease('nightly', 1), ...busy, ...acquireAndRelease('nightly', 2)])
   const shown = rows.filter(({ significance }) => significance === 'metadata')
   expect(shown.length).toBeLessThan(45)
   expect(shown.filter(({ summary }) => summary.includes('busy'))).toHaveLength(1)
