@@ -12,12 +12,12 @@ export interface ArchiveEntry {
   open(): AsyncIterable<Buffer>
 }
 
-type Form = 'tar' | 'zip'
+type ArchiveFormat = 'tar' | 'zip'
 
 /** A backup has a few files, and a data directory has a few dozen. */
 const maxEntries = 10_000
 
-export async function archiveEntries(path: string, form: Form, signal: AbortSignal): Promise<ArchiveEntry[]> {
+export async function archiveEntries(path: string, form: ArchiveFormat, signal: AbortSignal): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = []
   try {
     for await (const { name, read } of readers[form](path, signal)) {
@@ -30,12 +30,17 @@ export async function archiveEntries(path: string, form: Form, signal: AbortSign
       entries.push({ name, head, open: () => contentOf(path, form, index, signal) })
     }
   } catch (error) {
-    throw explained(error)
+    throw toUnpackError(error)
   }
   return entries
 }
 
-async function* contentOf(path: string, form: Form, index: number, signal: AbortSignal): AsyncIterable<Buffer> {
+async function* contentOf(
+  path: string,
+  form: ArchiveFormat,
+  index: number,
+  signal: AbortSignal,
+): AsyncIterable<Buffer> {
   let position = 0
   try {
     for await (const { read, skip } of readers[form](path, signal)) {
@@ -43,7 +48,7 @@ async function* contentOf(path: string, form: Form, index: number, signal: Abort
       skip?.()
     }
   } catch (error) {
-    throw explained(error)
+    throw toUnpackError(error)
   }
 }
 
@@ -57,7 +62,7 @@ async function headOf(content: AsyncIterable<Buffer>, { drain }: { readonly drai
 }
 
 /** The libraries' messages describe headers and signatures. Errors of the file system are kept. */
-function explained(error: unknown): unknown {
+function toUnpackError(error: unknown): unknown {
   if (error instanceof ScopeError || (error instanceof Error && 'syscall' in error)) return error
   return new ScopeError('UNSUPPORTED', 'cannot be unpacked: it is truncated or corrupt', { cause: error })
 }

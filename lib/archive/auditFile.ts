@@ -6,7 +6,7 @@ import { textChunks, textLines } from './textLines'
 
 /** Reads a saved audit log in bounded memory: one event per line, or JSON documents as the clouds export them. */
 
-export interface AuditRun {
+export interface AuditFileBatch {
   readonly events: readonly Json[]
   /** The number of unreadable lines so far. */
   readonly leftOut: number
@@ -17,11 +17,13 @@ const sampleLength = 4 * 1024 * 1024
 /** Go's JSON decoder, and so the API server, accepts 10,000 levels. The parser needs memory for each. */
 const maxDepth = 20_000
 
-export async function* auditRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
+export async function* readAuditBatches(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   let count = 0
-  for await (const run of (await hasEventLines(file, signal)) ? lineRuns(file, signal) : documentRuns(file, signal)) {
-    count += run.events.length
-    yield run
+  for await (const batch of (await hasEventLines(file, signal))
+    ? batchesFromLines(file, signal)
+    : batchesFromDocuments(file, signal)) {
+    count += batch.events.length
+    yield batch
   }
   if (count === 0) throw noEvents(file)
 }
@@ -39,7 +41,7 @@ async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean
 }
 
 /** Skips and counts lines that rotation has cut, that exceed a limit, or that a container logged between the events. */
-async function* lineRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
+async function* batchesFromLines(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   let leftOut = 0
   const skip = { longerThan: maxEventLength, onSkipped: () => leftOut++ }
   for await (const lines of textLines(file, signal, { skip })) {
@@ -61,7 +63,7 @@ function eventsOfLine(line: string): readonly Json[] {
 }
 
 /** Amazon Data Firehose writes documents back to back, so there can be any number of them. */
-async function* documentRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
+async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   // Without buffers, the parser builds a string from single characters, which needs 30 bytes for each.
   const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })
   let events: Json[] = []

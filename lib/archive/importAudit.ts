@@ -5,7 +5,7 @@ import { sourceClusterOf } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import type { AuditRequest, AuditStore, RecordReader } from '../store'
-import { auditRuns } from './auditFile'
+import { readAuditBatches } from './auditFile'
 
 /** Imports a saved audit log. For an archived cluster, it also attributes the recorded changes to the requests. */
 
@@ -30,7 +30,7 @@ export interface AuditImportResult {
 
 const progressEveryMs = 2_000
 /** Large batches fill the store's pages, which is smaller and faster than many partial pages. */
-const requestsAtOnce = 10_000
+const batchSize = 10_000
 
 export async function importAudit(options: AuditImportOptions): Promise<AuditImportResult> {
   const { file, store, reader, log, signal } = options
@@ -42,24 +42,24 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   }
   const source = await chooseSource(options)
   const result = { stored: 0, doubles: 0, leftOut: 0 }
-  let toldMs = Date.now()
-  let waiting: AuditRequest[] = []
+  let lastLoggedMs = Date.now()
+  let batch: AuditRequest[] = []
   const flush = async () => {
-    const { stored, doubles } = await store.append(row, waiting)
-    waiting = []
+    const { stored, doubles } = await store.append(row, batch)
+    batch = []
     result.stored += stored
     result.doubles += doubles
   }
-  for await (const { events, leftOut } of auditRuns(file, signal)) {
+  for await (const { events, leftOut } of readAuditBatches(file, signal)) {
     for (const event of events) {
       const request = source === '' || sourceClusterOf(event) === source ? requestOf(event) : null
-      if (request !== null) waiting.push(request)
+      if (request !== null) batch.push(request)
     }
     result.leftOut = leftOut
-    if (waiting.length < requestsAtOnce) continue
+    if (batch.length < batchSize) continue
     await flush()
-    if (Date.now() - toldMs < progressEveryMs) continue
-    toldMs = Date.now()
+    if (Date.now() - lastLoggedMs < progressEveryMs) continue
+    lastLoggedMs = Date.now()
     log(`${result.stored + result.doubles} requests read`)
   }
   await flush()
@@ -72,7 +72,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
 /** Reads an export that names clusters once before anything is stored. Returns an empty name for other logs. */
 async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions): Promise<string> {
   const found = new Set<string>()
-  for await (const { events } of auditRuns(file, signal)) {
+  for await (const { events } of readAuditBatches(file, signal)) {
     for (const event of events) found.add(sourceClusterOf(event))
     if (found.has('')) break
   }

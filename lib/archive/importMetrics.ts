@@ -4,15 +4,15 @@ import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import type { ClusterRef, ClusterRow, RecordReader, RecordWriter } from '../store'
 import { LineReader } from './metrics/exposedLine'
-import { HeldSamples } from './metrics/heldSamples'
-import { asItStands, importedSeries, type Reading } from './metrics/importedSeries'
+import { SampleBuffer } from './metrics/heldSamples'
+import { defaultReadOptions, importedSeries, type MetricReadOptions } from './metrics/importedSeries'
 import { Increases } from './metrics/increases'
 import { MemberLane } from './metrics/memberLanes'
 import { membersOf } from './metrics/membersOf'
 import { metricLines } from './metrics/metricLines'
-import { type Survey, Surveyor, slicesOf } from './metrics/survey'
+import { type FileScan, FileScanner, slicesOf } from './metrics/survey'
 import { type ImportedMember, scrapesOf } from './metrics/targetScrapes'
-import type { OpenEnd } from './textLines'
+import type { LastLineHandler } from './textLines'
 
 /**
  * Imports Prometheus samples of etcd members into the metric history. The samples may be in any order. Every line is
@@ -30,7 +30,7 @@ export interface MetricImportOptions {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: (line: string) => void
-  readonly reading?: Reading | undefined
+  readonly reading?: MetricReadOptions | undefined
   /** The maximum number of samples in memory. */
   readonly samplesAtOnce?: number
 }
@@ -45,17 +45,17 @@ export interface MetricImportResult {
   readonly toMs: number
 }
 
-const samplesAtOnce = 2_000_000
+const defaultSamplesAtOnce = 2_000_000
 /** The scrapes per transaction. It limits how long other writers are blocked. */
 const scrapesPerWrite = 480
 const progressEveryMs = 2_000
 /** Only the collector writes this metric, so its first sample marks the start of collected data. */
-const ownMetric = 'etcdscope_raft_term'
+const collectorOnlyMetric = 'etcdscope_raft_term'
 
 /** Rejects with BAD_SETTING before any write if a line is invalid or the file has no member metrics. */
 export async function importMetrics(options: MetricImportOptions): Promise<MetricImportResult> {
   const { file, writer, reader, log } = options
-  const { survey, held } = await surveyed(options)
+  const { survey, held } = await scanFile(options)
   const row = await reader.cluster(options.cluster)
   const members = membersOf(survey.members, row)
   const targets = [...members.keys()]
@@ -64,12 +64,15 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   }
   const archived = row === null || isArchived(row)
   const known = row ?? { ...(await writer.ensureCluster(options.cluster, 'etcd', false)) }
-  const ownMs = await writer.firstSampleMs(known, ownMetric)
-  const range = { fromMs: survey.firstMs, toMs: Math.min(survey.lastMs, (ownMs ?? Number.POSITIVE_INFINITY) - 1) }
+  const firstCollectedMs = await writer.firstSampleMs(known, collectorOnlyMetric)
+  const range = {
+    fromMs: survey.firstMs,
+    toMs: Math.min(survey.lastMs, (firstCollectedMs ?? Number.POSITIVE_INFINITY) - 1),
+  }
   if (range.toMs < range.fromMs) {
     throw new ScopeError(
       'BAD_SETTING',
-      `${options.cluster} already has collected samples from ${isoOf(ownMs ?? 0)} onward, and ${file} starts after that time. Nothing was imported.`,
+      `${options.cluster} already has collected samples from ${isoOf(firstCollectedMs ?? 0)} onward, and ${file} starts after that time. Nothing was imported.`,
       { subject: 'FILE' },
     )
   }
@@ -83,7 +86,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
     await writer.importMemberStates(
       known,
       range,
-      lanes.flatMap(({ stretches }) => stretches),
+      lanes.flatMap(({ intervals: stretches }) => stretches),
     )
     await writeArchived(known, range.toMs, options)
   }
@@ -92,19 +95,21 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   return { samples, leftOut: survey.leftOut, native: survey.native, members: names, ...range }
 }
 
-async function surveyed(options: MetricImportOptions): Promise<{ survey: Survey; held: HeldSamples | null }> {
-  const most = options.samplesAtOnce ?? samplesAtOnce
-  let held: HeldSamples | null = new HeldSamples()
-  const { file, reading = asItStands, clock, log } = options
-  const surveyor = new Surveyor(file, reading, clock.nowMs(), (series, atMs, value) => held?.push(series, atMs, value))
+async function scanFile(options: MetricImportOptions): Promise<{ survey: FileScan; held: SampleBuffer | null }> {
+  const maxSamples = options.samplesAtOnce ?? defaultSamplesAtOnce
+  let held: SampleBuffer | null = new SampleBuffer()
+  const { file, reading = defaultReadOptions, clock, log } = options
+  const surveyor = new FileScanner(file, reading, clock.nowMs(), (series, atMs, value) =>
+    held?.push(series, atMs, value),
+  )
   const progress = new Progress('Checking', options)
-  const openEnd = wholeLinesOf(reading, () =>
+  const openEnd = lastLineHandler(reading, () =>
     log(`${file} does not end with a line break. Its last line may be truncated and was skipped.`),
   )
   for await (const lines of metricLines(file, options.signal, openEnd)) {
     surveyor.take(lines)
-    progress.at(surveyor.lines, null)
-    if (surveyor.samples > most) held = null
+    progress.report(surveyor.lines, null)
+    if (surveyor.samples > maxSamples) held = null
   }
   return { survey: surveyor.result(), held }
 }
@@ -113,18 +118,18 @@ async function surveyed(options: MetricImportOptions): Promise<{ survey: Survey;
  * Skips an unterminated last line of a saved `/metrics` response, because a truncated value cannot be detected. Other
  * formats keep the line: a timestamp follows the value, and many programs omit the final line break.
  */
-function wholeLinesOf(reading: Reading, onLeftOut: () => void): OpenEnd {
+function lastLineHandler(reading: MetricReadOptions, onSkipped: () => void): LastLineHandler {
   return (line) => {
     if (reading.atMs === null || !/^[a-z_:]/i.test(line)) return [line]
-    onLeftOut()
+    onSkipped()
     return []
   }
 }
 
-interface Import {
-  readonly survey: Survey
+interface ImportPlan {
+  readonly survey: FileScan
   /** All samples of the file, or null if they do not fit in memory. */
-  readonly held: HeldSamples | null
+  readonly held: SampleBuffer | null
   readonly members: ReadonlyMap<string, ImportedMember>
   readonly cluster: ClusterRef
   readonly toMs: number
@@ -135,27 +140,29 @@ interface Imported {
   readonly samples: number
 }
 
-async function importSlices(options: MetricImportOptions, of: Import): Promise<Imported> {
-  const names = new Map([...of.members.values()].map(({ id, name }) => [id, name]))
+async function importSlices(options: MetricImportOptions, plan: ImportPlan): Promise<Imported> {
+  const names = new Map([...plan.members.values()].map(({ id, name }) => [id, name]))
   const perTarget = new Map(
-    [...of.members].map(([target, member]) => [
+    [...plan.members].map(([target, member]) => [
       target,
       { member, increases: new Increases(), lane: new MemberLane(member) },
     ]),
   )
   let stored = 0
-  const slices = slicesOf(of.survey, options.samplesAtOnce ?? samplesAtOnce).filter(({ fromMs }) => fromMs <= of.toMs)
+  const slices = slicesOf(plan.survey, options.samplesAtOnce ?? defaultSamplesAtOnce).filter(
+    ({ fromMs }) => fromMs <= plan.toMs,
+  )
   const progress = new Progress('Recording', options)
   for (const [at, slice] of slices.entries()) {
-    const range = { fromMs: slice.fromMs, toMs: Math.min(slice.toMs - 1, of.toMs) }
-    const read = (lines: number) => progress.at(at * of.survey.lines + lines, slices.length * of.survey.lines)
-    const isWhole = slices.length === 1 && range.toMs >= of.survey.lastMs
-    const held = (isWhole ? of.held : null) ?? (await samplesWithin(options, of.members, range, read))
+    const range = { fromMs: slice.fromMs, toMs: Math.min(slice.toMs - 1, plan.toMs) }
+    const read = (lines: number) => progress.report(at * plan.survey.lines + lines, slices.length * plan.survey.lines)
+    const isWhole = slices.length === 1 && range.toMs >= plan.survey.lastMs
+    const held = (isWhole ? plan.held : null) ?? (await samplesWithin(options, plan.members, range, read))
     for (const [target, { member, increases, lane }] of perTarget) {
       let batch: { atMs: number; samples: ReturnType<Increases['samplesOf']> }[] = []
       const flush = async () => {
         options.signal.throwIfAborted()
-        await options.writer.importSamples(of.cluster, batch)
+        await options.writer.importSamples(plan.cluster, batch)
         batch = []
         await new Promise(setImmediate)
       }
@@ -173,12 +180,12 @@ async function importSlices(options: MetricImportOptions, of: Import): Promise<I
 
 /** Reads the samples of a time range. The first pass has already validated every line. */
 async function samplesWithin(
-  { file, signal, reading = asItStands }: MetricImportOptions,
+  { file, signal, reading = defaultReadOptions }: MetricImportOptions,
   members: ReadonlyMap<string, ImportedMember>,
   { fromMs, toMs }: { fromMs: number; toMs: number },
   read: (lines: number) => void,
-): Promise<HeldSamples> {
-  const held = new HeldSamples()
+): Promise<SampleBuffer> {
+  const held = new SampleBuffer()
   const reader = new LineReader(
     (exposed) => {
       const series = importedSeries(exposed, reading)
@@ -191,7 +198,7 @@ async function samplesWithin(
   for await (const lines of metricLines(
     file,
     signal,
-    wholeLinesOf(reading, () => undefined),
+    lastLineHandler(reading, () => undefined),
   )) {
     for (const line of lines) {
       const sample = reader.read(line)
@@ -234,24 +241,24 @@ async function writeArchived(
 const isoOf = (ms: number) => new Date(ms).toISOString()
 
 class Progress {
-  readonly #word: string
+  readonly #label: string
   readonly #options: Pick<MetricImportOptions, 'clock' | 'log'>
   readonly #startedMs: number
-  #saidMs: number
+  #lastLoggedMs: number
 
-  constructor(word: string, options: Pick<MetricImportOptions, 'clock' | 'log'>) {
-    this.#word = word
+  constructor(label: string, options: Pick<MetricImportOptions, 'clock' | 'log'>) {
+    this.#label = label
     this.#options = options
     this.#startedMs = options.clock.nowMs()
-    this.#saidMs = this.#startedMs
+    this.#lastLoggedMs = this.#startedMs
   }
 
-  at(lines: number, all: number | null): void {
+  report(lines: number, all: number | null): void {
     const nowMs = this.#options.clock.nowMs()
-    if (nowMs - this.#saidMs < progressEveryMs) return
-    this.#saidMs = nowMs
+    if (nowMs - this.#lastLoggedMs < progressEveryMs) return
+    this.#lastLoggedMs = nowMs
     const rate = Math.round((lines * 1000) / Math.max(1, nowMs - this.#startedMs))
     const share = all === null ? '' : `, ${Math.floor((lines * 100) / all)} %`
-    this.#options.log(`  ${this.#word}: ${lines} lines${share}, ${rate} lines/s`)
+    this.#options.log(`  ${this.#label}: ${lines} lines${share}, ${rate} lines/s`)
   }
 }

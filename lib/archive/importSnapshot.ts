@@ -42,14 +42,14 @@ const progressEveryMs = 2_000
 /** Rejects before any write if the snapshot is unreadable or does not continue the archive. */
 export async function importSnapshot(options: ImportOptions): Promise<ImportResult> {
   const { settings, reader, log } = options
-  await refuseLive(settings.name, reader)
+  await checkNotWatched(settings.name, reader)
   log(`Restoring ${options.file} …`)
   const etcd = await startRestored(options)
   try {
     const local = { ...settings, endpoints: [etcd.endpoint] }
     const known = await storedThrough(settings.name, reader)
     if (known > etcd.lastRevision) throw outOfOrder(options, etcd.lastRevision, known)
-    await refuseOther(local, known, options)
+    await checkSameHistory(local, known, options)
     if (known < etcd.lastRevision) {
       log(`Recording ${settings.name} from revision ${known + 1n} to ${etcd.lastRevision} …`)
     }
@@ -65,7 +65,7 @@ async function storedThrough(name: string, reader: RecordReader): Promise<bigint
 }
 
 /** Importing into a watched cluster would start a new epoch, and the next watch would start another. */
-async function refuseLive(name: string, reader: RecordReader): Promise<void> {
+async function checkNotWatched(name: string, reader: RecordReader): Promise<void> {
   const row = await reader.cluster(name)
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return
   const document = clusterSnapshot.safeParse(row.snapshot?.document)
@@ -88,7 +88,7 @@ function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigi
 }
 
 /** Checks that the snapshot contains the recorded history, unless it has compacted that revision. */
-async function refuseOther(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
+async function checkSameHistory(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
   const { reader, writer, clock } = options
   const cluster = await reader.cluster(settings.name)
   const epoch = cluster?.epochs.at(-1)?.epoch

@@ -40,31 +40,31 @@ const firstRelease = Date.UTC(2016, 5, 30)
 /** No real etcd database is larger. */
 const maxDatabaseBytes = 64 * 1024 ** 3
 
-export async function openSnapshot(given: string, options: Options): Promise<PlainSnapshot> {
-  const { source, mtimeMs } = await findDatabase(given)
+export async function openSnapshot(inputPath: string, options: Options): Promise<PlainSnapshot> {
+  const { source, mtimeMs } = await findDatabase(inputPath)
   const notAfterMs = mtimeMs < firstRelease ? undefined : Math.ceil(mtimeMs)
   let file = source
   for (let layer = 0; ; layer++) {
     const format = await recognise(file)
-    if (format === null) throw refused(given, 'is not an etcd snapshot')
-    if (format.kind === 'refused') throw refused(given, format.why)
+    if (format === null) throw unsupportedFile(inputPath, 'is not an etcd snapshot')
+    if (format.kind === 'refused') throw unsupportedFile(inputPath, format.why)
     if (format.kind === 'database') break
-    if (layer === maxLayers) throw refused(given, 'has too many nested archives. Unpack it first')
-    if (layer === 0) options.log(`Unpacking ${given} …`)
+    if (layer === maxLayers) throw unsupportedFile(inputPath, 'has too many nested archives. Unpack it first')
+    if (layer === 0) options.log(`Unpacking ${inputPath} …`)
     const unpacked = join(options.folder, `unpacked-${layer}`)
-    await unpack(format, file, unpacked, given, options)
+    await unpack(format, file, unpacked, inputPath, options)
     if (file !== source) await rm(file)
     file = unpacked
   }
-  const hasChecksum = await checksumOf(file, given)
+  const hasChecksum = await detectChecksum(file, inputPath)
   if (hasChecksum) return { file, hasChecksum, notAfterMs }
-  if (file === source) file = await copyAtRest(source, options)
-  options.log(`${given} has no checksum, which is normal for a copied database file. Corruption may go undetected.`)
+  if (file === source) file = await copyIfUnused(source, options)
+  options.log(`${inputPath} has no checksum, which is normal for a copied database file. Corruption may go undetected.`)
   return { file, hasChecksum, notAfterMs }
 }
 
-function refused(given: string, why: string): ScopeError {
-  return new ScopeError('UNSUPPORTED', `${given} ${why}.`, { subject: 'FILE' })
+function unsupportedFile(inputPath: string, why: string): ScopeError {
+  return new ScopeError('UNSUPPORTED', `${inputPath} ${why}.`, { subject: 'FILE' })
 }
 
 /** Returns null if the path does not exist. */
@@ -83,19 +83,20 @@ function unreadable(path: string, error: unknown): ScopeError {
 }
 
 /** The database paths within a data directory, its subdirectories, and the parent directories of k3s and RKE2. */
-const databasePlaces = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'db/etcd/member/snap/db']
+const databasePaths = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'db/etcd/member/snap/db']
 
-async function findDatabase(given: string): Promise<{ source: string; mtimeMs: number }> {
-  const named = await statOf(given)
-  if (named === null) throw new ScopeError('BAD_SETTING', `The snapshot ${given} does not exist.`, { subject: 'FILE' })
-  if (named.isFile()) return { source: given, mtimeMs: named.mtimeMs }
-  if (!named.isDirectory()) throw refused(given, 'is not a regular file. Save it to a file first')
-  for (const place of databasePlaces) {
-    const found = await statOf(join(given, place))
-    if (found?.isFile()) return { source: join(given, place), mtimeMs: found.mtimeMs }
+async function findDatabase(inputPath: string): Promise<{ source: string; mtimeMs: number }> {
+  const named = await statOf(inputPath)
+  if (named === null)
+    throw new ScopeError('BAD_SETTING', `The snapshot ${inputPath} does not exist.`, { subject: 'FILE' })
+  if (named.isFile()) return { source: inputPath, mtimeMs: named.mtimeMs }
+  if (!named.isDirectory()) throw unsupportedFile(inputPath, 'is not a regular file. Save it to a file first')
+  for (const relativePath of databasePaths) {
+    const found = await statOf(join(inputPath, relativePath))
+    if (found?.isFile()) return { source: join(inputPath, relativePath), mtimeMs: found.mtimeMs }
   }
-  throw refused(
-    given,
+  throw unsupportedFile(
+    inputPath,
     'is a directory, but not an etcd data directory (it has no member/snap/db). Specify a snapshot file',
   )
 }
@@ -113,25 +114,25 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
 }
 
 /** bbolt writes whole pages, and a snapshot's SHA-256 follows them. */
-async function checksumOf(file: string, given: string): Promise<boolean> {
-  const behindPages = (await stat(file)).size % 512
-  if (behindPages === 0 || behindPages === 32) return behindPages === 32
-  throw refused(given, 'is truncated: its size is not valid for a snapshot. Copy it again')
+async function detectChecksum(file: string, inputPath: string): Promise<boolean> {
+  const trailingBytes = (await stat(file)).size % 512
+  if (trailingBytes === 0 || trailingBytes === 32) return trailingBytes === 32
+  throw unsupportedFile(inputPath, 'is truncated: its size is not valid for a snapshot. Copy it again')
 }
 
 /** Copies a database unless etcd is using it, in which case the copy would be inconsistent. */
-async function copyAtRest(source: string, options: Options): Promise<string> {
-  const atWork = refused(
+async function copyIfUnused(source: string, options: Options): Promise<string> {
+  const inUseError = unsupportedFile(
     source,
     'is in use by a running etcd. Save a snapshot with etcdctl snapshot save FILE and import that file',
   )
   const before = await stat(source, { bigint: true })
-  if (await isLocked(before.ino)) throw atWork
-  await requireRoom(Number(before.size), source, options)
+  if (await isLocked(before.ino)) throw inUseError
+  await requireDiskSpace(Number(before.size), source, options)
   const copy = join(options.folder, 'copied')
   await copyFile(source, copy, constants.COPYFILE_FICLONE)
   const after = await stat(source, { bigint: true })
-  if (after.mtimeNs !== before.mtimeNs || after.size !== before.size) throw atWork
+  if (after.mtimeNs !== before.mtimeNs || after.size !== before.size) throw inUseError
   return copy
 }
 
@@ -144,38 +145,41 @@ async function isLocked(inode: bigint): Promise<boolean> {
 }
 
 /** The size limit for unpacking is half of the free space, because the restore needs as much again. */
-async function roomOf({ folder, roomBytes }: Options): Promise<number> {
+async function maxUnpackedBytes({ folder, roomBytes }: Options): Promise<number> {
   if (roomBytes !== undefined) return roomBytes
   const { bavail, bsize } = await statfs(folder)
   return Math.min(maxDatabaseBytes, Math.floor((bavail * bsize) / 2))
 }
 
-async function requireRoom(bytes: number, given: string, options: Options): Promise<void> {
-  if (bytes > (await roomOf(options))) throw tooLarge(given, options)
+async function requireDiskSpace(bytes: number, inputPath: string, options: Options): Promise<void> {
+  if (bytes > (await maxUnpackedBytes(options))) throw tooLarge(inputPath, options)
 }
 
-function tooLarge(given: string, { folder }: Options): ScopeError {
-  return refused(
-    given,
+function tooLarge(inputPath: string, { folder }: Options): ScopeError {
+  return unsupportedFile(
+    inputPath,
     `needs more space than is available in ${join(folder, '..')}: set TMPDIR to a directory with free space of three times its unpacked size`,
   )
 }
 
 type Packed = Extract<SnapshotFormat, { kind: 'compressed' | 'archive' }>
 
-async function unpack(format: Packed, from: string, to: string, given: string, options: Options): Promise<void> {
+async function unpack(format: Packed, from: string, to: string, inputPath: string, options: Options): Promise<void> {
   const { signal, env } = options
   try {
     const [packed, decoder] =
       format.kind === 'archive'
-        ? [theSnapshot(await archiveEntries(from, format.form, signal)).open(), pass]
+        ? [selectSnapshot(await archiveEntries(from, format.form, signal)).open(), pass]
         : [createReadStream(from), decoderOf(format.program, env)]
-    const checked = onlySnapshots(await roomOf(options), () => tooLarge(given, options))
+    const checked = validateUnpacked(await maxUnpackedBytes(options), () => tooLarge(inputPath, options))
     await pipeline(packed, decoder, checked, createWriteStream(to), { signal })
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof ScopeError && error.subject === 'FILE') throw error
-    throw refused(given, error instanceof ScopeError ? error.message : `cannot be unpacked: ${sentenceOf(error)}`)
+    throw unsupportedFile(
+      inputPath,
+      error instanceof ScopeError ? error.message : `cannot be unpacked: ${sentenceOf(error)}`,
+    )
   }
 }
 
@@ -211,7 +215,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
 }
 
 /** Fails the stream if it exceeds the size limit, or if it begins like neither a snapshot nor an archive. */
-function onlySnapshots(roomBytes: number, tooMuch: () => ScopeError): Transform {
+function validateUnpacked(roomBytes: number, tooMuch: () => ScopeError): Transform {
   let head: Buffer | null = Buffer.alloc(0)
   let bytes = 0
   const check = (enough: boolean) => {
@@ -232,7 +236,7 @@ function onlySnapshots(roomBytes: number, tooMuch: () => ScopeError): Transform 
   })
 }
 
-function theSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
+function selectSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
   const known = entries.flatMap((entry) => {
     const format = formatOf(entry.head)
     return format === null ? [] : [{ entry, format }]

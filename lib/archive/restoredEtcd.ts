@@ -94,8 +94,8 @@ function findEtcdServer(env: Options['env']): string {
 /** Restoring needs etcdutl since 3.6, and etcdctl before 3.5. A tool in etcd's directory has etcd's version. */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
-    const beside = join(dirname(etcd), tool)
-    if (isExecutable(beside)) return beside
+    const siblingPath = join(dirname(etcd), tool)
+    if (isExecutable(siblingPath)) return siblingPath
   }
   const found = findProgram('etcdutl', env.PATH) ?? findProgram('etcdctl', env.PATH)
   if (found !== null) return found
@@ -153,7 +153,7 @@ async function serve(
     clearTimeout(force)
   }
   try {
-    await answers({ ...options.settings, endpoints: [endpoint] }, endpoint, () => ended, options)
+    await waitUntilServing({ ...options.settings, endpoints: [endpoint] }, endpoint, () => ended, options)
     return { endpoint, stop }
   } catch (error) {
     await stop()
@@ -161,7 +161,7 @@ async function serve(
   }
 }
 
-async function answers(
+async function waitUntilServing(
   settings: ClusterSettings,
   endpoint: string,
   ended: () => boolean,

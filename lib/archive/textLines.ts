@@ -4,12 +4,12 @@ import { createGunzip } from 'node:zlib'
 import { ScopeError } from '../core/errors'
 
 /** Handles a last line without a line break. It returns an empty list to skip the line. */
-export type OpenEnd = (line: string) => readonly string[]
+export type LastLineHandler = (line: string) => readonly string[]
 
 const mebibyte = 1024 * 1024
 
 export interface LineOptions {
-  readonly openEnd?: OpenEnd | undefined
+  readonly openEnd?: LastLineHandler | undefined
   /** Skips longer lines instead of failing. */
   readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
 }

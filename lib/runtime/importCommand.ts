@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { importAudit } from '../archive/importAudit'
 import { importMetrics } from '../archive/importMetrics'
 import { importSnapshot } from '../archive/importSnapshot'
-import type { Reading } from '../archive/metrics/importedSeries'
+import type { MetricReadOptions } from '../archive/metrics/importedSeries'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusterDefaults'
 import { combinedRedaction } from '../config/redactSettings'
 import type { Settings } from '../config/settings'
@@ -89,7 +89,7 @@ interface WantedReading {
   readonly time: string | undefined
 }
 
-function readingOf({ match = '', instance, time }: WantedReading): Reading {
+function readingOf({ match = '', instance, time }: WantedReading): MetricReadOptions {
   const pairs = match.split(',').filter((pair) => pair.trim() !== '')
   const labels = pairs.map((pair) => {
     const [name = '', ...value] = pair.split('=')

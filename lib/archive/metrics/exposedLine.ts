@@ -9,7 +9,7 @@ export interface ExposedSeries {
 }
 
 /** An invalid line. The message is a clause that follows the line number. */
-export class LineFault extends Error {}
+export class InvalidLineError extends Error {}
 
 export interface Sample<T> {
   readonly series: T
@@ -20,12 +20,12 @@ export interface Sample<T> {
 /**
  * Timestamps are seconds in OpenMetrics and milliseconds in Prometheus text. As seconds, this would be the year 5138.
  */
-const leastMs = 100_000_000_000
+const minMillisecondTimestamp = 100_000_000_000
 /** The maximum number of distinct series per file. All of them are kept in memory. */
 const seriesLimit = 500_000
 
 export class LineReader<T extends object | null> {
-  readonly #of: (series: ExposedSeries) => T
+  readonly #mapSeries: (series: ExposedSeries) => T
   readonly #known = new Map<string, T>()
   readonly #atMs: number | null
   readonly #latestMs: number
@@ -36,8 +36,8 @@ export class LineReader<T extends object | null> {
    * `mapSeries` is called once per series. `atMs` is the time of lines without a timestamp. Samples after `latestMs`
    * are rejected.
    */
-  constructor(of: (series: ExposedSeries) => T, atMs: number | null, latestMs: number) {
-    this.#of = of
+  constructor(mapSeries: (series: ExposedSeries) => T, atMs: number | null, latestMs: number) {
+    this.#mapSeries = mapSeries
     this.#atMs = atMs
     this.#latestMs = latestMs
   }
@@ -50,29 +50,29 @@ export class LineReader<T extends object | null> {
     const known = near === 0 ? undefined : this.#known.get(line.slice(0, near))
     if (known === undefined && line.trim() === '') return null
     const end = known === undefined ? endOfSeries(line) : near
-    if (end <= 0) throw new LineFault('expected a metric name followed by a value')
+    if (end <= 0) throw new InvalidLineError('expected a metric name followed by a value')
     const rest = line.slice(end).trim()
     if (rest.startsWith('{')) return 'native'
     const exemplar = rest.indexOf('#')
     const [value, time, more] = (exemplar === -1 ? rest : rest.slice(0, exemplar).trimEnd()).split(/\s+/)
-    if (value === undefined || value === '') throw new LineFault('the sample has no value')
+    if (value === undefined || value === '') throw new InvalidLineError('the sample has no value')
     const atMs = time === undefined ? this.#atMs : this.#timeOf(time)
-    if (atMs === null) throw new LineFault('the sample has no timestamp. Set one with --time')
-    if (atMs > this.#latestMs) throw new LineFault(aheadFault(atMs, this.#latestMs))
-    if (more !== undefined) throw new LineFault('unexpected text after the value and timestamp')
+    if (atMs === null) throw new InvalidLineError('the sample has no timestamp. Set one with --time')
+    if (atMs > this.#latestMs) throw new InvalidLineError(futureTimestampMessage(atMs, this.#latestMs))
+    if (more !== undefined) throw new InvalidLineError('unexpected text after the value and timestamp')
     const series = known === undefined ? this.#seriesOf(line.slice(0, end)) : known
     return { series, value: numberOf(value, 'value'), atMs }
   }
 
   #timeOf(text: string): number {
     const time = numberOf(text, 'time')
-    const isSeconds = Math.abs(time) < leastMs
+    const isSeconds = Math.abs(time) < minMillisecondTimestamp
     this.inSeconds ||= isSeconds
     const ms = Math.round(isSeconds ? time * 1000 : time)
     if (!Number.isFinite(ms) || ms <= 0)
-      throw new LineFault(`the timestamp ${JSON.stringify(text.slice(0, 40))} is invalid`)
+      throw new InvalidLineError(`the timestamp ${JSON.stringify(text.slice(0, 40))} is invalid`)
     if (ms < firstEtcdMs) {
-      throw new LineFault(`the timestamp ${new Date(ms).toISOString()} predates etcd`)
+      throw new InvalidLineError(`the timestamp ${new Date(ms).toISOString()} predates etcd`)
     }
     return ms
   }
@@ -80,18 +80,20 @@ export class LineReader<T extends object | null> {
   #seriesOf(text: string): T {
     const known = this.#known.get(text)
     if (known !== undefined) return known
-    if (this.#known.size >= seriesLimit) throw new LineFault(`the file exceeds the limit of ${seriesLimit} series`)
-    const made = this.#of(seriesOf(text))
-    this.#known.set(text, made)
-    return made
+    if (this.#known.size >= seriesLimit)
+      throw new InvalidLineError(`the file exceeds the limit of ${seriesLimit} series`)
+    const mapped = this.#mapSeries(seriesOf(text))
+    this.#known.set(text, mapped)
+    return mapped
   }
 }
 
 /** Returns the index after the closing brace, or after the name if there are no labels. */
 function endOfSeries(line: string): number {
   const open = line.indexOf('{')
-  const blank = line.search(/\s/)
-  if (open === -1 || (blank !== -1 && blank < open && line.slice(blank, open).trim() !== '')) return blank
+  const firstSpace = line.search(/\s/)
+  if (open === -1 || (firstSpace !== -1 && firstSpace < open && line.slice(firstSpace, open).trim() !== ''))
+    return firstSpace
   return closingBrace(line, open)
 }
 
@@ -104,13 +106,13 @@ function closingBrace(line: string, open: number): number {
     else if (char === '"') quoted = !quoted
     else if (char === '}' && !quoted) return i + 1
   }
-  throw new LineFault('the labels cannot be parsed')
+  throw new InvalidLineError('the labels cannot be parsed')
 }
 
 function numberOf(text: string, what: string): number {
   if (/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) return Number(text)
   const word = /^([+-]?)(nan|inf|infinity)$/i.exec(text)
-  if (word === null) throw new LineFault(`the ${what} ${JSON.stringify(text.slice(0, 40))} is not a number`)
+  if (word === null) throw new InvalidLineError(`the ${what} ${JSON.stringify(text.slice(0, 40))} is not a number`)
   return word[2]?.toLowerCase() === 'nan' ? Number.NaN : Number(`${word[1]}Infinity`)
 }
 
@@ -118,7 +120,7 @@ const firstEtcdMs = Date.UTC(2013, 5)
 /** The limit of a JavaScript Date. */
 const lastDateMs = 8_640_000_000_000_000
 
-function aheadFault(ms: number, latestMs: number): string {
+function futureTimestampMessage(ms: number, latestMs: number): string {
   const finer = [['microseconds', 1_000] as const, ['nanoseconds', 1_000_000] as const]
   const unit = finer.find(([, perMs]) => ms / perMs >= firstEtcdMs && ms / perMs <= latestMs)?.[0]
   if (unit !== undefined) return `the timestamp is in ${unit}. Convert it to milliseconds`
@@ -132,25 +134,25 @@ const label = /\s*(?:([a-zA-Z_][a-zA-Z0-9_]*)|"((?:[^"\\]|\\.)*)")\s*(?:=\s*"((?
 
 function seriesOf(text: string): ExposedSeries {
   const brace = text.indexOf('{')
-  let inFront = (brace === -1 ? text : text.slice(0, brace)).trim()
+  let leadingName = (brace === -1 ? text : text.slice(0, brace)).trim()
   let isQuoted = false
   const labels: Record<string, string> = {}
   const inner = brace === -1 ? '' : text.slice(brace + 1, -1)
   for (label.lastIndex = 0; inner.slice(label.lastIndex).trim() !== ''; ) {
     const found = label.exec(inner)
-    if (found === null) throw new LineFault('the labels cannot be parsed')
+    if (found === null) throw new InvalidLineError('the labels cannot be parsed')
     const [, plain, quoted, value] = found
     if (value !== undefined) labels[plain ?? unescaped(quoted ?? '')] = unescaped(value)
-    else if (quoted !== undefined && inFront === '') {
-      inFront = unescaped(quoted)
+    else if (quoted !== undefined && leadingName === '') {
+      leadingName = unescaped(quoted)
       isQuoted = true
-    } else throw new LineFault('the labels cannot be parsed')
+    } else throw new InvalidLineError('the labels cannot be parsed')
   }
   // A Prometheus TSDB dump has the metric name in the `__name__` label.
-  const { __name__: within, ...own } = labels
-  const name = inFront === '' && within !== undefined ? within : inFront
-  if (!isQuoted && within === undefined && !metricName.test(name))
-    throw new LineFault(`${JSON.stringify(name.slice(0, 80))} is not a valid metric name`)
+  const { __name__: nameLabel, ...own } = labels
+  const name = leadingName === '' && nameLabel !== undefined ? nameLabel : leadingName
+  if (!isQuoted && nameLabel === undefined && !metricName.test(name))
+    throw new InvalidLineError(`${JSON.stringify(name.slice(0, 80))} is not a valid metric name`)
   return { name, labels: own }
 }
 

@@ -5,33 +5,33 @@ import { Column } from './targetScrapes'
  * Buffers samples by target and series. Series that differ only in target labels are merged, because two Prometheus
  * servers may scrape the same member.
  */
-export class HeldSamples {
-  readonly #ofTarget = new Map<string, Column[]>()
-  readonly #ofIdentity = new Map<string, Column>()
-  readonly #ofSeries = new Map<ImportedSeries, Column | null>()
+export class SampleBuffer {
+  readonly #byTarget = new Map<string, Column[]>()
+  readonly #byIdentity = new Map<string, Column>()
+  readonly #bySeries = new Map<ImportedSeries, Column | null>()
 
   push(series: ImportedSeries, atMs: number, value: number): void {
-    let column = this.#ofSeries.get(series)
+    let column = this.#bySeries.get(series)
     if (column === undefined) {
       column = this.#columnOf(series)
-      this.#ofSeries.set(series, column)
+      this.#bySeries.set(series, column)
     }
     column?.push(atMs, value)
   }
 
   of(target: string): readonly Column[] {
-    return this.#ofTarget.get(target) ?? []
+    return this.#byTarget.get(target) ?? []
   }
 
   #columnOf(series: ImportedSeries): Column | null {
     if (series.metric === serverIdMetric) return null
     const { target, metric, part, bound, labels } = series
     const identity = JSON.stringify([target, metric, part, String(bound), Object.entries(labels).sort()])
-    const there = this.#ofIdentity.get(identity)
-    if (there !== undefined) return there
+    const existing = this.#byIdentity.get(identity)
+    if (existing !== undefined) return existing
     const column = new Column(series)
-    this.#ofIdentity.set(identity, column)
-    this.#ofTarget.set(target, [...this.of(target), column])
+    this.#byIdentity.set(identity, column)
+    this.#byTarget.set(target, [...this.of(target), column])
     return column
   }
 }

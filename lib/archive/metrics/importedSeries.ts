@@ -1,5 +1,5 @@
 import { type WantedMetric, wantedMetric } from '../../collector/members/wantedMetrics'
-import { type ExposedSeries, LineFault } from './exposedLine'
+import { type ExposedSeries, InvalidLineError } from './exposedLine'
 
 /** A Prometheus series that belongs in the metric history of an etcd member. */
 
@@ -19,7 +19,7 @@ export interface ImportedSeries {
 }
 
 /** The user's options for reading the file. */
-export interface Reading {
+export interface MetricReadOptions {
   /** Imports only series with these labels. */
   readonly match: Readonly<Record<string, string>>
   /** The member for samples without a target label, as in a saved `/metrics` response. */
@@ -28,7 +28,7 @@ export interface Reading {
   readonly atMs: number | null
 }
 
-export const asItStands: Reading = { match: {}, instance: null, atMs: null }
+export const defaultReadOptions: MetricReadOptions = { match: {}, instance: null, atMs: null }
 
 /** The labels that etcd itself sets, by metric name prefix. All other labels come from Prometheus. */
 const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[] = [
@@ -53,14 +53,16 @@ const upMetric: WantedMetric = { kind: 'gauge' }
 export const serverIdMetric = 'etcd_server_id'
 
 /** Returns null for metrics of other programs and for etcd metrics that are not stored. Throws InvalidLineError. */
-export function importedSeries({ name, labels }: ExposedSeries, reading: Reading): ImportedSeries | null {
+export function importedSeries({ name, labels }: ExposedSeries, reading: MetricReadOptions): ImportedSeries | null {
   if (Object.entries(reading.match).some(([label, value]) => labels[label] !== value)) return null
   const { metric, part } = partOf(name)
   const wanted = metric === 'up' ? upMetric : metric === serverIdMetric ? upMetric : wantedMetric(metric)
   if (wanted === undefined || (wanted.kind === 'histogram') !== (part !== 'value')) return null
   const target = labels.instance ?? labels.endpoint ?? reading.instance
   if (target === null || target === '') {
-    throw new LineFault(`${name} has no instance or endpoint label to identify the member. Set one with --instance`)
+    throw new InvalidLineError(
+      `${name} has no instance or endpoint label to identify the member. Set one with --instance`,
+    )
   }
   const bound = part === 'bucket' ? boundOf(name, labels.le) : null
   return { target, metric, wanted, part, bound, labels: labelsOf(metric, labels), from: labels }
@@ -75,6 +77,6 @@ function partOf(name: string): { metric: string; part: ImportedSeries['part'] } 
 function boundOf(name: string, text: string | undefined): number {
   if (text === '+Inf' || text === 'Inf') return Number.POSITIVE_INFINITY
   const bound = text === undefined || text === '' ? Number.NaN : Number(text)
-  if (Number.isNaN(bound)) throw new LineFault(`${name} has no numeric le label`)
+  if (Number.isNaN(bound)) throw new InvalidLineError(`${name} has no numeric le label`)
   return bound
 }

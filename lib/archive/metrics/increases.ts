@@ -24,15 +24,17 @@ export class Increases {
       since.set(lastMs, group)
       group.set(key, series)
     }
-    const wentBack = [...scrape.series].some(([key, series]) => fell(this.#last.get(key)?.series, series))
-    if (wentBack) this.#last.clear()
+    const hasCounterReset = [...scrape.series].some(([key, series]) =>
+      hasDecreased(this.#last.get(key)?.series, series),
+    )
+    if (hasCounterReset) this.#last.clear()
     const samples = [...since].flatMap(([lastMs, series]) => {
       const before = new Map<string, ScrapedSeries>()
       for (const key of series.keys()) {
         const last = this.#last.get(key)
         if (last !== undefined) before.set(key, last.series)
       }
-      const base = lastMs === null || wentBack ? null : { atMs: lastMs, processStart: null, series: before }
+      const base = lastMs === null || hasCounterReset ? null : { atMs: lastMs, processStart: null, series: before }
       return samplesBetween(base, { atMs, processStart: null, series })
     })
     for (const [key, series] of scrape.series) this.#last.set(key, { atMs, series })
@@ -40,6 +42,6 @@ export class Increases {
   }
 }
 
-function fell(before: ScrapedSeries | undefined, now: ScrapedSeries): boolean {
+function hasDecreased(before: ScrapedSeries | undefined, now: ScrapedSeries): boolean {
   return before !== undefined && now.kind !== 'gauge' && now.value < before.value
 }

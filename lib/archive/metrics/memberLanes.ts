@@ -5,10 +5,10 @@ import type { ImportedMember } from './targetScrapes'
 /** Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term. */
 
 /** Scrapes that are further apart start a new interval. */
-const pausedAfterMs = 300_000
+const maxScrapeGapMs = 300_000
 
 export class MemberLane {
-  readonly stretches: MemberStretch[] = []
+  readonly intervals: MemberStretch[] = []
   readonly #member: ImportedMember
 
   constructor(member: ImportedMember) {
@@ -19,12 +19,12 @@ export class MemberLane {
     const values = new Map([...series.values()].map(({ metric, value }) => [metric, value]))
     const state = stateOf(values)
     if (state === null) return
-    const last = this.stretches.at(-1)
-    if (last !== undefined && last.state === state && atMs - last.toMs <= pausedAfterMs) {
-      this.stretches[this.stretches.length - 1] = { ...last, toMs: atMs }
+    const last = this.intervals.at(-1)
+    if (last !== undefined && last.state === state && atMs - last.toMs <= maxScrapeGapMs) {
+      this.intervals[this.intervals.length - 1] = { ...last, toMs: atMs }
       return
     }
-    this.stretches.push({
+    this.intervals.push({
       memberId: this.#member.id,
       name: this.#member.name,
       state,
@@ -38,9 +38,9 @@ export class MemberLane {
 /** Returns null if the scrape has none of these metrics. */
 function stateOf(values: ReadonlyMap<string, number>): MemberStretch['state'] | null {
   if (values.get('up') === 0) return 'down'
-  const [leads, follows] = [values.get('etcd_server_is_leader'), values.get('etcd_server_has_leader')]
-  if (leads === undefined && follows === undefined) return null
-  if (follows === 0) return 'no-leader'
-  if (leads === 1) return 'leader'
+  const [isLeader, hasLeader] = [values.get('etcd_server_is_leader'), values.get('etcd_server_has_leader')]
+  if (isLeader === undefined && hasLeader === undefined) return null
+  if (hasLeader === 0) return 'no-leader'
+  if (isLeader === 1) return 'leader'
   return values.get('etcd_server_is_learner') === 1 ? 'learner' : 'follower'
 }

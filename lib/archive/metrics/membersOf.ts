@@ -14,16 +14,18 @@ export function membersOf(
   const known = document.success ? document.data.members : []
   const found = new Map<string, ImportedMember>()
   for (const [target, id] of targets) {
-    const place = placeOf(target)
+    const targetAddress = parseAddress(target)
     const matches = [
       known.find((member) => member.id === id),
-      known.find(({ clientUrls }) => clientUrls.some((url) => placeOf(url)?.host === place?.host && place !== null)),
+      known.find(({ clientUrls }) =>
+        clientUrls.some((url) => parseAddress(url)?.host === targetAddress?.host && targetAddress !== null),
+      ),
       only(
         known.filter(({ clientUrls }) =>
-          clientUrls.some((url) => placeOf(url)?.name === place?.name && place !== null),
+          clientUrls.some((url) => parseAddress(url)?.name === targetAddress?.name && targetAddress !== null),
         ),
       ),
-      known.find(({ name }) => name === target || name === place?.name),
+      known.find(({ name }) => name === target || name === targetAddress?.name),
     ]
     const member = matches.find((one) => one !== undefined)
     found.set(target, member === undefined ? { id: id ?? target, name: target } : { id: member.id, name: member.name })
@@ -31,7 +33,7 @@ export function membersOf(
   return found
 }
 
-function placeOf(address: string): { host: string; name: string } | null {
+function parseAddress(address: string): { host: string; name: string } | null {
   const url = /^[a-z]+:\/\//.test(address) ? address : `http://${address}`
   if (!URL.canParse(url)) return null
   const { host, hostname } = new URL(url)

@@ -1,5 +1,5 @@
 import { ScopeError } from '../../core/errors'
-import { type OpenEnd, textLines } from '../textLines'
+import { type LastLineHandler, textLines } from '../textLines'
 
 /**
  * Reads a metrics file as lines of exposition text. The JSON of a Prometheus range query or a VictoriaMetrics export is
@@ -8,21 +8,21 @@ import { type OpenEnd, textLines } from '../textLines'
 export async function* metricLines(
   file: string,
   signal: AbortSignal,
-  openEnd?: OpenEnd,
+  openEnd?: LastLineHandler,
 ): AsyncGenerator<readonly string[]> {
-  let form: 'text' | 'series' | 'answer' | null = null
-  const answer: string[] = []
+  let format: 'text' | 'series' | 'answer' | null = null
+  const responseLines: string[] = []
   for await (const lines of textLines(file, signal, { openEnd })) {
-    form ??= formOf(lines.find((line) => line.trim() !== '') ?? '', file)
-    if (form === 'text') yield lines
-    else if (form === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))
-    else answer.push(...lines)
+    format ??= detectFormat(lines.find((line) => line.trim() !== '') ?? '', file)
+    if (format === 'text') yield lines
+    else if (format === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))
+    else responseLines.push(...lines)
   }
   // Valid JSON cannot be truncated, so the end marker is added.
-  if (form === 'answer') yield [...answerLines(answer.join('\n'), file), '# EOF']
+  if (format === 'answer') yield [...rangeQueryLines(responseLines.join('\n'), file), '# EOF']
 }
 
-function formOf(line: string, file: string): 'text' | 'series' | 'answer' {
+function detectFormat(line: string, file: string): 'text' | 'series' | 'answer' {
   if (/^\s*\{\s*"metric"\s*:/.test(line)) return 'series'
   if (/^\s*\{\s*("(status|data)"|$)/.test(line)) return 'answer'
   if (/^"?(time|date|series)"?\s*[,;\t]/i.test(line)) {
@@ -45,18 +45,18 @@ interface JsonSeries {
  */
 function seriesLines(line: string, file: string): string[] {
   const { metric = {}, values = [], timestamps = [] } = parsed(line, file) as JsonSeries
-  const name = printed(metric)
+  const name = formatLabels(metric)
   return values.map((value, at) => `${name} ${value ?? 'NaN'} ${timestamps[at]}`)
 }
 
 /** Converts a response of Prometheus' /api/v1/query_range, which has pairs of seconds and string values. */
-function answerLines(text: string, file: string): string[] {
+function rangeQueryLines(text: string, file: string): string[] {
   const { data } = parsed(text, file) as { data?: { resultType?: string; result?: readonly JsonSeries[] } }
   if (data?.resultType !== 'matrix' || !Array.isArray(data.result)) {
     throw unreadable(file, 'contains no range query results. Export them from /api/v1/query_range')
   }
   return data.result.flatMap(({ metric = {}, values = [] }: JsonSeries) => {
-    const name = printed(metric)
+    const name = formatLabels(metric)
     return values.map((pair) => {
       const [seconds, value] = Array.isArray(pair) ? pair : []
       return `${name} ${value} ${seconds}`
@@ -72,7 +72,7 @@ function parsed(text: string, file: string): unknown {
   }
 }
 
-function printed(metric: Readonly<Record<string, string>>): string {
+function formatLabels(metric: Readonly<Record<string, string>>): string {
   const quoted = (text: string) => `"${text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`
   const labels = Object.entries(metric).map(([name, value]) =>
     name === '__name__' ? `__name__=${quoted(value)}` : `${quoted(name)}=${quoted(value)}`,

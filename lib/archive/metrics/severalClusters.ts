@@ -2,15 +2,15 @@ import { type ImportedSeries, serverIdMetric } from './importedSeries'
 
 /** Label names that identify a cluster. */
 
-const namesCluster = /(cluster([._]?(id|name|u?uid))?|^env(ironment)?)$/i
+const clusterLabelPattern = /(cluster([._]?(id|name|u?uid))?|^env(ironment)?)$/i
 /** These labels identify a target, not a cluster. */
-const ofTarget = new Set(['instance', 'endpoint', 'server_id', 'Local', 'Remote', 'To', 'From', 'le'])
+const targetLabels = new Set(['instance', 'endpoint', 'server_id', 'Local', 'Remote', 'To', 'From', 'le'])
 /** These labels distinguish Prometheus servers that scrape the same member. */
-const ofScraper = /prometheus|replica/i
+const scraperLabelPattern = /prometheus|replica/i
 
 type Labels = Readonly<Record<string, string>>
 
-interface ToldId {
+interface ReportedId {
   readonly id: string
   readonly from: Labels
   firstMs: number
@@ -28,12 +28,12 @@ export interface FoundClusters {
  * Detects a file with members of several clusters, whose samples must not be merged. The signs are several values of a
  * cluster label, two members at one address at the same time, and members that are not peers.
  */
-export class SeveralClusters {
+export class ClusterDetector {
   /** The values of each label that identifies a cluster. */
   readonly #named = new Map<string, Set<string>>()
   readonly #seen = new Set<ImportedSeries>()
   /** The reported member IDs by target and series. */
-  readonly #told = new Map<string, Map<ImportedSeries, ToldId>>()
+  readonly #reportedIds = new Map<string, Map<ImportedSeries, ReportedId>>()
   readonly #peers = new PeerGroups()
 
   /** Call this for each sample of an etcd-specific metric. */
@@ -44,16 +44,16 @@ export class SeveralClusters {
     this.#seen.add(series)
     this.#peers.note(series)
     for (const [name, named] of Object.entries(series.from)) {
-      if (namesCluster.test(name)) this.#named.set(name, (this.#named.get(name) ?? new Set()).add(named))
+      if (clusterLabelPattern.test(name)) this.#named.set(name, (this.#named.get(name) ?? new Set()).add(named))
     }
   }
 
   #noteId(series: ImportedSeries, atMs: number): void {
-    const told = this.#told.get(series.target) ?? new Map<ImportedSeries, ToldId>()
-    this.#told.set(series.target, told)
-    const known = told.get(series)
+    const reported = this.#reportedIds.get(series.target) ?? new Map<ImportedSeries, ReportedId>()
+    this.#reportedIds.set(series.target, reported)
+    const known = reported.get(series)
     const id = series.labels.server_id ?? ''
-    if (known === undefined) told.set(series, { id, from: series.from, firstMs: atMs, lastMs: atMs })
+    if (known === undefined) reported.set(series, { id, from: series.from, firstMs: atMs, lastMs: atMs })
     else {
       known.firstMs = Math.min(known.firstMs, atMs)
       known.lastMs = Math.max(known.lastMs, atMs)
@@ -69,13 +69,13 @@ export class SeveralClusters {
   }
 
   #twoAtOneAddress(): FoundClusters | null {
-    const all = [...this.#told.values()].flatMap((series) => [...series.values()].map(({ from }) => from))
-    for (const [target, series] of this.#told) {
-      const told = [...series.values()]
-      for (const [at, one] of told.entries()) {
-        for (const other of told.slice(at + 1)) {
+    const all = [...this.#reportedIds.values()].flatMap((series) => [...series.values()].map(({ from }) => from))
+    for (const [target, series] of this.#reportedIds) {
+      const reported = [...series.values()]
+      for (const [at, one] of reported.entries()) {
+        for (const other of reported.slice(at + 1)) {
           if (one.id === other.id || one.firstMs > other.lastMs || other.firstMs > one.lastMs) continue
-          const name = labelBetween([[one.from], [other.from]], all)
+          const name = distinguishingLabel([[one.from], [other.from]], all)
           // With identical labels, this is one member whose ID changed and changed back.
           if (name === null) continue
           const why = `, and ${target} reports two member IDs at the same time, ${one.id} and ${other.id}`
@@ -90,7 +90,7 @@ export class SeveralClusters {
 /** Groups members by their peers. All members of a cluster are connected, at least through the leader. */
 class PeerGroups {
   /** The parent links of a union-find structure over member IDs and targets. */
-  readonly #next = new Map<string, string>()
+  readonly #parents = new Map<string, string>()
   readonly #labels = new Map<string, Labels>()
   /** The targets that reported their own ID. `#connected` has those that reported a peer. */
   readonly #known = new Set<string>()
@@ -111,13 +111,13 @@ class PeerGroups {
   }
 
   #join(one: string, other: string): void {
-    const [from, to] = [this.#endOf(one), this.#endOf(other)]
-    if (from !== to) this.#next.set(from, to)
+    const [from, to] = [this.#rootOf(one), this.#rootOf(other)]
+    if (from !== to) this.#parents.set(from, to)
   }
 
-  #endOf(one: string): string {
+  #rootOf(one: string): string {
     let end = one
-    for (let next = this.#next.get(end); next !== undefined; next = this.#next.get(end)) end = next
+    for (let next = this.#parents.get(end); next !== undefined; next = this.#parents.get(end)) end = next
     return end
   }
 
@@ -125,12 +125,12 @@ class PeerGroups {
     const groups = new Map<string, Labels[]>()
     for (const [target, labels] of this.#labels) {
       if (!this.#known.has(target) || !this.#connected.has(target)) continue
-      const end = this.#endOf(`at ${target}`)
+      const end = this.#rootOf(`at ${target}`)
       groups.set(end, [...(groups.get(end) ?? []), labels])
     }
     const apart = [...groups.values()]
     if (apart.length < 2) return null
-    const name = labelBetween(apart, apart.flat())
+    const name = distinguishingLabel(apart, apart.flat())
     if (name === null) return null
     const values = apart.map(([first]) => first?.[name])
     return foundBy(name, values, ', and their members are not peers of each other')
@@ -141,13 +141,13 @@ class PeerGroups {
  * Finds a label that is constant within each group and differs between groups. If there are several, it picks the one
  * with the fewest values in `all`, because all members share their cluster's label.
  */
-function labelBetween(groups: readonly (readonly Labels[])[], all: readonly Labels[]): string | null {
+function distinguishingLabel(groups: readonly (readonly Labels[])[], all: readonly Labels[]): string | null {
   const valuesIn = (name: string, labels: readonly Labels[]) => new Set(labels.map((one) => one[name])).size
-  const weight = (name: string) => valuesIn(name, all) + (ofScraper.test(name) ? 0.5 : 0)
+  const weight = (name: string) => valuesIn(name, all) + (scraperLabelPattern.test(name) ? 0.5 : 0)
   const names = new Set(groups.flat().flatMap((labels) => Object.keys(labels)))
   const between = [...names].filter((name) => {
     const isShared = groups.every((group) => valuesIn(name, group) === 1)
-    return !ofTarget.has(name) && isShared && valuesIn(name, groups.flat()) === groups.length
+    return !targetLabels.has(name) && isShared && valuesIn(name, groups.flat()) === groups.length
   })
   return between.sort((a, b) => weight(a) - weight(b))[0] ?? null
 }

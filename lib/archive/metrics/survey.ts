@@ -1,18 +1,18 @@
 import { ScopeError } from '../../core/errors'
-import { LineFault, LineReader } from './exposedLine'
-import { type ImportedSeries, importedSeries, type Reading, serverIdMetric } from './importedSeries'
-import { SeveralClusters } from './severalClusters'
+import { InvalidLineError, LineReader } from './exposedLine'
+import { type ImportedSeries, importedSeries, type MetricReadOptions, serverIdMetric } from './importedSeries'
+import { ClusterDetector } from './severalClusters'
 
 /**
  * The result of the first pass over a file, which validates every line before anything is written. The sample counts
  * per time bucket let later passes read as much as fits in memory.
  */
 
-export interface Survey {
+export interface FileScan {
   /** The member ID that each target reported, or null if it reported none. */
   readonly members: ReadonlyMap<string, string | null>
   /** The number of samples per bucket of {@link bucketMs}, by start time. */
-  readonly stretches: ReadonlyMap<number, number>
+  readonly samplesPerBucket: ReadonlyMap<number, number>
   readonly lines: number
   readonly samples: number
   /** The number of samples of metrics that are not stored. */
@@ -23,19 +23,19 @@ export interface Survey {
   readonly lastMs: number
 }
 
-export const stretchMs = 600_000
+export const bucketMs = 600_000
 /** How far the scraper's clock may be ahead of this machine's. */
-const clocksDifferMs = 86_400_000
+const maxClockSkewMs = 86_400_000
 /** Any Go process has these metrics, so they do not identify a target as etcd. */
-const ofAnyProcess = /^(process_|go_|up$|grpc_)/
+const genericMetricPattern = /^(process_|go_|up$|grpc_)/
 
-export class Surveyor {
+export class FileScanner {
   readonly #file: string
   readonly #onSample: (series: ImportedSeries, atMs: number, value: number) => void
   readonly #reader: LineReader<ImportedSeries | null>
-  readonly #clusters = new SeveralClusters()
+  readonly #clusters = new ClusterDetector()
   readonly #members = new Map<string, string | null>()
-  readonly #stretches = new Map<number, number>()
+  readonly #samplesPerBucket = new Map<number, number>()
   #line = 0
   #isEnded = false
   #samples = 0
@@ -46,13 +46,13 @@ export class Surveyor {
 
   constructor(
     file: string,
-    reading: Reading,
+    reading: MetricReadOptions,
     nowMs: number,
     onSample: (series: ImportedSeries, atMs: number, value: number) => void,
   ) {
     this.#file = file
     this.#onSample = onSample
-    this.#reader = new LineReader((series) => importedSeries(series, reading), reading.atMs, nowMs + clocksDifferMs)
+    this.#reader = new LineReader((series) => importedSeries(series, reading), reading.atMs, nowMs + maxClockSkewMs)
   }
 
   get lines(): number {
@@ -70,7 +70,7 @@ export class Surveyor {
       try {
         this.#takeLine(line)
       } catch (error) {
-        if (!(error instanceof LineFault)) throw error
+        if (!(error instanceof InvalidLineError)) throw error
         throw new ScopeError(
           'BAD_SETTING',
           `${this.#file}, line ${this.#line}: ${error.message}. Nothing was imported.`,
@@ -100,22 +100,22 @@ export class Surveyor {
     }
     const { target, metric, labels } = series
     if (metric === serverIdMetric) this.#members.set(target, labels.server_id ?? null)
-    else if (!this.#members.has(target) && !ofAnyProcess.test(metric)) this.#members.set(target, null)
-    if (!ofAnyProcess.test(metric)) this.#clusters.note(series, atMs, value)
+    else if (!this.#members.has(target) && !genericMetricPattern.test(metric)) this.#members.set(target, null)
+    if (!genericMetricPattern.test(metric)) this.#clusters.note(series, atMs, value)
     this.#samples += 1
     this.#onSample(series, atMs, value)
     this.#firstMs = Math.min(this.#firstMs, atMs)
     this.#lastMs = Math.max(this.#lastMs, atMs)
-    const stretch = Math.floor(atMs / stretchMs) * stretchMs
-    this.#stretches.set(stretch, (this.#stretches.get(stretch) ?? 0) + 1)
+    const bucket = Math.floor(atMs / bucketMs) * bucketMs
+    this.#samplesPerBucket.set(bucket, (this.#samplesPerBucket.get(bucket) ?? 0) + 1)
   }
 
   /** Throws BAD_SETTING if the file is truncated or contains several clusters, whose members may share addresses. */
-  result(): Survey {
+  result(): FileScan {
     if (this.#reader.inSeconds && !this.#isEnded) {
-      const sentence =
+      const message =
         'does not end with # EOF, which OpenMetrics requires, so it may be truncated. If it is complete, add that line'
-      throw new ScopeError('BAD_SETTING', `${this.#file} ${sentence}. Nothing was imported.`, { subject: 'FILE' })
+      throw new ScopeError('BAD_SETTING', `${this.#file} ${message}. Nothing was imported.`, { subject: 'FILE' })
     }
     const several = this.#clusters.found()
     if (several !== null) {
@@ -127,7 +127,7 @@ export class Surveyor {
     }
     return {
       members: this.#members,
-      stretches: this.#stretches,
+      samplesPerBucket: this.#samplesPerBucket,
       lines: this.#line,
       samples: this.#samples,
       leftOut: this.#leftOut,
@@ -141,14 +141,14 @@ export class Surveyor {
 /**
  * Splits the file into time ranges of at most `maxSamples` samples, oldest first. A single bucket may exceed the limit.
  */
-export function slicesOf(survey: Survey, most: number): { fromMs: number; toMs: number }[] {
+export function slicesOf(scan: FileScan, maxSamples: number): { fromMs: number; toMs: number }[] {
   const slices: { fromMs: number; toMs: number; samples: number }[] = []
-  for (const [fromMs, samples] of [...survey.stretches].sort(([a], [b]) => a - b)) {
+  for (const [fromMs, samples] of [...scan.samplesPerBucket].sort(([a], [b]) => a - b)) {
     const last = slices.at(-1)
-    if (last !== undefined && last.samples + samples <= most) {
-      last.toMs = fromMs + stretchMs
+    if (last !== undefined && last.samples + samples <= maxSamples) {
+      last.toMs = fromMs + bucketMs
       last.samples += samples
-    } else slices.push({ fromMs, toMs: fromMs + stretchMs, samples })
+    } else slices.push({ fromMs, toMs: fromMs + bucketMs, samples })
   }
   return slices
 }

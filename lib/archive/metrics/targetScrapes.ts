@@ -56,8 +56,8 @@ export function* scrapesOf(
   for (const column of columns) column.sort()
   const families = familiesOf(columns, member, names)
   const start = columns.find(({ series }) => series.metric === processStartMetric)
-  const moments = [...new Set(columns.flatMap(({ times }) => times))].sort((a, b) => a - b)
-  for (const atMs of moments) {
+  const scrapeTimes = [...new Set(columns.flatMap(({ times }) => times))].sort((a, b) => a - b)
+  for (const atMs of scrapeTimes) {
     const series = new Map<string, ScrapedSeries>()
     for (const family of families) {
       const scraped = family.at(atMs)

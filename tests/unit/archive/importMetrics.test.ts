@@ -20,7 +20,7 @@ function line(form: Form, name: string, labels: string, value: number | string, 
   return `${name}{${labels}} ${value} ${form === 'openmetrics' ? seconds(at(scrape)) : at(scrape)}`
 }
 
-interface Told {
+interface MemberSamples {
   readonly instance: string
   /** The total at each scrape. Null is a missed scrape. */
   readonly puts: readonly (number | null)[]
@@ -30,7 +30,7 @@ interface Told {
   readonly processStart?: readonly number[]
 }
 
-function linesOf(form: Form, { instance, puts, size, fsync, processStart }: Told): string[] {
+function linesOf(form: Form, { instance, puts, size, fsync, processStart }: MemberSamples): string[] {
   const labels = target(instance)
   const each = <T>(values: readonly (T | null)[], write: (value: T, scrape: number) => string[]) =>
     values.flatMap((value, scrape) => (value === null ? [] : write(value, scrape)))
@@ -52,7 +52,7 @@ function linesOf(form: Form, { instance, puts, size, fsync, processStart }: Told
   ]
 }
 
-const two: readonly Told[] = [
+const twoMembers: readonly MemberSamples[] = [
   {
     instance: '10.0.0.1:2379',
     puts: [100, 110, 130, 131],
@@ -80,7 +80,7 @@ const two: readonly Told[] = [
 let record: TestRecord
 let files = 0
 
-async function imported(text: string | Buffer, options: Partial<MetricImportOptions> = {}) {
+async function importText(text: string | Buffer, options: Partial<MetricImportOptions> = {}) {
   const file = join(temporaryFolder(), `metrics-${files++}.txt`)
   writeFileSync(file, text)
   return await importMetrics({
@@ -119,7 +119,9 @@ describe('importMetrics', () => {
     'stores increases, gauges and bucket increases per member: %s',
     async (form) => {
       record = await testRecord()
-      const result = await imported(`# HELP x y\n${two.flatMap((told) => linesOf(form, told)).join('\n')}\n# EOF\n`)
+      const result = await importText(
+        `# HELP x y\n${twoMembers.flatMap((member) => linesOf(form, member)).join('\n')}\n# EOF\n`,
+      )
       expect(result.members).toEqual(['10.0.0.1:2379', '10.0.0.2:2379'])
       expect(await samplesOf('etcd_mvcc_put_total', '10.0.0.1:2379')).toEqual([
         [1, 10, scrapeMs],
@@ -146,12 +148,12 @@ describe('importMetrics', () => {
   )
 
   test('gives the same result for shuffled, gzipped and sliced input', async () => {
-    const lines = two.flatMap((told) => linesOf('prometheus', told))
+    const lines = twoMembers.flatMap((member) => linesOf('prometheus', member))
     // The same samples an hour later fall into another time slice.
     const later = lines.map((text) => text.replace(/\d{13}$/, (ms) => String(Number(ms) + 3_600_000)))
     const text = [...lines, ...later].join('\n')
     record = await testRecord()
-    await imported(text)
+    await importText(text)
     const expected = await stored()
     const random = seededRandom(7)
     const shuffled = [...lines, ...later].map((one) => [random(), one] as const).sort(([a], [b]) => a - b)
@@ -161,28 +163,28 @@ describe('importMetrics', () => {
       [shuffled.map(([, one]) => one).join('\n'), { samplesAtOnce: 50 }],
     ] as const) {
       record = await testRecord()
-      await imported(form, options)
+      await importText(form, options)
       expect(await stored()).toEqual(expected)
     }
   })
 
   test('is idempotent', async () => {
     record = await testRecord()
-    const text = `${two.flatMap((told) => linesOf('openmetrics', told)).join('\n')}\n# EOF`
-    await imported(text)
+    const text = `${twoMembers.flatMap((member) => linesOf('openmetrics', member)).join('\n')}\n# EOF`
+    await importText(text)
     const once = await stored()
-    await imported(text)
+    await importText(text)
     expect(await stored()).toEqual(once)
   })
 
   test('rejects a truncated file before writing anything', async () => {
     record = await testRecord()
-    const text = `${two.flatMap((told) => linesOf('openmetrics', told)).join('\n')}\n# EOF`
+    const text = `${twoMembers.flatMap((member) => linesOf('openmetrics', member)).join('\n')}\n# EOF`
     for (const part of [0.3, 0.5, 0.7]) {
       const end = text.indexOf('\n', text.length * part)
-      await expect(imported(text.slice(0, end))).rejects.toThrow('does not end with # EOF')
+      await expect(importText(text.slice(0, end))).rejects.toThrow('does not end with # EOF')
       for (const within of [1, 3, 8, 20]) {
-        await expect(imported(text.slice(0, end - within))).rejects.toThrow('Nothing was imported')
+        await expect(importText(text.slice(0, end - within))).rejects.toThrow('Nothing was imported')
       }
     }
     expect(await stored()).toBeNull()
@@ -190,7 +192,7 @@ describe('importMetrics', () => {
 
   test('stores no increase across a counter reset or a process restart', async () => {
     record = await testRecord()
-    const reset: Told = {
+    const reset: MemberSamples = {
       instance: 'a',
       puts: [100, 110, 4, 6, 9, 20],
       size: [],
@@ -205,7 +207,7 @@ describe('importMetrics', () => {
       // The process restarts between the totals 6 and 9, although no counter decreases.
       processStart: [1, 1, 2, 2, 3, 3],
     }
-    await imported(linesOf('prometheus', reset).join('\n'))
+    await importText(linesOf('prometheus', reset).join('\n'))
     expect(await samplesOf('etcd_mvcc_put_total', 'a')).toEqual([
       [1, 10, scrapeMs],
       [3, 2, scrapeMs],
@@ -223,7 +225,7 @@ describe('importMetrics', () => {
     const gap = Array.from({ length: 40 }, (_, scrape) =>
       scrape === 0 || scrape === 3 || scrape === 39 ? scrape * 10 : null,
     )
-    await imported(linesOf('prometheus', { instance: 'a', puts: gap, size: [], fsync: [] }).join('\n'))
+    await importText(linesOf('prometheus', { instance: 'a', puts: gap, size: [], fsync: [] }).join('\n'))
     expect(await samplesOf('etcd_mvcc_put_total', 'a')).toEqual([[3, 30, 3 * scrapeMs]])
   })
 
@@ -234,7 +236,7 @@ describe('importMetrics', () => {
       line('prometheus', 'up', labels, scrape === 2 ? 0 : 1, scrape),
       ...(scrape === 2 ? [] : [line('prometheus', 'etcd_server_is_leader', labels, leads, scrape)]),
     ])
-    await imported(lines.join('\n'))
+    await importText(lines.join('\n'))
     const row = await record.reader.cluster('past')
     expect(row?.snapshot?.document).toMatchObject({ state: 'archived', since: new Date(at(3)).toISOString() })
     const states = row === null ? [] : await record.reader.memberStates(row, 0, at(10))
@@ -247,7 +249,7 @@ describe('importMetrics', () => {
 
   test('accepts the metric name as a label, as in a TSDB dump', async () => {
     record = await testRecord()
-    await imported(`{__name__="etcd_server_has_leader", instance="a", job="etcd"} 1 ${at(0)}`)
+    await importText(`{__name__="etcd_server_has_leader", instance="a", job="etcd"} 1 ${at(0)}`)
     expect(await samplesOf('etcd_server_has_leader', 'a')).toEqual([[0, 1, 0]])
   })
 
@@ -264,7 +266,7 @@ describe('importMetrics', () => {
       ),
       line('prometheus', 'etcd_server_id', `${target('b:1')},server_id="91bc3c398fb3c146"`, 1, 0),
     ]
-    await imported(lines.join('\n'))
+    await importText(lines.join('\n'))
     expect((await stored())?.map(({ labels }) => labels)).toEqual([
       { member: 'a:1', member_id: '8e9e05c52164694d', to: 'b:1' },
     ])
@@ -278,7 +280,7 @@ describe('importMetrics', () => {
       line('prometheus', 'up', 'instance="node:9100",job="node"', 1, 0),
       line('prometheus', 'node_load1', 'instance="node:9100"', 1, 0),
     ]
-    expect(await imported(lines.join('\n'))).toMatchObject({ members: ['a'], leftOut: 1 })
+    expect(await importText(lines.join('\n'))).toMatchObject({ members: ['a'], leftOut: 1 })
     expect((await stored())?.map(({ metric, labels }) => [metric, labels.member])).toEqual([
       ['etcd_server_has_leader', 'a'],
       ['up', 'a'],
@@ -295,7 +297,7 @@ describe('importMetrics', () => {
       spanMs: 0,
     }
     await record.writer.writeSamples(record.cluster, at(2), [own])
-    await imported(linesOf('prometheus', { instance: 'a', puts: [1, 2, 3, 4], size: [], fsync: [] }).join('\n'), {
+    await importText(linesOf('prometheus', { instance: 'a', puts: [1, 2, 3, 4], size: [], fsync: [] }).join('\n'), {
       cluster: 'prod',
     })
     const puts = (await stored('prod'))?.find(({ metric }) => metric === 'etcd_mvcc_put_total')
@@ -304,7 +306,7 @@ describe('importMetrics', () => {
 
   test('keeps imported samples during maintenance and rolls them up for charts', async () => {
     record = await testRecord()
-    await imported(linesOf('prometheus', two[0] as Told).join('\n'))
+    await importText(linesOf('prometheus', twoMembers[0] as MemberSamples).join('\n'))
     const before = await stored()
     await record.writer.maintainSamples(start + 40 * 86_400_000)
     await record.writer.maintainSamples(start + 40 * 86_400_000)
@@ -332,13 +334,13 @@ describe('importMetrics with real-world files', () => {
   test('merges the samples of two Prometheus servers for one member', async () => {
     record = await testRecord()
     const replicas = [0, 1, 2, 3].map((scrape) => one(scrape, scrape, `,prometheus_replica="p-${scrape % 2}"`))
-    expect(await imported(replicas.join('\n'))).toMatchObject({ samples: 4 })
+    expect(await importText(replicas.join('\n'))).toMatchObject({ samples: 4 })
     expect(await sizes()).toEqual([0, 1, 2, 3].map((scrape) => [scrape, scrape, 0]))
   })
 
   test('drops target labels', async () => {
     record = await testRecord()
-    await imported([one(1, 0, ',component="etcd",tier="x"'), one(2, 1)].join('\n'))
+    await importText([one(1, 0, ',component="etcd",tier="x"'), one(2, 1)].join('\n'))
     expect((await stored())?.map(({ labels }) => labels)).toEqual([{ member: 'a', member_id: 'a' }])
     expect(await sizes()).toHaveLength(2)
   })
@@ -346,9 +348,9 @@ describe('importMetrics with real-world files', () => {
   test('rejects several clusters by name and imports the one that --match selects', async () => {
     record = await testRecord()
     const text = [one(111, 0, ',cluster="prod"'), one(999, 0, ',cluster="test"')].join('\n')
-    await expect(imported(text)).rejects.toThrow('cluster is prod, test. Choose one with --match cluster=prod')
+    await expect(importText(text)).rejects.toThrow('cluster is prod, test. Choose one with --match cluster=prod')
     expect(await stored()).toBeNull()
-    await imported(text, { reading: { match: { cluster: 'test' }, instance: null, atMs: null } })
+    await importText(text, { reading: { match: { cluster: 'test' }, instance: null, atMs: null } })
     expect(await sizes()).toEqual([[0, 999, 0]])
   })
 
@@ -361,8 +363,8 @@ describe('importMetrics with real-world files', () => {
         one(id, 0, `,${label}="${cluster}"`),
       ])
       const text = lines.join('\n')
-      await expect(imported(text)).rejects.toThrow(new RegExp(`${label} is prod, test.*--match ${label}=prod\\.`))
-      await imported(text, { reading: { match: { [label]: 'test' }, instance: null, atMs: null } })
+      await expect(importText(text)).rejects.toThrow(new RegExp(`${label} is prod, test.*--match ${label}=prod\\.`))
+      await importText(text, { reading: { match: { [label]: 'test' }, instance: null, atMs: null } })
       expect(await sizes()).toEqual([[0, 1, 0]])
     },
   )
@@ -375,7 +377,7 @@ describe('importMetrics with real-world files', () => {
         return line('prometheus', 'etcd_server_id', `${target('a')},${id}`, 1, scrape)
       }),
     )
-    expect(await imported(lines.join('\n'))).toMatchObject({ members: ['a'] })
+    expect(await importText(lines.join('\n'))).toMatchObject({ members: ['a'] })
   })
 
   test('distinguishes two clusters at different addresses by their peers', async () => {
@@ -390,8 +392,8 @@ describe('importMetrics with real-world files', () => {
     // Followers may never have sent anything to each other.
     const north = [memberOf('north', 'a1', 'a2'), memberOf('north', 'a2', 'a1'), memberOf('north', 'a3', 'a1')].flat()
     const south = [memberOf('south', 'b1', 'b2'), memberOf('south', 'b2', 'b1')].flat()
-    expect(await imported(north.join('\n'))).toMatchObject({ members: ['a1', 'a2', 'a3'] })
-    await expect(imported([...north, ...south].join('\n'))).rejects.toThrow(/region is north, south.*region=north/)
+    expect(await importText(north.join('\n'))).toMatchObject({ members: ['a1', 'a2', 'a3'] })
+    await expect(importText([...north, ...south].join('\n'))).rejects.toThrow(/region is north, south.*region=north/)
   })
 
   test.each([
@@ -403,7 +405,7 @@ describe('importMetrics with real-world files', () => {
     ['names in quotes, tabs, an exemplar', `{"${size}", "k8s.x}"="y # z",instance="a"}\t7\t${at(0)} # {a="b"} 1`, 0],
     ['a byte-order mark', `\ufeff${one(7, 0)}`, 0],
     ['UTF-16', Buffer.from(`\ufeff${one(7, 0)}\r\n`, 'utf16le'), 0],
-    ['a range query', rangeAnswer(size), 0],
+    ['a range query', rangeQueryResponse(size), 0],
     [
       'VictoriaMetrics’ export',
       JSON.stringify({ metric: { __name__: size, instance: 'a' }, values: [7], timestamps: [at(0)] }),
@@ -411,14 +413,14 @@ describe('importMetrics with real-world files', () => {
     ],
   ])('imports %s', async (_what, text, native) => {
     record = await testRecord()
-    expect(await imported(text)).toMatchObject({ samples: 1, native })
+    expect(await importText(text)).toMatchObject({ samples: 1, native })
     expect(await sizes()).toEqual([[0, 7, 0]])
   })
 
   test('imports a saved /metrics response with a given time and member', async () => {
     record = await testRecord()
     const reading = { match: {}, instance: 'a', atMs: at(0) }
-    await imported(`# TYPE ${size} gauge\n${size} 7e+00\n`, { reading })
+    await importText(`# TYPE ${size} gauge\n${size} 7e+00\n`, { reading })
     expect(await sizes()).toEqual([[0, 7, 0]])
   })
 
@@ -426,18 +428,18 @@ describe('importMetrics with real-world files', () => {
     ['with a value that may have been cut', '\netcd_server_quota_backend_bytes 21', true],
     ['with a comment', '\n# EOF', false],
     ['with a line break', '\n', false],
-  ])('imports only complete lines of a saved response that ends %s', async (_how, end, says) => {
+  ])('imports only complete lines of a saved response that ends %s', async (_how, end, isWarned) => {
     record = await testRecord()
     const log: string[] = []
     const reading = { match: {}, instance: 'a', atMs: at(0) }
-    await imported(`${size} 7${end}`, { reading, log: (text) => log.push(text) })
+    await importText(`${size} 7${end}`, { reading, log: (text) => log.push(text) })
     expect((await stored())?.map(({ metric }) => metric)).toEqual([size])
-    expect(log.join().includes('Its last line may be truncated and was skipped')).toBe(says)
+    expect(log.join().includes('Its last line may be truncated and was skipped')).toBe(isWarned)
   })
 
   test.each([
     ['a chart export', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'chart export'],
-    ['JSON that was cut off', rangeAnswer(size).slice(0, -5), 'truncated or invalid JSON'],
+    ['JSON that was cut off', rangeQueryResponse(size).slice(0, -5), 'truncated or invalid JSON'],
     ['a time before etcd existed', `${size}{instance="a"} 1 1000`, 'predates etcd'],
     ['a time in microseconds', `${size}{instance="a"} 1 ${at(0)}000`, 'line 1: the timestamp is in microseconds'],
     ['a time in nanoseconds', `${size}{instance="a"} 1 ${at(0)}000000`, 'the timestamp is in nanoseconds'],
@@ -449,12 +451,12 @@ describe('importMetrics with real-world files', () => {
     ['a time outside the range of Date', `${size}{instance="a"} 1 9e30`, 'is in the future'],
   ])('rejects %s with the cause', async (_what, text, cause) => {
     record = await testRecord()
-    await expect(imported(text)).rejects.toThrow(cause)
+    await expect(importText(text)).rejects.toThrow(cause)
     expect(await stored()).toBeNull()
   })
 })
 
-function rangeAnswer(metric: string): string {
+function rangeQueryResponse(metric: string): string {
   const result = [{ metric: { __name__: metric, instance: 'a' }, values: [[at(0) / 1000, '7']] }]
   return JSON.stringify({ status: 'success', data: { resultType: 'matrix', result } })
 }
@@ -477,7 +479,7 @@ describe('importMetrics with an invalid file', () => {
     ['binary data', '\u0000\u0001 not metrics', 'is no'],
   ])('rejects a line with %s and writes nothing', async (_, bad, message) => {
     record = await testRecord()
-    await expect(imported(`${good}\n${bad}\n`)).rejects.toThrow(message)
+    await expect(importText(`${good}\n${bad}\n`)).rejects.toThrow(message)
     expect(await stored()).toBeNull()
   })
 
@@ -486,13 +488,13 @@ describe('importMetrics with an invalid file', () => {
     const text = Array.from({ length: 5_000 }, (_, scrape) =>
       line('prometheus', 'etcd_server_has_leader', target('a'), scrape % 7, scrape),
     ).join('\n')
-    await expect(imported(gzipSync(text).subarray(0, 2_000))).rejects.toThrow('corrupt gzip file')
+    await expect(importText(gzipSync(text).subarray(0, 2_000))).rejects.toThrow('corrupt gzip file')
     expect(await stored()).toBeNull()
   })
 
   test('rejects a file without etcd member metrics', async () => {
     record = await testRecord()
-    await expect(imported(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
+    await expect(importText(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
     expect(await stored()).toBeNull()
   })
 })

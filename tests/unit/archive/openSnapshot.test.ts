@@ -44,7 +44,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(folder, { recursive: true, force: true }))
 
-async function given(bytes: Buffer, name = 'given'): Promise<string> {
+async function writeInput(bytes: Buffer, name = 'given'): Promise<string> {
   const path = join(folder, name)
   await writeFile(path, bytes)
   return path
@@ -72,18 +72,18 @@ it.each<[string, Buffer, Buffer]>([
   ['tar.gz with long names', bytesOf('gnuTgz'), snapshot],
   ['a packed snapshot in an archive', gzipSync(bytesOf('zip')), snapshot],
 ])('reads %s regardless of the file name', async (_, bytes, expected) => {
-  const { file, hasChecksum } = await opened(await given(bytes))
+  const { file, hasChecksum } = await opened(await writeInput(bytes))
   expect([(await readFile(file)).equals(expected), hasChecksum]).toEqual([true, expected === snapshot])
   expect((await readdir(temporary)).length).toBeLessThanOrEqual(1)
 })
 
 it.each(['zstd', 'xz'] as const)('decompresses %s with its program, or reports that it is missing', async (name) => {
-  const path = await given(bytesOf(name))
+  const path = await writeInput(bytesOf(name))
   await expect(opened(path, { env: { PATH: folder } })).rejects.toThrow(
     `${path} is compressed with ${name}, which is not installed. Install it, or unpack the file first.`,
   )
   // A stub replaces the real program, which not every machine has.
-  const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await given(snapshot, 'unpacked')}"\n`
+  const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await writeInput(snapshot, 'unpacked')}"\n`
   await writeFile(join(folder, name), program, { mode: 0o755 })
   const { file } = await opened(path, { env: { PATH: folder } })
   expect((await readFile(file)).equals(snapshot)).toBe(true)
@@ -93,14 +93,14 @@ it.each(['', 'member', 'member/snap'])(
   'finds the database from the subdirectory %j of a data directory',
   async (inner) => {
     await mkdir(join(folder, 'data/member/snap'), { recursive: true })
-    await given(database, 'data/member/snap/db')
+    await writeInput(database, 'data/member/snap/db')
     const { file, hasChecksum } = await opened(join(folder, 'data', inner))
     expect([(await readFile(file)).equals(database), hasChecksum]).toEqual([true, false])
   },
 )
 
 it('uses the modification time as an upper bound unless it predates etcd', async () => {
-  const path = await given(snapshot)
+  const path = await writeInput(snapshot)
   await utimes(path, 1_780_000_000, 1_780_000_000)
   expect((await opened(path)).notAfterMs).toBe(1_780_000_000_000)
   await utimes(path, 0, 315_532_800)
@@ -147,11 +147,11 @@ it.each<[string, Buffer, string | RegExp]>([
     'has too many nested archives',
   ],
 ])('rejects %s with a one-line message', async (_, bytes, why) => {
-  const path = await given(bytes)
-  const refusal = opened(path, { roomBytes: 1_000_000 })
-  await expect(refusal).rejects.toThrow(why)
-  await expect(refusal).rejects.toThrow(path)
-  await expect(refusal).rejects.not.toThrow(/ --\w|\n/)
+  const path = await writeInput(bytes)
+  const result = opened(path, { roomBytes: 1_000_000 })
+  await expect(result).rejects.toThrow(why)
+  await expect(result).rejects.toThrow(path)
+  await expect(result).rejects.not.toThrow(/ --\w|\n/)
 })
 
 it('rejects a missing file, a device and an unrelated directory', async () => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { auditRuns } from '@/lib/archive/auditFile'
+import { readAuditBatches } from '@/lib/archive/auditFile'
 import { requestOf } from '@/lib/audit/requestOf'
 import type { AuditRequest } from '@/lib/store'
 import { auditFile, readAuditRequests, readAuditText } from '../../support/recordedAudit'
@@ -13,7 +13,7 @@ const lines = readAuditText('audit.log.gz').trimEnd().split('\n')
 
 async function read(file: string): Promise<{ requests: AuditRequest[]; leftOut: number }> {
   const found = { requests: [] as AuditRequest[], leftOut: 0 }
-  for await (const run of auditRuns(file, signal)) {
+  for await (const run of readAuditBatches(file, signal)) {
     for (const event of run.events) found.requests.push(...[requestOf(event)].filter((one) => one !== null))
     found.leftOut = run.leftOut
   }
@@ -146,7 +146,7 @@ describe('reading a saved audit log', () => {
   it('splits one large document into several batches', async () => {
     const event = JSON.stringify({ auditID: 'a', padding: 'x'.repeat(30) })
     const sizes: number[] = []
-    for await (const run of auditRuns(saved(`{"items":[${Array(140_000).fill(event)}]}`), signal))
+    for await (const run of readAuditBatches(saved(`{"items":[${Array(140_000).fill(event)}]}`), signal))
       sizes.push(run.events.length)
     expect(sizes.reduce((sum, size) => sum + size)).toBe(140_000)
     expect(Math.max(...sizes)).toBeLessThan(10_000)
