@@ -9,23 +9,23 @@
 export type Claim =
   | { readonly kind: 'made' | 'before'; readonly revision: bigint }
   | { readonly kind: 'removed' }
-  | { readonly kind: 'gone'; readonly objects: readonly GoneObject[] }
+  | { readonly kind: 'gone'; readonly objects: readonly DeletedObject[] }
 
-export interface GoneObject {
+export interface DeletedObject {
   readonly namespace: string
   readonly name: string
   readonly revision: bigint
 }
 
 export const removedClaim = 'x'
-export const madeClaim = (version: string): string => (isVersion(version) ? `=${version}` : '')
-export const beforeClaim = (version: string): string => (isVersion(version) ? `>${version}` : '')
+export const writtenClaim = (version: string): string => (isVersion(version) ? `=${version}` : '')
+export const replacedClaim = (version: string): string => (isVersion(version) ? `>${version}` : '')
 
-export function goneClaim(objects: readonly { namespace: string; name: string; version: string }[]): string {
-  const told = objects.filter(({ version, name }) => isVersion(version) && name !== '')
-  return told.length === 0
+export function deletedClaim(objects: readonly { namespace: string; name: string; version: string }[]): string {
+  const valid = objects.filter(({ version, name }) => isVersion(version) && name !== '')
+  return valid.length === 0
     ? ''
-    : `-${told.map(({ namespace, name, version }) => `${namespace}/${name}@${version}`).join(' ')}`
+    : `-${valid.map(({ namespace, name, version }) => `${namespace}/${name}@${version}`).join(' ')}`
 }
 
 /** Returns null if the text contains no claim. */

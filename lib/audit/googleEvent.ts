@@ -7,11 +7,11 @@ import { type Json, listIn, objectIn, textIn } from './json'
 export function googleEvent(entry: Json): Json {
   const payload = objectIn(entry, 'protoPayload')
   const verb = textIn(payload, 'methodName').split('.').at(-1)
-  const asked = textIn(payload, 'resourceName').split('/')
+  const resourcePath = textIn(payload, 'resourceName').split('/')
   // The method name abbreviates the group: RBAC is `io.k8s.authorization.rbac`.
-  const group = asked[0] === 'core' ? '' : asked[0]
-  const namespaced = asked[2] === 'namespaces' && asked.length > 4
-  const [resource = '', name = '', subresource = ''] = asked.slice(namespaced ? 4 : 2)
+  const group = resourcePath[0] === 'core' ? '' : resourcePath[0]
+  const namespaced = resourcePath[2] === 'namespaces' && resourcePath.length > 4
+  const [resource = '', name = '', subresource = ''] = resourcePath.slice(namespaced ? 4 : 2)
   const client = objectIn(payload, 'requestMetadata')
   const status = objectIn(payload, 'status')
   const response = objectIn(payload, 'response')
@@ -23,7 +23,7 @@ export function googleEvent(entry: Json): Json {
     user: { username: textIn(objectIn(payload, 'authenticationInfo'), 'principalEmail') },
     sourceIPs: [textIn(client, 'callerIp')].filter((ip) => ip !== ''),
     userAgent: textIn(client, 'callerSuppliedUserAgent'),
-    objectRef: { apiGroup: group, resource, name, subresource, ...(namespaced ? { namespace: asked[3] } : {}) },
+    objectRef: { apiGroup: group, resource, name, subresource, ...(namespaced ? { namespace: resourcePath[3] } : {}) },
     responseStatus: { code: codeOf(status.code, listIn(payload, 'authorizationInfo')) },
     ...(Object.keys(response).length === 0 ? {} : { responseObject: response }),
     requestReceivedTimestamp: at,

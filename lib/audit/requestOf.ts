@@ -1,6 +1,6 @@
 import { recordedResource } from '../kubernetes'
 import type { AuditRequest } from '../store'
-import { beforeClaim, goneClaim, madeClaim, removedClaim } from './claim'
+import { deletedClaim, removedClaim, replacedClaim, writtenClaim } from './claim'
 import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
 
 /**
@@ -9,7 +9,7 @@ import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
  */
 
 /** Longer fields are truncated, so that one request cannot fill the database. Real names and URLs are much shorter. */
-const longest = 500
+const maxFieldLength = 500
 
 /** Returns null for an invalid event, and for a RequestReceived event, which a later stage supersedes. */
 export function requestOf(event: Json): AuditRequest | null {
@@ -20,33 +20,33 @@ export function requestOf(event: Json): AuditRequest | null {
   const endMs = Date.parse(textIn(event, 'stageTimestamp'))
   const user = objectIn(event, 'user')
   const object = objectIn(event, 'objectRef')
-  const answer = objectIn(event, 'responseObject')
+  const response = objectIn(event, 'responseObject')
   const plural = textIn(object, 'resource')
   const uri = textIn(event, 'requestURI')
   const code = objectIn(event, 'responseStatus').code
   const isWrite = writeVerbs.has(textIn(event, 'verb'))
-  const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text)
+  const truncate = (text: string) => (text.length > maxFieldLength ? `${text.slice(0, maxFieldLength)}…` : text)
   return {
-    id: cut(id),
+    id: truncate(id),
     stage: stage === 'ResponseStarted' ? 'started' : 'complete',
     atMs,
     tookMs: Number.isNaN(endMs) ? 0 : Math.max(0, endMs - atMs),
-    verb: cut(textIn(event, 'verb')),
-    user: cut(textIn(user, 'username')),
-    groups: textsIn(user, 'groups').slice(0, 100).map(cut),
-    actingAs: cut(textIn(objectIn(event, 'impersonatedUser'), 'username')),
-    from: textsIn(event, 'sourceIPs').slice(0, 20).map(cut),
-    agent: cut(textIn(event, 'userAgent')),
-    resource: plural === '' ? '' : cut(recordedResource({ group: textIn(object, 'apiGroup'), plural })),
-    subresource: cut(textIn(object, 'subresource')),
+    verb: truncate(textIn(event, 'verb')),
+    user: truncate(textIn(user, 'username')),
+    groups: textsIn(user, 'groups').slice(0, 100).map(truncate),
+    actingAs: truncate(textIn(objectIn(event, 'impersonatedUser'), 'username')),
+    from: textsIn(event, 'sourceIPs').slice(0, 20).map(truncate),
+    agent: truncate(textIn(event, 'userAgent')),
+    resource: plural === '' ? '' : truncate(recordedResource({ group: textIn(object, 'apiGroup'), plural })),
+    subresource: truncate(textIn(object, 'subresource')),
     // For a Namespace, the audit log repeats its name in the namespace field.
-    namespace: plural === 'namespaces' ? '' : cut(textIn(object, 'namespace')),
-    name: cut(textIn(object, 'name') || textIn(objectIn(answer, 'metadata'), 'name')),
+    namespace: plural === 'namespaces' ? '' : truncate(textIn(object, 'namespace')),
+    name: truncate(textIn(object, 'name') || textIn(objectIn(response, 'metadata'), 'name')),
     code: typeof code === 'number' ? code : 0,
-    reason: cut(textIn(objectIn(event, 'annotations'), 'authorization.k8s.io/reason')),
-    detail: hasDryRunOption(event) ? dryRun : cut(detailOf(uri, plural)),
-    claim: isWrite ? claimOf(event, object, answer) : '',
-    manager: isWrite && uri !== '' ? cut(managerOf(uri, textIn(event, 'userAgent'))) : '',
+    reason: truncate(textIn(objectIn(event, 'annotations'), 'authorization.k8s.io/reason')),
+    detail: hasDryRunOption(event) ? dryRun : truncate(detailOf(uri, plural)),
+    claim: isWrite ? claimOf(event, object, response) : '',
+    manager: isWrite && uri !== '' ? truncate(managerOf(uri, textIn(event, 'userAgent'))) : '',
   }
 }
 
@@ -77,16 +77,16 @@ function detailOf(uri: string, resource: string): string {
   return program.split('/').at(-1) ?? ''
 }
 
-function claimOf(event: Json, object: Json, answer: Json): string {
-  const [verb, kind] = [textIn(event, 'verb'), textIn(answer, 'kind')]
+function claimOf(event: Json, object: Json, response: Json): string {
+  const [verb, kind] = [textIn(event, 'verb'), textIn(response, 'kind')]
   // A deletion that has to wait for finalizers or a grace period returns the object instead of a Status with its UID.
   const isRemoved = verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== ''
   // Without the request body, a dry run looks the same.
   if (isRemoved && textIn(event, 'level').startsWith('Request')) return removedClaim
   if (verb === 'deletecollection' && kind.endsWith('List'))
-    return goneClaim(listIn(answer, 'items').filter(isJson).map(versionOf))
-  const made = kind === 'Status' ? '' : madeClaim(textIn(objectIn(answer, 'metadata'), 'resourceVersion'))
-  return made || (verb === 'update' ? beforeClaim(textIn(object, 'resourceVersion')) : '')
+    return deletedClaim(listIn(response, 'items').filter(isJson).map(versionOf))
+  const written = kind === 'Status' ? '' : writtenClaim(textIn(objectIn(response, 'metadata'), 'resourceVersion'))
+  return written || (verb === 'update' ? replacedClaim(textIn(object, 'resourceVersion')) : '')
 }
 
 function versionOf(object: Json): { namespace: string; name: string; version: string } {

@@ -75,9 +75,11 @@ async function decide(
   // Most sequences are explained completely without reading a value.
   const isSettled =
     prompt.score === possible.score &&
-    steps.every((step, index) => isClear(step, possible.fitting[index], prompt.remaining[index]))
+    steps.every((step, index) => isUnambiguous(step, possible.matching[index], prompt.remaining[index]))
   if (!isSettled) {
-    evidence = await Promise.all(steps.map((step, index) => (firstPass.fitting[index]?.length ? evidenceOf(step) : {})))
+    evidence = await Promise.all(
+      steps.map((step, index) => (firstPass.matching[index]?.length ? evidenceOf(step) : {})),
+    )
     steps = steps.map((step, index) => ({ ...step, wasTerminating: evidence[index]?.wasTerminating }))
     const stamped = (window: Interval, index: number) => intersect(window, evidence[index]?.stamp ?? window)
     recorded = recorded.map(stamped)
@@ -94,7 +96,7 @@ async function decide(
     }
   }
   // Recorded times only break ties, and only if no change of this object contradicts them.
-  const remaining = prompt.score === possible.score ? prompt.remaining : withDoubts(possible, prompt)
+  const remaining = prompt.score === possible.score ? prompt.remaining : withDisputedWrites(possible, prompt)
   return steps.map(({ version }, index) => {
     const { revision, origin } = version.change
     const window = recorded[index] ?? version.recorded
@@ -105,7 +107,7 @@ async function decide(
     const isTimeConfirmed =
       only !== undefined && (evidence[index]?.stamp !== undefined || overlaps(only.during, window))
     // A re-listed value can contain several writes.
-    const isExact = isTimeConfirmed && origin !== 'resync' && isProven(only, index, revision, possible)
+    const isExact = isTimeConfirmed && origin !== 'resync' && isCertain(only, index, revision, possible)
     return {
       revision,
       certainty: isExact ? 'exact' : candidates.length > 1 ? 'oneOf' : 'likely',
@@ -133,7 +135,7 @@ function missedWrites(step: Step | undefined, writes: readonly Write[], explaine
   )
 }
 
-function isClear({ version }: Step, fitting: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
+function isUnambiguous({ version }: Step, fitting: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
   if (fitting.length === 0) return true
   const needsFinalizers = version.change.op === 'delete' && remaining.some(({ effect }) => effect === 'update')
   return version.change.atSource === 'observed' && !needsFinalizers && new Set(remaining.map(userOf)).size === 1
@@ -143,10 +145,10 @@ function isClear({ version }: Step, fitting: readonly Write[] = [], remaining: r
  * If a request is missing from the log, alignment by order can shift every author by one version. A write and a version
  * that match only each other by recorded time therefore stay candidates, and any other use of that write is dropped.
  */
-function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
-  const pinned = prompt.fitting.map((fitting, index) => {
+function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
+  const pinned = prompt.matching.map((fitting, index) => {
     const only = onlyOf(fitting)
-    return only !== undefined && fitsOnly(only, index, prompt) ? only : undefined
+    return only !== undefined && matchesOnly(only, index, prompt) ? only : undefined
   })
   const disputed = new Set(pinned.filter((write, index) => write && !possible.remaining[index]?.includes(write)))
   return possible.remaining.map((writes, index) => {
@@ -157,10 +159,10 @@ function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[]
 }
 
 /** Checks that the write certainly produced this version. Even an update that names a version can be a no-op. */
-function isProven(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
-  const rivals = (possible.fitting[index] ?? []).filter((other) => other !== write)
-  if (write.claim?.kind === 'made' && write.claim.revision === revision) return rivals.length === 0
-  return certainlyWrote(write) && !rivals.some(certainlyWrote) && fitsOnly(write, index, possible)
+function isCertain(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
+  const competing = (possible.matching[index] ?? []).filter((other) => other !== write)
+  if (write.claim?.kind === 'made' && write.claim.revision === revision) return competing.length === 0
+  return certainlyWrote(write) && !competing.some(certainlyWrote) && matchesOnly(write, index, possible)
 }
 
 function certainlyWrote(write: Write): boolean {
@@ -169,7 +171,7 @@ function certainlyWrote(write: Write): boolean {
   return effect === 'create' || (effect === 'remove' && claim?.kind === 'removed')
 }
 
-const fitsOnly = (write: Write, index: number, { fitting }: Candidates) =>
+const matchesOnly = (write: Write, index: number, { matching: fitting }: Candidates) =>
   fitting.every((writes, other) => other === index || !writes.includes(write))
 
 const onlyOf = (writes: readonly Write[] = []) => (writes.length === 1 ? writes[0] : undefined)

@@ -9,7 +9,7 @@ export interface Candidates {
   /** How much of the history the writes explain. */
   readonly score: number
   /** For each step, every write that matches it. */
-  readonly fitting: readonly (readonly Write[])[]
+  readonly matching: readonly (readonly Write[])[]
   /** For each step, the writes that remain once the order of all versions and requests is considered. */
   readonly remaining: readonly (readonly Write[])[]
 }
@@ -20,7 +20,7 @@ export function candidatesOf(
   writes: readonly Write[],
   windows: readonly Interval[],
 ): Candidates {
-  const bounds = narrow(steps, writes, windows)
+  const bounds = tightenWindows(steps, writes, windows)
   const outlived = outlivedWrites(writes)
   const weighted = steps.map((step, index) => {
     const weights = new Map<Write, number>()
@@ -46,11 +46,11 @@ export function candidatesOf(
       return group.filter((write) => weights.get(write) === best)
     }),
   )
-  return { score, fitting: weighted.map((weights) => [...weights.keys()]), remaining: eliminate(aligned) }
+  return { score, matching: weighted.map((weights) => [...weights.keys()]), remaining: eliminate(aligned) }
 }
 
 /** A request that names a version shows that this version was current at some time during the request. */
-function narrow(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
+function tightenWindows(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
   const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))
   const bounds = [...windows]
   const limit = (index: number, { fromMs = -Infinity, toMs = Infinity }: Partial<Interval>) => {

@@ -11,24 +11,24 @@ export interface Step {
 }
 
 /** With these weights, two matches outweigh one confirmed match. */
-const matched = 10
-const confirmed = 3
+const matchWeight = 10
+const confirmationBonus = 3
 
 /** Scores how well a write explains a version, ignoring time and order. 0 means that it cannot be the cause. */
 export function weightOf(step: Step, write: Write): number {
-  if (!fitsEffect(step, write) || !fitsClaim(step, write)) return 0
-  if (write.effect === 'remove' && write.claim?.kind === 'removed') return matched + confirmed
+  if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
+  if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
   // The other writes of a deletion are optional, so any update request explains an update better.
-  if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.isMark)
-    return matched - confirmed
+  if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.startsDeletion)
+    return matchWeight - confirmationBonus
   const agrees = managersAgree(step.version, write)
   if (agrees === false) return 0
-  return agrees ? matched + confirmed : matched
+  return agrees ? matchWeight + confirmationBonus : matchWeight
 }
 
-function fitsEffect({ version, next, wasTerminating }: Step, { effect, request }: Write): boolean {
+function matchesEffect({ version, next, wasTerminating }: Step, { effect, request }: Write): boolean {
   const { op, resource, significance, manager } = version.change
-  const isPlainUpdate = op === 'update' && !version.isMark
+  const isPlainUpdate = op === 'update' && !version.startsDeletion
   switch (effect) {
     case 'create':
       return op === 'create'
@@ -36,9 +36,9 @@ function fitsEffect({ version, next, wasTerminating }: Step, { effect, request }
       return op === 'delete'
     case 'mark':
       // A Pod's grace period is set to 0 just before it is removed.
-      return version.isMark || (isPlainUpdate && resource === 'pods' && next?.change.op === 'delete')
+      return version.startsDeletion || (isPlainUpdate && resource === 'pods' && next?.change.op === 'delete')
     case 'condition':
-      return isPlainUpdate && next?.isMark === true
+      return isPlainUpdate && next?.startsDeletion === true
     case 'update':
       // Removing the last finalizer deletes the object.
       if (op === 'delete') return wasTerminating !== false && ['', 'finalize'].includes(request.subresource)
@@ -46,7 +46,7 @@ function fitsEffect({ version, next, wasTerminating }: Step, { effect, request }
   }
 }
 
-function fitsClaim({ version: { change }, previous, next }: Step, { claim, effect }: Write): boolean {
+function matchesClaim({ version: { change }, previous, next }: Step, { claim, effect }: Write): boolean {
   const follows = (revision: bigint) => change.revision > revision && (previous?.change.revision ?? 0n) <= revision
   switch (claim?.kind) {
     case 'before':

@@ -25,30 +25,31 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
     (byObject.get(`${collection} `) ?? []).filter(({ effect }) => (effect === 'create') === isCreate)
 
   const generated: Version[] = []
-  const sequences = [...groupBy(versions, ({ change }) => objectOf(change))].flatMap(([object, own]) => {
+  const sequences = [...groupBy(versions, ({ change }) => objectOf(change))].flatMap(([object, groupVersions]) => {
     const named = byObject.get(object) ?? []
     const isNamed = named.some(({ effect }) => effect === 'create')
-    if (!isNamed) generated.push(...own.filter(({ change }) => change.op === 'create'))
-    const steps = own
+    if (!isNamed) generated.push(...groupVersions.filter(({ change }) => change.op === 'create'))
+    const steps = groupVersions
       .map(
         (version, index): Step => ({
           version,
-          previous: own[index - 1],
-          next: own[index + 1],
+          previous: groupVersions[index - 1],
+          next: groupVersions[index + 1],
           wasTerminating: undefined,
         }),
       )
       .filter(({ version }) => isNamed || version.change.op !== 'create')
-    const isDeleted = own.some(({ change, isMark }) => isMark || change.op === 'delete')
-    const collectionDeletes = isDeleted && own[0] !== undefined ? unnamedOf(collectionOf(own[0].change), false) : []
+    const isDeleted = groupVersions.some(({ change, startsDeletion: isMark }) => isMark || change.op === 'delete')
+    const collectionDeletes =
+      isDeleted && groupVersions[0] !== undefined ? unnamedOf(collectionOf(groupVersions[0].change), false) : []
     return split(
       steps,
       [...named, ...collectionDeletes].sort((a, b) => a.during.fromMs - b.during.fromMs),
     )
   })
   generated.sort((a, b) => Number(a.change.revision - b.change.revision))
-  for (const [collection, own] of groupBy(generated, ({ change }) => collectionOf(change))) {
-    const steps = own.map(
+  for (const [collection, groupVersions] of groupBy(generated, ({ change }) => collectionOf(change))) {
+    const steps = groupVersions.map(
       (version): Step => ({ version, previous: undefined, next: undefined, wasTerminating: undefined }),
     )
     sequences.push(...split(steps, unnamedOf(collection, true)))

@@ -23,7 +23,7 @@ export type RecordedChange = Pick<
 export interface Version<Change extends RecordedChange = RecordedChange> {
   readonly change: Change
   /** The change set the object's deletionTimestamp. */
-  readonly isMark: boolean
+  readonly startsDeletion: boolean
   /** The write happened within this interval, however late it was recorded. */
   readonly possible: Interval
   /** The write happened within this interval if it was recorded promptly and the clocks agree. */
@@ -55,7 +55,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     // The summary of a redacted value repeats the phrase for as long as the object is terminating.
     const object = objectOf(change)
     const hasPhrase = change.summary?.includes(askedToGo) === true
-    const isMark = change.op === 'update' && hasPhrase && !terminating.has(object)
+    const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)
     if (hasPhrase) terminating.add(object)
     else if (change.op !== 'update') terminating.delete(object)
 
@@ -64,7 +64,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     const latestMs = isObserved ? atMs : Math.min(changes[later]?.atMs ?? Number.POSITIVE_INFINITY, atMs + maxPauseMs)
     versions.push({
       change,
-      isMark,
+      startsDeletion,
       possible: { fromMs: earliestMs - toleranceMs, toMs: latestMs + toleranceMs },
       recorded: isObserved
         ? { fromMs: atMs - promptMs.before, toMs: atMs + promptMs.after }

@@ -14,8 +14,8 @@ const users = ['mira', 'otto', 'robot']
 /** Three users write in rotation with the same client. Before every fifth write, the previous user sends a no-op. */
 const writes = Array.from({ length: 30 }, (_, index) => {
   const atMs = startMs + index * 2_000
-  const request = (turn: number, atMs: number) =>
-    configMapRequest({ user: users[turn % 3], verb: index === 0 ? 'create' : 'patch', agent: 'kubectl', atMs })
+  const request = (userIndex: number, atMs: number) =>
+    configMapRequest({ user: users[userIndex % 3], verb: index === 0 ? 'create' : 'patch', agent: 'kubectl', atMs })
   return {
     requests: [request(index, atMs), ...(index % 5 === 4 ? [request(index - 1, atMs - 50)] : [])],
     change: change({

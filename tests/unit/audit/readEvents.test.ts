@@ -44,10 +44,10 @@ describe('reading a saved audit log', () => {
     const { requests } = await read(auditFile(`wrapped/${name}`))
     expect(requests.length).toBeGreaterThanOrEqual(8)
     for (const request of requests) {
-      const own = all.get(request.id + request.stage)
+      const original = all.get(request.id + request.stage)
       // The webhook truncates large bodies, which removes their resource version.
-      const claim = name.startsWith('webhook') ? request.claim : own?.claim
-      expect({ ...request, claim, name: own?.name }).toEqual({ ...own, claim })
+      const claim = name.startsWith('webhook') ? request.claim : original?.claim
+      expect({ ...request, claim, name: original?.name }).toEqual({ ...original, claim })
     }
   })
 
@@ -55,14 +55,14 @@ describe('reading a saved audit log', () => {
     const { requests } = await read(auditFile('wrapped/gcp-log-entries.json'))
     expect(requests).toHaveLength(7)
     for (const request of requests) {
-      const own = all.get(request.id + request.stage)
+      const original = all.get(request.id + request.stage)
       const { user, agent, verb, resource, namespace } = request
       expect({ user, agent, verb, resource, namespace }).toEqual({
-        user: own?.user,
-        agent: own?.agent,
-        verb: own?.verb,
-        resource: own?.resource,
-        namespace: own?.namespace,
+        user: original?.user,
+        agent: original?.agent,
+        verb: original?.verb,
+        resource: original?.resource,
+        namespace: original?.namespace,
       })
     }
     expect(requests.map(({ code }) => code)).toContain(403)
