@@ -18,7 +18,7 @@ import { openReader, upgradeRecord } from '../store'
 import { formatBytes, formatShare } from '../words/format'
 import type { Terminal } from './terminal/terminal'
 
-interface Backup {
+interface BackupOptions {
   readonly databaseUrl: string
   /** The absolute path of the backup. The file appears only after it is complete and verified. */
   readonly to: string
@@ -26,7 +26,7 @@ interface Backup {
   readonly signal: AbortSignal
 }
 
-export interface BackedUp {
+export interface BackupResult {
   readonly bytes: number
   readonly changes: number
   /** The clusters whose history fails verification. */
@@ -34,34 +34,34 @@ export interface BackedUp {
 }
 
 /** Copies the database while it is in use, and verifies the copy. */
-export async function backUp({ databaseUrl, to, terminal, signal }: Backup): Promise<BackedUp> {
-  const draft = `${to}.part`
+export async function backUp({ databaseUrl, to, terminal, signal }: BackupOptions): Promise<BackupResult> {
+  const partialPath = `${to}.part`
   try {
-    rmSync(draft, { force: true })
+    rmSync(partialPath, { force: true })
     // The backup is as confidential as the clusters, so only the owner may read it.
-    writeFileSync(draft, '', { mode: 0o600 })
-    await copyApart(databaseUrl, `file:${draft}`, { terminal, signal })
+    writeFileSync(partialPath, '', { mode: 0o600 })
+    await copyInChildProcess(databaseUrl, `file:${partialPath}`, { terminal, signal })
     terminal.progress('Verifying the copy …')
-    const checked = await checkCopy(draft, signal)
-    renameSync(draft, to)
-    await onDisk(dirname(to))
+    const checked = await checkCopy(partialPath, signal)
+    renameSync(partialPath, to)
+    await fsyncPath(dirname(to))
     return { bytes: statSync(to).size, ...checked }
   } finally {
     terminal.progress(null)
-    rmSync(draft, { force: true })
+    rmSync(partialPath, { force: true })
   }
 }
 
-const lookEveryMs = 200
+const progressIntervalMs = 200
 
 /**
  * Copies in a child process, because copying blocks and Ctrl+C must interrupt it. The URLs are passed in the
  * environment, because `ps` would show passwords in arguments.
  */
-export async function copyApart(
+export async function copyInChildProcess(
   databaseUrl: string,
   to: string,
-  { terminal, signal }: Pick<Backup, 'terminal' | 'signal'>,
+  { terminal, signal }: Pick<BackupOptions, 'terminal' | 'signal'>,
 ) {
   const child = spawn(process.execPath, [join(projectDir, 'dist/etcdscope.js'), '__copy'], {
     env: { ...process.env, ETCDSCOPE_COPY_FROM: databaseUrl, ETCDSCOPE_COPY_TO: to },
@@ -69,31 +69,28 @@ export async function copyApart(
     signal,
     killSignal: 'SIGKILL',
   })
-  let complaint = ''
+  let stderr = ''
   child.stderr.on('data', (data) => {
-    complaint += data
+    stderr += data
   })
   const ended = new AbortController()
   const code = new Promise<number | null>((resolve, reject) => {
     child.once('error', reject)
     child.once('close', resolve)
   }).finally(() => ended.abort())
-  const [whole, copied] = [sizeOf(databaseUrl), () => sizeOf(to)]
+  const [totalBytes, copied] = [sizeOf(databaseUrl), () => sizeOf(to)]
   while (!ended.signal.aborted) {
     const size = copied()
     if (size !== null) {
-      const share = whole === null ? '' : `, ${formatShare(Math.min(1, size / whole))}`
+      const share = totalBytes === null ? '' : `, ${formatShare(Math.min(1, size / totalBytes))}`
       terminal.progress(`Copying ${formatBytes(size)}${share}`)
     }
-    await systemClock.sleep(lookEveryMs, ended.signal)
+    await systemClock.sleep(progressIntervalMs, ended.signal)
   }
   if ((await code) !== 0) {
-    throw new ScopeError(
-      'STORE_UNWRITABLE',
-      complaint.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.',
-    )
+    throw new ScopeError('STORE_UNWRITABLE', stderr.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.')
   }
-  if (to.startsWith('file:')) await onDisk(to.slice('file:'.length))
+  if (to.startsWith('file:')) await fsyncPath(to.slice('file:'.length))
 }
 
 /** Returns null for PostgreSQL, whose size is not queried during the copy. */
@@ -103,7 +100,7 @@ function sizeOf(databaseUrl: string): number | null {
     : null
 }
 
-async function onDisk(path: string): Promise<void> {
+async function fsyncPath(path: string): Promise<void> {
   const file = await open(path)
   await file.sync().finally(() => file.close())
 }
@@ -112,21 +109,21 @@ async function onDisk(path: string): Promise<void> {
  * Verifies the hash chain of every cluster. A backup with an older schema is not migrated, so that a downgrade stays
  * possible. A temporary copy of it is migrated and verified instead.
  */
-async function checkCopy(path: string, signal: AbortSignal): Promise<Pick<BackedUp, 'changes' | 'broken'>> {
+async function checkCopy(path: string, signal: AbortSignal): Promise<Pick<BackupResult, 'changes' | 'broken'>> {
   const upgraded = `${path}.upgraded`
   try {
-    return await checkRecord(path, signal)
+    return await verifyDatabase(path, signal)
   } catch (error) {
     if (!isTransient(error)) throw error
     copyFileSync(path, upgraded)
     await upgradeRecord({ databaseUrl: `file:${upgraded}`, clock: systemClock })
-    return await checkRecord(upgraded, signal)
+    return await verifyDatabase(upgraded, signal)
   } finally {
     for (const end of ['', '-wal', '-shm']) rmSync(`${upgraded}${end}`, { force: true })
   }
 }
 
-async function checkRecord(path: string, signal: AbortSignal): Promise<Pick<BackedUp, 'changes' | 'broken'>> {
+async function verifyDatabase(path: string, signal: AbortSignal): Promise<Pick<BackupResult, 'changes' | 'broken'>> {
   const reader = await openReader({ databaseUrl: `file:${path}`, waitMs: 0 })
   try {
     let changes = 0

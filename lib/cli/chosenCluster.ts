@@ -15,7 +15,7 @@ export const clusterOption = {
 
 /** Returns the named cluster, or the only cluster if no name is given. */
 export async function chosenCluster(source: Source, named: string | undefined): Promise<Cluster> {
-  const clusters = (await source.ask('clusters', {})).items
+  const clusters = (await source.request('clusters', {})).items
   const names = clusters.map(({ name }) => name)
   const [only, another] = clusters
   if (only === undefined) throw new ScopeError('NOT_FOUND', 'No cluster has been recorded yet.')
@@ -27,8 +27,8 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   }
   const chosen = clusters.find(({ name }) => name === named)
   if (chosen !== undefined) return chosen
-  const meant = nearestName(named, names)
-  const hint = meant === null ? `Known clusters: ${names.join(', ')}.` : `Did you mean "${meant}"?`
+  const suggestion = nearestName(named, names)
+  const hint = suggestion === null ? `Known clusters: ${names.join(', ')}.` : `Did you mean "${suggestion}"?`
   throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(named.slice(0, 80))} was not found. ${hint}`, {
     subject: '--cluster',
   })

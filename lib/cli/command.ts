@@ -26,17 +26,17 @@ export interface CommandSpec {
 export interface Example {
   /** The command line. */
   readonly line: string
-  readonly does: string
+  readonly description: string
 }
 
 export interface ArgumentSpec {
   /** The placeholder in help, such as `KEY`. */
-  readonly shown: string
+  readonly placeholder: string
   readonly help: string
   readonly optional?: boolean
   /** The allowed values. */
   readonly choices?: readonly string[]
-  readonly completes?: Completed
+  readonly completes?: CompletionKind
 }
 
 export interface OptionSpec {
@@ -48,13 +48,13 @@ export interface OptionSpec {
   /** The allowed values. */
   readonly choices?: readonly string[]
   /** A pattern that the value must match, and the error text that follows the option's name. */
-  readonly form?: { readonly pattern: RegExp; readonly refusal: string }
-  readonly completes?: Completed
+  readonly form?: { readonly pattern: RegExp; readonly message: string }
+  readonly completes?: CompletionKind
   readonly needed?: boolean
 }
 
 /** The kind of values that shell completion offers. */
-export type Completed = 'file' | 'cluster' | 'key'
+export type CompletionKind = 'file' | 'cluster' | 'key'
 
 type ValueOf<O> = O extends { readonly needed: true }
   ? string
@@ -70,11 +70,11 @@ type ArgumentOf<A> = A extends { readonly choices: readonly (infer C)[] }
     : string
 
 /** The parsed values of a command's arguments and options. */
-export type Given<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
+export type ParsedValues<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
   readonly [K in keyof S['arguments']]: ArgumentOf<S['arguments'][K]>
 } & { readonly [K in keyof S['options']]: ValueOf<S['options'][K]> }
 
-export interface Surroundings {
+export interface CommandContext {
   readonly terminal: Terminal
   readonly env: NodeJS.ProcessEnv
   /** Aborted when standard output is closed. Commands that use `runInterruptible` also abort it on Ctrl+C. */
@@ -82,18 +82,21 @@ export interface Surroundings {
 }
 
 /** The exit code. Undefined means 0. */
-export type Ending = Promise<number | undefined> | Promise<void>
+export type CommandResult = Promise<number | undefined> | Promise<void>
 
 export interface Command {
   readonly spec: CommandSpec
-  readonly run: (given: Readonly<Record<string, string | boolean | undefined>>, around: Surroundings) => Ending
+  readonly run: (
+    values: Readonly<Record<string, string | boolean | undefined>>,
+    context: CommandContext,
+  ) => CommandResult
 }
 
 /** Combines a spec with its implementation, so that `run` receives typed values. */
 export function command<const S extends CommandSpec>(
   spec: S,
-  run: (given: Given<S>, around: Surroundings) => Ending,
+  run: (values: ParsedValues<S>, context: CommandContext) => CommandResult,
 ): Command {
   // The cast is safe because the parser used the same spec.
-  return { spec, run: (given, around) => run(given as Given<S>, around) }
+  return { spec, run: (values, context) => run(values as ParsedValues<S>, context) }
 }

@@ -2,7 +2,7 @@
 const signalCodes = { SIGINT: 130, SIGTERM: 143 } as const
 
 /** Runs a command. SIGINT or SIGTERM aborts it and determines the exit code. */
-export async function endedBySignals(
+export async function runInterruptible(
   abort: AbortController,
   work: () => Promise<number | undefined>,
 ): Promise<number | undefined> {
@@ -22,6 +22,6 @@ export async function endedBySignals(
     if (signalled === undefined) throw error
     return signalled
   } finally {
-    for (const forget of handlers) forget()
+    for (const removeHandler of handlers) removeHandler()
   }
 }

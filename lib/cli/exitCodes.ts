@@ -4,19 +4,19 @@ import { ScopeError } from '../core/errors'
 export const exitCodes = {
   done: 0,
   failure: 1,
-  wrongCall: 2,
+  usageError: 2,
   notFound: 3,
 } as const
 
-export const exitCodeWords: Readonly<Record<number, string>> = {
+export const exitCodeDescriptions: Readonly<Record<number, string>> = {
   [exitCodes.done]: 'success',
   [exitCodes.failure]: 'configuration, database or server error',
-  [exitCodes.wrongCall]: 'invalid command, option or value',
+  [exitCodes.usageError]: 'invalid command, option or value',
   [exitCodes.notFound]: 'not found, or not recorded at the requested time',
 }
 
 export function exitCodeOf(error: unknown, failureCode: number): number {
   if (!(error instanceof ScopeError)) return failureCode
-  if (error.code === 'BAD_REQUEST') return exitCodes.wrongCall
+  if (error.code === 'BAD_REQUEST') return exitCodes.usageError
   return error.code === 'NOT_FOUND' || error.code === 'NOT_COVERED' ? exitCodes.notFound : failureCode
 }

@@ -2,7 +2,7 @@ import type { Change, Cluster } from '../contract'
 import { createBackoff } from '../core/backoff'
 import { systemClock } from '../core/clock'
 import { isTransient } from '../core/errors'
-import type { Movement, Parameters, Source } from './source/source'
+import type { ChangeNotification, Parameters, Source } from './source/source'
 
 /** Everything up to this revision of this epoch has been seen. */
 interface Position {
@@ -27,16 +27,16 @@ export async function* followChanges(
   const { name } = since.cluster
   let position = positionOf(since.cluster)
   if (since.newest !== undefined) position = later(position, positionAt(since.newest))
-  for await (const movement of source.movements(name, signal)) {
-    if (movement !== null && movement.topic !== 'changes') continue
-    const recorded = positionIn(movement) ?? (await recordedNow(source, name, signal))
+  for await (const notification of source.notifications(name, signal)) {
+    if (notification !== null && notification.topic !== 'changes') continue
+    const recorded = positionIn(notification) ?? (await fetchStoredPosition(source, name, signal))
     // A restored cluster starts a new epoch. The remaining changes of the old epoch come first.
     for (let { epoch } = position; epoch <= recorded.epoch; epoch++) {
       const fromRevision = epoch === position.epoch ? String(position.revision + 1n) : '0'
       let cursor: string | undefined
       do {
         const parameters = { ...filter, cluster: name, order: 'asc', epoch, fromRevision, limit: pageLimit, cursor }
-        const page = await patiently(() => source.ask('changes', parameters), signal)
+        const page = await withRetries(() => source.request('changes', parameters), signal)
         if (page === null) return
         if (page.items.length > 0) yield page.items
         const last = page.items.at(-1)
@@ -49,11 +49,11 @@ export async function* followChanges(
 }
 
 /** Retries transient errors, such as during a server restart. Returns null if the signal aborts. */
-async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T | null> {
+async function withRetries<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T | null> {
   const backoff = createBackoff({ firstMs: 250, limitMs: 5_000 })
   while (!signal.aborted) {
     try {
-      return await ask()
+      return await request()
     } catch (error) {
       if (!signal.aborted && !isTransient(error)) throw error
       await systemClock.sleep(backoff.next(), signal)
@@ -62,8 +62,8 @@ async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise
   return null
 }
 
-async function recordedNow(source: Source, name: string, signal: AbortSignal): Promise<Position> {
-  const clusters = await patiently(() => source.ask('clusters', {}), signal)
+async function fetchStoredPosition(source: Source, name: string, signal: AbortSignal): Promise<Position> {
+  const clusters = await withRetries(() => source.request('clusters', {}), signal)
   const found = clusters?.items.find((cluster) => cluster.name === name)
   return found === undefined ? { epoch: 0, revision: 0n } : positionOf(found)
 }
@@ -77,8 +77,8 @@ function positionAt({ epoch, revision }: Change): Position {
 }
 
 /** Parses the `epoch:revision` cursor of a notification. Returns null if it has none. */
-function positionIn(movement: Movement | null): Position | null {
-  const [, epoch, revision] = /^(\d+):(\d+)$/.exec(movement?.cursor ?? '') ?? []
+function positionIn(notification: ChangeNotification | null): Position | null {
+  const [, epoch, revision] = /^(\d+):(\d+)$/.exec(notification?.cursor ?? '') ?? []
   return epoch === undefined || revision === undefined ? null : { epoch: Number(epoch), revision: BigInt(revision) }
 }
 

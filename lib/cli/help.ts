@@ -1,5 +1,5 @@
 import type { Command, CommandSpec, OptionSpec } from './command'
-import { exitCodeWords } from './exitCodes'
+import { exitCodeDescriptions } from './exitCodes'
 import { usageOf } from './readCall'
 
 /** Help always has 80 columns, because it is read in pagers and copied into tickets. */
@@ -33,15 +33,15 @@ export function overallHelp(commands: readonly Command[]): string {
     '',
     'usage: etcdscope [command] [options]',
     '',
-    ...listed(rows),
+    ...twoColumns(rows),
     '',
-    ...listed([
+    ...twoColumns([
       ['COMMAND --help', 'show the options and examples for a command'],
       ['--version', 'print the version'],
     ]),
     '',
     'environment variables:',
-    ...listed(environment),
+    ...twoColumns(environment),
     '',
     'A .env file in the working directory can set all of these except OTEL_*.',
     'Without a cluster or a configuration file, etcdscope starts a demo cluster.',
@@ -51,13 +51,13 @@ export function overallHelp(commands: readonly Command[]): string {
 
 export function commandHelp(spec: CommandSpec): string {
   const { summary, about } = spec
-  const options = Object.entries(spec.options ?? {}).map(([name, option]) => [optionWords(name, option), option.help])
+  const options = Object.entries(spec.options ?? {}).map(([name, option]) => [formatOption(name, option), option.help])
   const parts = [
     ['usage', [usageOf(spec)]],
-    ['arguments', listed(Object.values(spec.arguments ?? {}).map(({ shown, help }) => [shown, help]))],
-    ['options', listed(options)],
-    ['examples', spec.examples.flatMap(({ line, does }) => [`  # ${does}`, `  ${line}`])],
-    ['exit codes', listed(Object.entries({ ...exitCodeWords, ...spec.exitCodes }))],
+    ['arguments', twoColumns(Object.values(spec.arguments ?? {}).map(({ placeholder: shown, help }) => [shown, help]))],
+    ['options', twoColumns(options)],
+    ['examples', spec.examples.flatMap(({ line, description: does }) => [`  # ${does}`, `  ${line}`])],
+    ['exit codes', twoColumns(Object.entries({ ...exitCodeDescriptions, ...spec.exitCodes }))],
   ] as const
   const [usage, ...rest] = parts.filter(([, lines]) => lines.length > 0)
   return [
@@ -71,18 +71,21 @@ export function commandHelp(spec: CommandSpec): string {
 }
 
 /** Formats an option, such as `-c, --cluster NAME`. */
-export function optionWords(name: string, { short, value }: OptionSpec): string {
+export function formatOption(name: string, { short, value }: OptionSpec): string {
   const long = value === undefined ? `--${name}` : `--${name} ${value}`
   return short === undefined ? `    ${long}` : `-${short}, ${long}`
 }
 
 const indent = 2
-const namesLeast = 14
-const namesMost = 24
+const minNameWidth = 14
+const maxNameWidth = 24
 
 /** Formats names and descriptions in two columns. A long name gets its own line. */
-function listed(rows: readonly (readonly [string, string] | readonly string[])[]): string[] {
-  const widest = Math.max(namesLeast, ...rows.map(([name = '']) => name.length).filter((length) => length <= namesMost))
+function twoColumns(rows: readonly (readonly [string, string] | readonly string[])[]): string[] {
+  const widest = Math.max(
+    minNameWidth,
+    ...rows.map(([name = '']) => name.length).filter((length) => length <= maxNameWidth),
+  )
   const at = indent + widest + 2
   return rows.flatMap(([name = '', text = '']) => {
     const lines = wrapped(text, columns - at).map((line) => ' '.repeat(at) + line)

@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { runLine } from './runLine'
+import { runCommandLine } from './runLine'
 import { openTerminal } from './terminal/terminal'
 
 /** Runs a command line and sets the exit code of the process. */
@@ -9,7 +9,7 @@ export async function run(args: readonly string[]): Promise<void> {
   if (!args.includes('--dev') && !process.noDeprecation) process.noDeprecation = true
   const abort = new AbortController()
   const terminal = openTerminal(process, () => abort.abort())
-  const code = await runLine(args, { terminal, env: process.env, abort })
+  const code = await runCommandLine(args, { terminal, env: process.env, abort })
   process.exitCode ??= code
 }
 

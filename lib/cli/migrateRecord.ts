@@ -2,32 +2,32 @@ import { dirname } from 'node:path'
 import { resolveDatabaseUrl, shownDatabase } from '../config/databaseUrl'
 import { ScopeError } from '../core/errors'
 import { openReader, type RecordReader } from '../store'
-import { copyApart, keyFilesIn } from './backup'
+import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
 
-interface Moved {
+interface MigrationResult {
   readonly clusters: readonly { readonly name: string; readonly changes: number; readonly head: string }[]
   /** The key files that the user must copy too. */
   readonly keys: readonly string[]
 }
 
 /** Copies a database into an empty one, and verifies that every cluster has the same hash chain in both. */
-export async function migrateRecord(options: {
+export async function migrateDatabase(options: {
   readonly from: string | undefined
   readonly to: string | undefined
   readonly env: NodeJS.ProcessEnv
   readonly terminal: Terminal
   readonly signal: AbortSignal
-}): Promise<Moved> {
+}): Promise<MigrationResult> {
   const { env, terminal, signal } = options
   const { readSettings } = await import('../runtime/readSettings')
-  const { recordFile } = await import('./source/recordFile')
+  const { requireExistingDatabase: recordFile } = await import('./source/recordFile')
   const { settings } = readSettings(env)
-  const place = { cwd: process.cwd(), dataDir: settings.dataDir }
+  const directories = { cwd: process.cwd(), dataDir: settings.dataDir }
   if (options.to === undefined)
     throw new ScopeError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
-  const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, place)
-  const to = resolveDatabaseUrl('--to', options.to, place)
+  const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, directories)
+  const to = resolveDatabaseUrl('--to', options.to, directories)
   recordFile(from.databaseUrl)
   if (from.databaseUrl === to.databaseUrl) {
     throw new ScopeError(
@@ -38,9 +38,9 @@ export async function migrateRecord(options: {
   }
   try {
     terminal.progress(`Copying to ${shownDatabase(to.databaseUrl)} …`)
-    await copyApart(from.databaseUrl, to.databaseUrl, { terminal, signal })
+    await copyInChildProcess(from.databaseUrl, to.databaseUrl, { terminal, signal })
     terminal.progress('Verifying both databases …')
-    const clusters = await compared(from.databaseUrl, to.databaseUrl, signal)
+    const clusters = await compareDatabases(from.databaseUrl, to.databaseUrl, signal)
     const keys = dirname(to.databaseUrl) === dirname(from.databaseUrl) ? [] : keyFilesIn(from.dataDir)
     return { clusters, keys }
   } finally {
@@ -48,15 +48,15 @@ export async function migrateRecord(options: {
   }
 }
 
-async function compared(from: string, to: string, signal: AbortSignal): Promise<Moved['clusters']> {
+async function compareDatabases(from: string, to: string, signal: AbortSignal): Promise<MigrationResult['clusters']> {
   const [source, target] = [await openReader({ databaseUrl: from }), await openReader({ databaseUrl: to })]
   try {
-    const clusters: Moved['clusters'][number][] = []
+    const clusters: MigrationResult['clusters'][number][] = []
     for (const { name } of await target.clusters()) {
-      const { checkedChanges, chain, firstBad } = await verified(target, name, signal)
+      const { checkedChanges, chain, firstBad } = await verifyCluster(target, name, signal)
       // The source may have grown since the copy, so its chain only has to contain the copy's head.
-      const own = await verified(source, name, signal, chain.head)
-      if (own.firstBad === null && (firstBad !== null || own.chain.holdsKnownHead !== true)) {
+      const sourceResult = await verifyCluster(source, name, signal, chain.head)
+      if (sourceResult.firstBad === null && (firstBad !== null || sourceResult.chain.holdsKnownHead !== true)) {
         throw new ScopeError(
           'INTERNAL',
           `${name} is not the same in both databases: ${firstBad?.reason ?? 'the hash chains differ'}.`,
@@ -71,7 +71,7 @@ async function compared(from: string, to: string, signal: AbortSignal): Promise<
   }
 }
 
-async function verified(reader: RecordReader, name: string, signal: AbortSignal, head?: string) {
+async function verifyCluster(reader: RecordReader, name: string, signal: AbortSignal, head?: string) {
   const cluster = await reader.cluster(name)
   if (cluster === null) throw new ScopeError('NOT_FOUND', `${name} exists in only one of the databases.`)
   return reader.verify(cluster, signal, head)

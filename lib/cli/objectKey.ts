@@ -6,7 +6,7 @@ import type { Source } from './source/source'
 
 /** The KEY argument of commands that work on one key. */
 export const keyArgument = {
-  shown: 'KEY',
+  placeholder: 'KEY',
   help: 'an etcd key, or an object as KIND/NAME or KIND/NAMESPACE/NAME',
   completes: 'key',
 } as const
@@ -18,31 +18,37 @@ export const namespaceOption = {
 export type KeyName = { readonly key: string } | { readonly keyBase64: string }
 
 /** The number of recent changes to check for the same name in several namespaces. */
-const lookedAt = 200
+const ambiguityCheckLimit = 200
 
 /**
  * Resolves `deploy/web -n shop` or `deploy/shop/web` to the key of a recorded object, even a deleted one. Any other
  * input is used as a literal key.
  */
-export async function keyMeant(
+export async function resolveKey(
   source: Source,
   cluster: string,
-  typed: string,
+  input: string,
   namespace: string | undefined,
 ): Promise<KeyName> {
-  const parts = typed.split('/')
+  const parts = input.split('/')
   const [resource = '', ...rest] = parts
   const name = rest.at(-1)
-  if (name === undefined || rest.length > 2 || parts.includes('')) return { key: typed }
+  if (name === undefined || rest.length > 2 || parts.includes('')) return { key: input }
   const within = rest.length === 2 ? rest[0] : namespace
-  const { items } = await source.ask('changes', { cluster, resource, namespace: within, name, limit: lookedAt })
+  const { items } = await source.request('changes', {
+    cluster,
+    resource,
+    namespace: within,
+    name,
+    limit: ambiguityCheckLimit,
+  })
   const [found] = items
-  if (found === undefined) return { key: typed }
+  if (found === undefined) return { key: input }
   const namespaces = [...new Set(items.map((item) => item.namespace ?? ''))].sort()
   if (namespaces.length === 1) return keyNameOf(found)
   throw new ScopeError(
     'BAD_REQUEST',
-    `${typed} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`,
+    `${input} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`,
     { subject: 'KEY' },
   )
 }
@@ -52,7 +58,7 @@ export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>)
 }
 
 /** Formats an object in the form that `resolveKey` accepts. Other keys are returned unchanged. */
-export function objectWords(item: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>): string {
+export function formatObject(item: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>): string {
   const { resource, namespace, name } = item
   if (resource !== null && name !== null) {
     return [shortNameOf(resource), namespace, name].filter((part) => part !== null).join('/')

@@ -6,18 +6,18 @@ interface Page<Item> {
   readonly items: readonly Item[]
   readonly nextCursor: string | null
 }
-type AskPage<P> = (page: { readonly limit: number; readonly cursor: string | undefined }) => Promise<P>
+type FetchPage<P> = (page: { readonly limit: number; readonly cursor: string | undefined }) => Promise<P>
 
 /** Returns the first `limit` items, the cursor of the rest, and the first page for its other fields. */
 export async function firstItems<Item, P extends Page<Item>>(
-  ask: AskPage<P & Page<Item>>,
+  fetchPage: FetchPage<P & Page<Item>>,
   limit: number,
 ): Promise<{ readonly items: Item[]; readonly nextCursor: string | null; readonly first: P }> {
-  const first = await ask({ limit: Math.min(limit, pageLimit), cursor: undefined })
+  const first = await fetchPage({ limit: Math.min(limit, pageLimit), cursor: undefined })
   const items = [...first.items]
   let { nextCursor } = first
   while (nextCursor !== null && items.length < limit) {
-    const page = await ask({ limit: Math.min(limit - items.length, pageLimit), cursor: nextCursor })
+    const page = await fetchPage({ limit: Math.min(limit - items.length, pageLimit), cursor: nextCursor })
     items.push(...page.items)
     nextCursor = page.nextCursor
   }
@@ -25,10 +25,10 @@ export async function firstItems<Item, P extends Page<Item>>(
 }
 
 /** Yields one page at a time, because all items may not fit in memory. */
-export async function* allPages<Item>(ask: AskPage<Page<Item>>): AsyncGenerator<readonly Item[]> {
+export async function* allPages<Item>(fetchPage: FetchPage<Page<Item>>): AsyncGenerator<readonly Item[]> {
   let cursor: string | undefined
   do {
-    const page = await ask({ limit: pageLimit, cursor })
+    const page = await fetchPage({ limit: pageLimit, cursor })
     yield page.items
     cursor = page.nextCursor ?? undefined
   } while (cursor !== undefined)
@@ -36,5 +36,5 @@ export async function* allPages<Item>(ask: AskPage<Page<Item>>): AsyncGenerator<
 
 export const limitOption = {
   value: 'COUNT',
-  form: { pattern: /^[1-9]\d{0,8}$/, refusal: 'must be a positive integer' },
+  form: { pattern: /^[1-9]\d{0,8}$/, message: 'must be a positive integer' },
 } as const

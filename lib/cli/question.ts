@@ -1,5 +1,5 @@
-import { type Command, type CommandSpec, command, type Given, type Surroundings } from './command'
-import { endedBySignals } from './endedBySignals'
+import { type Command, type CommandContext, type CommandSpec, command, type ParsedValues } from './command'
+import { runInterruptible } from './endedBySignals'
 import type { Source } from './source/source'
 import { visibleJson } from './terminal/visibleText'
 
@@ -19,33 +19,33 @@ export const formatOptions = {
   json: { help: 'same as -o json' },
 } as const satisfies CommandSpec['options']
 
-type GivenWith<S extends CommandSpec, O extends NonNullable<CommandSpec['options']>> = Given<S> &
-  Given<{ readonly options: O }>
-type Answer = Promise<number | undefined> | Promise<void>
+type ParsedValuesWith<S extends CommandSpec, O extends NonNullable<CommandSpec['options']>> = ParsedValues<S> &
+  ParsedValues<{ readonly options: O }>
+type HandlerResult = Promise<number | undefined> | Promise<void>
 
-export interface Asking extends Surroundings {
+export interface SourceContext extends CommandContext {
   readonly source: Source
 }
 
-export interface Question extends Asking {
+export interface QueryContext extends SourceContext {
   readonly asJson: boolean
   /** Prints a response in the same form as the HTTP API. */
   printJson(answer: unknown): Promise<void>
 }
 
 /** Defines a command that queries a source and prints the result as text or JSON. */
-export function question<const S extends CommandSpec>(
+export function queryCommand<const S extends CommandSpec>(
   spec: S,
-  answer: (given: Given<S>, question: Question) => Answer,
+  handler: (given: ParsedValues<S>, context: QueryContext) => HandlerResult,
 ): Command {
-  const whole: CommandSpec = { ...spec, options: { ...spec.options, ...formatOptions } }
-  return asking(whole, (values, around) => {
+  const fullSpec: CommandSpec = { ...spec, options: { ...spec.options, ...formatOptions } }
+  return sourceCommand(fullSpec, (values, context) => {
     // The cast is safe because the parser used `fullSpec`, which has both sets of options.
-    const given = values as GivenWith<S, typeof formatOptions>
-    return answer(given, {
-      ...around,
+    const given = values as ParsedValuesWith<S, typeof formatOptions>
+    return handler(given, {
+      ...context,
       asJson: given.json || given.output === 'json',
-      printJson: (value) => around.terminal.write(`${visibleJson(value, 2)}\n`),
+      printJson: (value) => context.terminal.write(`${visibleJson(value, 2)}\n`),
     })
   })
 }
@@ -54,18 +54,18 @@ export function question<const S extends CommandSpec>(
  * Defines a command that queries a source and has its own output format. The source is opened before the handler runs
  * and closed after it. Ctrl+C interrupts the command.
  */
-export function asking<const S extends CommandSpec>(
+export function sourceCommand<const S extends CommandSpec>(
   spec: S,
-  answer: (given: Given<S>, around: Asking) => Answer,
+  handler: (given: ParsedValues<S>, context: SourceContext) => HandlerResult,
 ): Command {
-  const whole: CommandSpec = { ...spec, options: { ...spec.options, ...sourceOptions } }
-  return command(whole, (values, around) =>
-    endedBySignals(around.abort, async () => {
-      const given = values as GivenWith<S, typeof sourceOptions>
+  const fullSpec: CommandSpec = { ...spec, options: { ...spec.options, ...sourceOptions } }
+  return command(fullSpec, (values, context) =>
+    runInterruptible(context.abort, async () => {
+      const given = values as ParsedValuesWith<S, typeof sourceOptions>
       const { openSource } = await import('./source/openSource')
-      const source = await openSource(given, around)
+      const source = await openSource(given, context)
       try {
-        return (await answer(given, { ...around, source })) ?? undefined
+        return (await handler(given, { ...context, source })) ?? undefined
       } finally {
         await source.close()
       }

@@ -5,47 +5,47 @@ import { ScopeError } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
 /** A parsed command line: a command with its values, or a request for help or the version. */
-export type Call =
+export type ParsedCommandLine =
   | { readonly kind: 'run'; readonly command: Command; readonly given: Readonly<Record<string, string | boolean>> }
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
 
 /** These flags are valid with any command. */
-const helpWords = ['--help', '-h']
-const versionWords = ['--version', '-v']
+const helpFlags = ['--help', '-h']
+const versionFlags = ['--version', '-v']
 
 /**
  * Parses the arguments after `etcdscope`. As in kubectl, options may precede the command. The default command is
  * `serve`. Throws BAD_REQUEST with the problem and, if possible, a suggestion.
  */
-export function readCall(args: readonly string[], commands: readonly Command[]): Call {
+export function parseCommandLine(args: readonly string[], commands: readonly Command[]): ParsedCommandLine {
   const at = commandAt(args, commands)
   const word = args[at] ?? 'serve'
   const rest = args.filter((_, index) => index !== at)
   const command = commands.find(({ spec }) => spec.name === word)
   if (word === 'help') return { kind: 'help', command: commands.find(({ spec }) => spec.name === rest[0]) ?? null }
-  if (rest.some((argument) => helpWords.includes(argument)) || rest.at(-1) === 'help') {
+  if (rest.some((argument) => helpFlags.includes(argument)) || rest.at(-1) === 'help') {
     return { kind: 'help', command: at === -1 ? null : (command ?? null) }
   }
-  if (rest.some((argument) => versionWords.includes(argument))) return { kind: 'version' }
-  if (command === undefined) throw unknownWord(word, commands)
-  return { kind: 'run', command, given: readGiven(rest, command.spec, commands) }
+  if (rest.some((argument) => versionFlags.includes(argument))) return { kind: 'version' }
+  if (command === undefined) throw unknownArgument(word, commands)
+  return { kind: 'run', command, given: parseValues(rest, command.spec, commands) }
 }
 
 /** Returns the index of the first argument that is neither an option nor its value, or -1. */
 export function commandAt(args: readonly string[], commands: readonly Command[]): number {
-  return looselyRead(args, commands).tokens.find((token) => token.kind === 'positional')?.index ?? -1
+  return parseLeniently(args, commands).tokens.find((token) => token.kind === 'positional')?.index ?? -1
 }
 
 /** Parses a possibly incomplete command line with the options of all commands. */
-export function looselyRead(args: readonly string[], commands: readonly Command[]) {
+export function parseLeniently(args: readonly string[], commands: readonly Command[]) {
   const options = Object.assign({}, ...commands.map(({ spec }) => spec.options ?? {})) as Record<string, OptionSpec>
-  return parseArgs({ args: [...args], options: parsed(options), strict: false, tokens: true })
+  return parseArgs({ args: [...args], options: toParseArgsOptions(options), strict: false, tokens: true })
 }
 
-function readGiven(args: readonly string[], spec: CommandSpec, commands: readonly Command[]) {
+function parseValues(args: readonly string[], spec: CommandSpec, commands: readonly Command[]) {
   const options = spec.options ?? {}
-  const { tokens } = parseArgs({ args: [...args], options: parsed(options), strict: false, tokens: true })
+  const { tokens } = parseArgs({ args: [...args], options: toParseArgsOptions(options), strict: false, tokens: true })
   const given: Record<string, string | boolean> = {}
   const names = Object.entries(spec.arguments ?? {})
   const positionals: string[] = []
@@ -53,8 +53,8 @@ function readGiven(args: readonly string[], spec: CommandSpec, commands: readonl
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
       const argument = names[positionals.length]
-      if (argument === undefined) throw unknownWord(token.value, commands, spec)
-      given[argument[0]] = oneOf(argument[1].choices, argument[1].shown, token.value)
+      if (argument === undefined) throw unknownArgument(token.value, commands, spec)
+      given[argument[0]] = oneOf(argument[1].choices, argument[1].placeholder, token.value)
       positionals.push(token.value)
       continue
     }
@@ -64,12 +64,12 @@ function readGiven(args: readonly string[], spec: CommandSpec, commands: readonl
   }
   const missing = names.slice(positionals.length).find(([, argument]) => argument.optional !== true)
   if (missing !== undefined) {
-    throw wrongCall(`${spec.name} requires ${missing[1].shown}. Usage: ${usageOf(spec)}`, missing[1].shown)
+    throw usageError(`${spec.name} requires ${missing[1].placeholder}. Usage: ${usageOf(spec)}`, missing[1].placeholder)
   }
   const needed = Object.entries(options).find(([name, option]) => option.needed === true && !(name in given))
   if (needed !== undefined) {
     const shown = `--${needed[0]} ${needed[1].value}`
-    throw wrongCall(`${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`, shown)
+    throw usageError(`${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`, shown)
   }
   return given
 }
@@ -82,60 +82,62 @@ function optionValue(
 ): string | boolean {
   if (option.value === undefined) {
     if (value === undefined) return true
-    throw wrongCall(`${rawName} does not take a value.`, rawName)
+    throw usageError(`${rawName} does not take a value.`, rawName)
   }
   // In `--from --to now`, the value is missing. A single dash is allowed, because a time may begin with one.
   if (value === undefined || (!isInline && value.startsWith('--'))) {
-    throw wrongCall(`${rawName} needs a value: ${rawName} ${option.value}.`, rawName)
+    throw usageError(`${rawName} needs a value: ${rawName} ${option.value}.`, rawName)
   }
-  if (option.form?.pattern.test(value) === false) throw wrongCall(`${rawName} ${option.form.refusal}.`, rawName)
+  if (option.form?.pattern.test(value) === false) throw usageError(`${rawName} ${option.form.message}.`, rawName)
   return oneOf(option.choices, rawName, value)
 }
 
 function oneOf(choices: readonly string[] | undefined, subject: string, value: string): string {
   if (choices === undefined || choices.includes(value)) return value
-  const meant = nearestName(value, choices)
-  const hint = meant === null ? '.' : `. Did you mean "${meant}"?`
-  throw wrongCall(`${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`, subject)
+  const suggestion = nearestName(value, choices)
+  const hint = suggestion === null ? '.' : `. Did you mean "${suggestion}"?`
+  throw usageError(`${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`, subject)
 }
 
 /** Formats the usage line, such as `etcdscope history KEY [options]`. */
 export function usageOf(spec: CommandSpec): string {
-  const names = Object.values(spec.arguments ?? {}).map(({ shown, optional }) => (optional ? `[${shown}]` : shown))
+  const names = Object.values(spec.arguments ?? {}).map(({ placeholder: shown, optional }) =>
+    optional ? `[${shown}]` : shown,
+  )
   const options = Object.entries(spec.options ?? {})
   const needed = options.filter(([, option]) => option.needed).map(([name, { value }]) => `--${name} ${value}`)
   const others = options.length === needed.length ? [] : ['[options]']
   return ['etcdscope', spec.name, ...names, ...needed, ...others].join(' ')
 }
 
-function unknownWord(word: string, commands: readonly Command[], spec?: CommandSpec): ScopeError {
+function unknownArgument(word: string, commands: readonly Command[], spec?: CommandSpec): ScopeError {
   const known = commands.filter((command) => command.spec.hidden !== true).map((command) => command.spec.name)
   if (spec !== undefined && spec.name !== 'serve') {
-    return wrongCall(`Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`, word)
+    return usageError(`Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`, word)
   }
-  return wrongCall(`Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`, word)
+  return usageError(`Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`, word)
 }
 
 function unknownOption(rawName: string, spec: CommandSpec): ScopeError {
   const known = Object.keys(spec.options ?? {}).map((name) => `--${name}`)
   const list = spec.name === 'serve' ? 'etcdscope --help' : `etcdscope ${spec.name} --help`
-  return wrongCall(`Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`, rawName)
+  return usageError(`Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`, rawName)
 }
 
 function hintOf(word: string, known: readonly string[], list: string): string {
-  const meant = nearestName(word, known)
-  return meant === null ? `See ${list}.` : `Did you mean "${meant}"?`
+  const suggestion = nearestName(word, known)
+  return suggestion === null ? `See ${list}.` : `Did you mean "${suggestion}"?`
 }
 
 function quoted(word: string): string {
   return JSON.stringify(word.slice(0, 80))
 }
 
-function wrongCall(sentence: string, subject: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject })
+function usageError(message: string, subject: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject })
 }
 
-function parsed(options: Readonly<Record<string, OptionSpec>>) {
+function toParseArgsOptions(options: Readonly<Record<string, OptionSpec>>) {
   return Object.fromEntries(
     Object.entries(options).map(([name, { short, value }]) => [
       name,

@@ -1,22 +1,22 @@
 import { ScopeError } from '../core/errors'
-import type { Surroundings } from './command'
+import type { CommandContext } from './command'
 import { commands } from './commands'
 import { exitCodeOf, exitCodes } from './exitCodes'
 import { commandHelp, overallHelp } from './help'
-import { readCall } from './readCall'
+import { parseCommandLine } from './readCall'
 import { version } from './version'
 
 /**
  * Runs a command line and returns its exit code. An expected error is printed as one message. Commands import their
  * dependencies only when they run, so that `--version`, `--help` and completion start quickly.
  */
-export async function runLine(args: readonly string[], around: Surroundings): Promise<number> {
-  const { terminal, abort } = around
+export async function runCommandLine(args: readonly string[], context: CommandContext): Promise<number> {
+  const { terminal, abort } = context
   let failureCode: number = exitCodes.failure
   try {
-    const call = readCall(args, commands)
+    const call = parseCommandLine(args, commands)
     failureCode = (call.kind === 'run' ? call.command.spec.failureCode : undefined) ?? failureCode
-    if (call.kind === 'run') return (await call.command.run(call.given, around)) ?? exitCodes.done
+    if (call.kind === 'run') return (await call.command.run(call.given, context)) ?? exitCodes.done
     const text = call.kind === 'version' ? `${version()}\n` : helpOf(call.command)
     await terminal.write(text)
     return exitCodes.done

@@ -5,7 +5,7 @@ import { readRevision, readTime } from '../core/typedTime'
  * Converts a time option to an API parameter. The CLI uses local time, but the API reads a time without a zone as UTC.
  * A time that depends on the zone is therefore sent as an ISO timestamp.
  */
-export function typedTime(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
+export function parseTimeOption(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
   if (text === undefined) return undefined
   const context = { nowMs: Date.now(), isEnd: option === 'to' }
   const local = readTime(text, { ...context, zone: 'local' })
@@ -15,6 +15,6 @@ export function typedTime(text: string | undefined, option: 'at' | 'from' | 'to'
 }
 
 /** Converts an option that is a revision or a time. */
-export function typedMoment(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
-  return text === undefined ? undefined : (readRevision(text) ?? typedTime(text, option))
+export function parseRevisionOrTime(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
+  return text === undefined ? undefined : (readRevision(text) ?? parseTimeOption(text, option))
 }

@@ -1,4 +1,4 @@
-import { runLine } from '../../lib/cli/runLine'
+import { runCommandLine } from '../../lib/cli/runLine'
 import { painter } from '../../lib/cli/terminal/terminal'
 
 export interface Said {
@@ -35,5 +35,5 @@ export async function runHere(args: readonly string[], around: Surroundings = {}
     },
     progress: () => {},
   }
-  return { code: await runLine(args, { terminal, env: { NODE_ENV: 'test', ...env }, abort }), out, err }
+  return { code: await runCommandLine(args, { terminal, env: { NODE_ENV: 'test', ...env }, abort }), out, err }
 }

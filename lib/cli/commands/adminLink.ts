@@ -7,7 +7,9 @@ export const adminLink = command(
     about:
       'Use this if the link from the first start has expired or no admin can sign in. The link is valid for 1 ' +
       'hour and replaces any earlier link. The command requires write access to the database.',
-    examples: [{ line: 'etcdscope admin-link', does: 'print the link, then open it to choose a name and password' }],
+    examples: [
+      { line: 'etcdscope admin-link', description: 'print the link, then open it to choose a name and password' },
+    ],
   },
   async (_, { terminal, env }) => {
     const { createSignInLink: makeSignInLink } = await import('../../access/signInLink')
@@ -15,7 +17,7 @@ export const adminLink = command(
     const { addressOf } = await import('../../runtime/announce')
     const { readSettings } = await import('../../runtime/readSettings')
     const { openOperatorWriter, upgradeRecord } = await import('../../store')
-    const { recordFile } = await import('../source/recordFile')
+    const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
     const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
     recordFile(databaseUrl)
     await upgradeRecord({ databaseUrl, clock: systemClock })

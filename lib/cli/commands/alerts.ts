@@ -2,11 +2,11 @@ import type { Alert } from '../../contract'
 import { formatSecond } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import { severityTones } from '../severityTones'
 import { type Column, Table } from '../terminal/table'
 
-export const alerts = question(
+export const alerts = queryCommand(
   {
     name: 'alerts',
     summary: 'list firing or past alerts, newest first',
@@ -26,17 +26,17 @@ export const alerts = question(
       cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
     examples: [
-      { line: 'etcdscope alerts', does: 'list firing alerts' },
+      { line: 'etcdscope alerts', description: 'list firing alerts' },
       {
         line: 'etcdscope alerts --state all --severity critical',
-        does: 'list critical alerts, including resolved ones',
+        description: 'list critical alerts, including resolved ones',
       },
     ],
   },
   async ({ state = 'firing', severity, rule, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { items, nextCursor, first } = await firstItems(
       async (page) =>
-        source.ask('alerts', {
+        source.request('alerts', {
           ...page,
           state: state === 'all' ? undefined : state,
           severity,
@@ -54,14 +54,14 @@ export const alerts = question(
 
 const columns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
-  { head: 'STATE', text: stateWords },
+  { head: 'STATE', text: formatState },
   { head: 'SINCE', text: ({ startsAt }) => formatSecond(Date.parse(startsAt), Date.now()) },
   { head: 'CLUSTER', text: ({ cluster }) => cluster, wideOnly: true },
-  { head: 'RULE', text: ({ rule }) => rule, wideOnly: true, least: 12 },
-  { head: 'SUMMARY', text: ({ summary }) => summary, least: 20 },
+  { head: 'RULE', text: ({ rule }) => rule, wideOnly: true, minWidth: 12 },
+  { head: 'SUMMARY', text: ({ summary }) => summary, minWidth: 20 },
 ]
 
-function stateWords({ state, silencedBy, acknowledged }: Alert): string {
+function formatState({ state, silencedBy, acknowledged }: Alert): string {
   if (silencedBy !== null && state !== 'resolved') return 'silenced'
   return acknowledged !== null && state === 'firing' ? 'acknowledged' : state
 }

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { ScopeError } from '../../core/errors'
 import { exactNumber, formatBytes } from '../../words/format'
 import { command } from '../command'
-import { endedBySignals } from '../endedBySignals'
+import { runInterruptible } from '../endedBySignals'
 
 export const backup = command(
   {
@@ -14,7 +14,7 @@ export const backup = command(
       '`etcdscope restore`, or query it with DATABASE_URL=file:FILE. The key files in the data directory are ' +
       'needed to decrypt channel secrets and to compare Secret fingerprints. They are copied only with ' +
       '--with-keys.',
-    arguments: { file: { shown: 'FILE', help: 'path of the backup file', completes: 'file' } },
+    arguments: { file: { placeholder: 'FILE', help: 'path of the backup file', completes: 'file' } },
     options: {
       'with-keys': { help: 'also copy the key files to the backup directory (protect it like cluster credentials)' },
       force: { help: 'overwrite FILE if it exists' },
@@ -22,20 +22,23 @@ export const backup = command(
     examples: [
       {
         line: 'etcdscope backup /backup/etcdscope.db --force',
-        does: 'replace the previous backup, for example from cron',
+        description: 'replace the previous backup, for example from cron',
       },
-      { line: 'etcdscope backup /safe/etcdscope.db --with-keys', does: 'back up everything needed for a full restore' },
+      {
+        line: 'etcdscope backup /safe/etcdscope.db --with-keys',
+        description: 'back up everything needed for a full restore',
+      },
     ],
     exitCodes: { 1: 'the backup failed, or the source database failed verification' },
   },
   ({ file, 'with-keys': withKeys, force }, { terminal, env, abort }) =>
-    endedBySignals(abort, async () => {
+    runInterruptible(abort, async () => {
       const { readSettings } = await import('../../runtime/readSettings')
-      const { recordFile } = await import('../source/recordFile')
+      const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
       const { backUp, copyKeys, keyFilesIn } = await import('../backup')
       const { databaseUrl, dataDir, secretKeys } = readSettings(env).settings
       const to = resolve(file)
-      refuseTarget(to, recordFile(databaseUrl), force)
+      checkTarget(to, recordFile(databaseUrl), force)
       const keys = keyFilesIn(dataDir)
       if (withKeys) copyKeys(keys, dirname(to))
       const { bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
@@ -51,11 +54,11 @@ export const backup = command(
     }),
 )
 
-function refuseTarget(to: string, record: string, force: boolean): void {
+function checkTarget(to: string, sourcePath: string, force: boolean): void {
   if (!existsSync(dirname(to)))
     throw new ScopeError('NOT_FOUND', `The directory ${dirname(to)} does not exist.`, { subject: 'FILE' })
   if (!existsSync(to)) return
-  if (existsSync(record) && realpathSync(to) === realpathSync(record)) {
+  if (existsSync(sourcePath) && realpathSync(to) === realpathSync(sourcePath)) {
     throw new ScopeError('BAD_REQUEST', `${to} is the source database. Choose another file.`, { subject: 'FILE' })
   }
   if (!force)

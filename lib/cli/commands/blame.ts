@@ -3,12 +3,12 @@ import { personOf } from '../../words/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
-import { keyArgument, keyMeant, namespaceOption } from '../objectKey'
-import { question } from '../question'
+import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { queryCommand } from '../question'
 import { type Column, Table } from '../terminal/table'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const blame = question(
+export const blame = queryCommand(
   {
     name: 'blame',
     summary: 'show who last changed each line of a value, and when',
@@ -20,37 +20,37 @@ export const blame = question(
       ...clusterOption,
       ...managedFieldsOption,
     },
-    examples: [{ line: 'etcdscope blame deploy/web -n shop', does: 'show who wrote each line of a Deployment' }],
+    examples: [{ line: 'etcdscope blame deploy/web -n shop', description: 'show who wrote each line of a Deployment' }],
   },
   async ({ key, at, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const answer = await source.ask('blame', {
-      ...(await keyMeant(source, name, key, namespace)),
+    const response = await source.request('blame', {
+      ...(await resolveKey(source, name, key, namespace)),
       cluster: name,
-      at: typedMoment(at, 'at'),
+      at: parseRevisionOrTime(at, 'at'),
     })
-    if (asJson) return printJson(answer)
+    if (asJson) return printJson(response)
     const isShown = ({ path }: Line) => more['show-managed-fields'] || !isManagedField(path)
-    await terminal.write(new Table(columns, terminal).lines(answer.lines.filter(isShown)))
-    if (answer.note !== null) terminal.note(answer.note)
+    await terminal.write(new Table(columns, terminal).lines(response.lines.filter(isShown)))
+    if (response.note !== null) terminal.note(response.note)
   },
 )
 
 type Line = AnswerOf<'blame'>['lines'][number]
 
 const columns: readonly Column<Line>[] = [
-  { head: 'REVISION', text: revisionWords, align: 'end' },
+  { head: 'REVISION', text: formatRevision, align: 'end' },
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
   {
     head: 'BY',
     text: ({ user, actingAs = null, manager }) => (user === undefined ? (manager ?? '') : personOf({ user, actingAs })),
     tone: () => 'name',
-    least: 9,
+    minWidth: 9,
   },
-  { head: 'LINE', text: ({ text }) => text, least: 30 },
+  { head: 'LINE', text: ({ text }) => text, minWidth: 30 },
 ]
 
-function revisionWords({ revision, afterGap }: Line): string {
+function formatRevision({ revision, afterGap }: Line): string {
   if (revision === null) return 'older'
   return afterGap ? `<=${revision}` : revision
 }

@@ -4,19 +4,19 @@ import { authorOrManager } from '../../words/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges } from '../followChanges'
-import { objectWords } from '../objectKey'
+import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import type { Parameters } from '../source/source'
 import { type Column, Table } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
-import { typedTime } from '../typedMoment'
+import { parseTimeOption } from '../typedMoment'
 
-const usualLimit = 50
+const defaultLimit = 50
 /** Changes of several clusters arrive newest first, so they are buffered until the oldest can be printed. */
-const heldMost = 100_000
-const older = 'There are older changes. Use --limit or --from to show more.'
-const nothing = 'No matching changes were recorded.'
+const maxBufferedChanges = 100_000
+const olderChangesNote = 'There are older changes. Use --limit or --from to show more.'
+const noChangesNote = 'No matching changes were recorded.'
 
 export const changeFilterOptions = {
   namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
@@ -31,7 +31,7 @@ export const changeFilterOptions = {
   search: { short: 's', value: 'TEXT', help: 'search keys and change summaries' },
 } as const
 
-export const changes = question(
+export const changes = queryCommand(
   {
     name: 'changes',
     summary: 'list or follow recorded changes, newest last',
@@ -39,7 +39,7 @@ export const changes = question(
       'Status updates and heartbeats are hidden unless you use --all, --search or a prefix. All clusters are ' +
       'included by default, but --follow works on one cluster. JSON output has one change per line.',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
+      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
       follow: { short: 'f', help: 'stream new changes until you press Ctrl+C' },
@@ -51,60 +51,61 @@ export const changes = question(
       cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
     examples: [
-      { line: 'etcdscope changes --follow -n shop', does: 'watch who changes what in a namespace' },
+      { line: 'etcdscope changes --follow -n shop', description: 'watch who changes what in a namespace' },
       {
         line: 'etcdscope changes --from 1h -r deploy,cm',
-        does: 'list Deployment and ConfigMap changes in the last hour',
+        description: 'list Deployment and ConfigMap changes in the last hour',
       },
       {
         line: 'etcdscope changes -a /registry/leases/ -o json | jq .valueBytes',
-        does: 'print the size of recent writes under a prefix',
+        description: 'print the size of recent writes under a prefix',
       },
     ],
   },
-  async (given, { source, terminal, asJson, abort }) => {
-    const { prefix, namespace, resource, manager, user, op, search, follow } = given
-    const isLookedFor = given.all || prefix !== undefined || search !== undefined
+  async (values, { source, terminal, asJson, abort }) => {
+    const { prefix, namespace, resource, manager, user, op, search, follow } = values
+    const includesAllWrites = values.all || prefix !== undefined || search !== undefined
     const filter = {
       ...{ prefix, namespace, resource, manager, user, op, q: search },
-      significance: isLookedFor ? undefined : 'spec,metadata',
+      significance: includesAllWrites ? undefined : 'spec,metadata',
     }
-    const isOfAll = given.cluster === undefined && !follow && (await source.ask('clusters', {})).items.length > 1
-    const table = new Table<Change & { cluster?: string }>(isOfAll ? columnsOfAll : columns, terminal)
+    const isAllClusters =
+      values.cluster === undefined && !follow && (await source.request('clusters', {})).items.length > 1
+    const table = new Table<Change & { cluster?: string }>(isAllClusters ? allClustersColumns : columns, terminal)
     const print = (items: readonly Change[]) =>
       terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
 
-    if (follow && given.to !== undefined)
+    if (follow && values.to !== undefined)
       throw new ScopeError('BAD_REQUEST', '--follow cannot be used with --to.', { subject: '--to' })
 
-    const range = { from: typedTime(given.from, 'from'), to: typedTime(given.to, 'to') }
-    if (isOfAll) {
-      const limit = Number(given.limit ?? (given.from === undefined ? usualLimit : heldMost))
+    const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
+    if (isAllClusters) {
+      const limit = Number(values.limit ?? (values.from === undefined ? defaultLimit : maxBufferedChanges))
       const { items, nextCursor } = await firstItems(
-        (page) => source.ask('allChanges', { ...filter, ...range, ...page }),
+        (page) => source.request('allChanges', { ...filter, ...range, ...page }),
         limit,
       )
       await print(items.reverse())
-      if (items.length === 0) terminal.note(nothing)
-      if (nextCursor !== null) terminal.note(older)
+      if (items.length === 0) terminal.note(noChangesNote)
+      if (nextCursor !== null) terminal.note(olderChangesNote)
       return
     }
-    const cluster = await chosenCluster(source, given.cluster)
-    const ask = (page: Partial<Parameters<'changes'>>) =>
-      source.ask('changes', { ...filter, ...range, ...page, cluster: cluster.name })
+    const cluster = await chosenCluster(source, values.cluster)
+    const requestPage = (page: Partial<Parameters<'changes'>>) =>
+      source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name })
     let newest: Change | undefined
-    if (given.from !== undefined && given.limit === undefined) {
-      for await (const items of allPages((page) => ask({ ...page, order: 'asc' }))) {
+    if (values.from !== undefined && values.limit === undefined) {
+      for await (const items of allPages((page) => requestPage({ ...page, order: 'asc' }))) {
         await print(items)
         newest = items.at(-1) ?? newest
       }
     } else {
-      const { items, nextCursor } = await firstItems(ask, Number(given.limit ?? usualLimit))
+      const { items, nextCursor } = await firstItems(requestPage, Number(values.limit ?? defaultLimit))
       newest = items[0]
       await print(items.reverse())
-      if (nextCursor !== null && !follow) terminal.note(older)
+      if (nextCursor !== null && !follow) terminal.note(olderChangesNote)
     }
-    if (newest === undefined && !follow) terminal.note(nothing)
+    if (newest === undefined && !follow) terminal.note(noChangesNote)
     if (!follow) return
     for await (const items of followChanges(source, filter, { cluster, newest }, abort.signal)) await print(items)
   },
@@ -117,14 +118,14 @@ const columns: readonly Column<Change>[] = [
     head: 'BY',
     text: authorOrManager,
     wideOnly: true,
-    least: 9,
+    minWidth: 9,
   },
-  { head: 'OBJECT', text: objectWords, least: 20, cut: 'start' },
-  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, least: 20 },
+  { head: 'OBJECT', text: formatObject, minWidth: 20, cut: 'start' },
+  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]
 
-const columnsOfAll: readonly Column<Change & { cluster?: string }>[] = [
+const allClustersColumns: readonly Column<Change & { cluster?: string }>[] = [
   timeColumn,
-  { head: 'CLUSTER', text: ({ cluster }) => cluster ?? '', least: 8 },
+  { head: 'CLUSTER', text: ({ cluster }) => cluster ?? '', minWidth: 8 },
   ...columns.slice(1),
 ]

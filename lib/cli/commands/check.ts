@@ -18,7 +18,9 @@ export const check = command(
     about:
       'Checks DNS, TCP, TLS, authentication, permissions and the etcd version, and suggests a fix for the ' +
       'first failure. The command writes nothing and does not need a database.',
-    examples: [{ line: 'etcdscope check', does: 'test the endpoints in ETCDCTL_ENDPOINTS or the configuration file' }],
+    examples: [
+      { line: 'etcdscope check', description: 'test the endpoints in ETCDCTL_ENDPOINTS or the configuration file' },
+    ],
     exitCodes: { 1: 'an endpoint failed a check, or no cluster is configured' },
   },
   async (_, { terminal, env }) => {

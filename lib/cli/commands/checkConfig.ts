@@ -12,13 +12,13 @@ export const checkConfig = command(
       'environment variables that the configuration names must exist. The command does not need a database.',
     arguments: {
       file: {
-        shown: 'FILE',
+        placeholder: 'FILE',
         help: 'the file to validate (default: ETCDSCOPE_CONFIG)',
         optional: true,
         completes: 'file',
       },
     },
-    examples: [{ line: 'etcdscope check-config etcdscope.yaml', does: 'validate a file before you deploy it' }],
+    examples: [{ line: 'etcdscope check-config etcdscope.yaml', description: 'validate a file before you deploy it' }],
     exitCodes: { 1: 'the configuration is invalid' },
   },
   async ({ file }, { terminal, env }) => {

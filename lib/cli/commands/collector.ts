@@ -8,7 +8,7 @@ export const collector = command(
     name: 'collector',
     summary: 'record without the web UI (same as serve --role=collector)',
     options: serveOptions,
-    examples: [{ line: 'etcdscope collector', does: 'run a collector close to the cluster' }],
+    examples: [{ line: 'etcdscope collector', description: 'run a collector close to the cluster' }],
   },
   async ({ role, dev }) => {
     const { runService } = await import('../../runtime/service')

@@ -1,14 +1,14 @@
 import type { CompareItem } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { objectWords } from '../objectKey'
+import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import { type Column, Table } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const compare = question(
+export const compare = queryCommand(
   {
     name: 'compare',
     summary: 'compare keys between two points in time or two clusters',
@@ -16,7 +16,7 @@ export const compare = question(
       'Keys with equal values are omitted, even if they changed in between. Between clusters, fields set by ' +
       'the API server and controllers are ignored. JSON output has one key per line.',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
+      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
       from: {
@@ -30,11 +30,11 @@ export const compare = question(
     examples: [
       {
         line: 'etcdscope compare /registry/configmaps/ --from yesterday',
-        does: 'list ConfigMaps that changed since yesterday',
+        description: 'list ConfigMaps that changed since yesterday',
       },
       {
         line: 'etcdscope compare -c staging --with production /registry/deployments/',
-        does: 'list Deployments that differ between two clusters',
+        description: 'list Deployments that differ between two clusters',
       },
     ],
     exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
@@ -45,14 +45,14 @@ export const compare = question(
       throw new ScopeError('BAD_REQUEST', 'compare requires --from or --with.', { subject: '--from' })
     }
     const { name } = await chosenCluster(source, cluster)
-    const asked = {
+    const parameters = {
       ...{ cluster: name, with: other, prefix },
-      from: from === undefined ? 'now' : typedMoment(from, 'from'),
-      to: typedMoment(to, 'to'),
+      from: from === undefined ? 'now' : parseRevisionOrTime(from, 'from'),
+      to: parseRevisionOrTime(to, 'to'),
     }
     const table = new Table(columns, terminal)
     let isSame = true
-    for await (const items of allPages((page) => source.ask('compare', { ...asked, ...page }))) {
+    for await (const items of allPages((page) => source.request('compare', { ...parameters, ...page }))) {
       isSame &&= items.length === 0
       await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
     }
@@ -60,11 +60,11 @@ export const compare = question(
   },
 )
 
-const words = { create: 'created', delete: 'deleted', update: 'changed', unknown: 'unknown' } as const
+const opLabels = { create: 'created', delete: 'deleted', update: 'changed', unknown: 'unknown' } as const
 const tones = { create: 'good', delete: 'bad', update: null, unknown: 'dim' } as const
 
 const columns: readonly Column<CompareItem>[] = [
-  { head: 'WAS', text: ({ op }) => words[op], tone: ({ op }) => tones[op] },
-  { head: 'OBJECT', text: objectWords, least: 24, cut: 'start' },
-  { head: 'DIFFERENCE', text: ({ summary }) => summary, least: 24 },
+  { head: 'WAS', text: ({ op }) => opLabels[op], tone: ({ op }) => tones[op] },
+  { head: 'OBJECT', text: formatObject, minWidth: 24, cut: 'start' },
+  { head: 'DIFFERENCE', text: ({ summary }) => summary, minWidth: 24 },
 ]

@@ -1,7 +1,7 @@
-import { type Command, command, type Surroundings } from '../command'
+import { type Command, type CommandContext, command } from '../command'
 import { type Candidate, type Completion, complete } from '../completion/complete'
 import { scripts } from '../completion/scripts'
-import { looselyRead } from '../readCall'
+import { parseLeniently } from '../readCall'
 import { visibleText } from '../terminal/visibleText'
 
 export const completion = command(
@@ -12,11 +12,11 @@ export const completion = command(
       'Completes commands, options, clusters and keys. For bash, add `source <(etcdscope completion bash)` to ' +
       '`~/.bashrc`. For zsh, add `source <(etcdscope completion zsh)` to `~/.zshrc` after compinit. For fish, ' +
       'save the output as `~/.config/fish/completions/etcdscope.fish`.',
-    arguments: { shell: { shown: 'SHELL', help: 'bash, zsh or fish', choices: ['bash', 'zsh', 'fish'] } },
+    arguments: { shell: { placeholder: 'SHELL', help: 'bash, zsh or fish', choices: ['bash', 'zsh', 'fish'] } },
     examples: [
       {
         line: 'etcdscope completion bash > /etc/bash_completion.d/etcdscope',
-        does: 'install bash completion for all users',
+        description: 'install bash completion for all users',
       },
     ],
   },
@@ -29,35 +29,35 @@ export const completeLine = (commands: () => readonly Command[]): Command =>
     {
       name: '__complete',
       summary: 'list completions for a command line',
-      arguments: { line: { shown: 'LINE', help: 'the line up to the cursor' } },
+      arguments: { line: { placeholder: 'LINE', help: 'the line up to the cursor' } },
       examples: [],
       hidden: true,
     },
-    async ({ line }, around) => {
+    async ({ line }, context) => {
       const found = complete(line, commands())
-      if (found.kind === 'file') return around.terminal.write(':files\n')
-      const candidates = found.kind === 'words' ? found.candidates : await recorded(found, commands(), around)
+      if (found.kind === 'file') return context.terminal.write(':files\n')
+      const candidates = found.kind === 'words' ? found.candidates : await lookUpCandidates(found, commands(), context)
       // Skip values that contain whitespace or control characters.
       const typable = candidates.filter(({ value }) => visibleText(value) === value && !/\s/.test(value))
       const lines = typable.map(({ value, means }) => (means === undefined ? `${value}\n` : `${value}\t${means}\n`))
-      await around.terminal.write(lines.join(''))
+      await context.terminal.write(lines.join(''))
     },
   )
 
 /** Looks up cluster names or keys in the source that the options of the unfinished command line select. */
-async function recorded(
+async function lookUpCandidates(
   { kind, typed, given, lead }: Extract<Completion, { readonly typed: string }>,
   commands: readonly Command[],
-  around: Surroundings,
+  context: CommandContext,
 ): Promise<readonly Candidate[]> {
-  const { values } = looselyRead(given, commands)
+  const { values } = parseLeniently(given, commands)
   const textOf = (name: string) => {
     const value = values[name]
     return typeof value === 'string' ? value : undefined
   }
   const { openSource } = await import('../source/openSource')
   const { clusterNames, keysFrom } = await import('../completion/recordedValues')
-  const source = await openSource({ server: textOf('server'), token: textOf('token') }, around)
+  const source = await openSource({ server: textOf('server'), token: textOf('token') }, context)
   try {
     const values =
       kind === 'cluster'

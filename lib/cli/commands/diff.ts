@@ -2,14 +2,14 @@ import type { AnswerOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
-import { type KeyName, keyArgument, keyMeant, namespaceOption } from '../objectKey'
-import { question } from '../question'
+import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { queryCommand } from '../question'
 import type { Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
 import { visibleLines } from '../terminal/visibleText'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const diff = question(
+export const diff = queryCommand(
   {
     name: 'diff',
     summary: 'compare the value of a key at two points in time',
@@ -25,38 +25,38 @@ export const diff = question(
     examples: [
       {
         line: 'etcdscope diff deploy/web -n shop --from yesterday',
-        does: 'show how a Deployment changed since yesterday',
+        description: 'show how a Deployment changed since yesterday',
       },
-      { line: 'etcdscope diff deploy/web -n shop --to 12345', does: 'show what revision 12345 changed' },
+      { line: 'etcdscope diff deploy/web -n shop --to 12345', description: 'show what revision 12345 changed' },
     ],
     exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
   async ({ key, from, to, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const meant = await keyMeant(source, name, key, namespace)
-    const until = typedMoment(to, 'to')
-    const moments =
+    const keyName = await resolveKey(source, name, key, namespace)
+    const until = parseRevisionOrTime(to, 'to')
+    const range =
       from === undefined
-        ? await newestVersion(source, { ...meant, cluster: name }, until)
-        : { from: typedMoment(from, 'from'), to: until }
-    const answer = await source.ask('diff', { ...meant, ...moments, cluster: name })
-    const isSame = answer.unified === '' && answer.changes.length === 0
+        ? await latestChangeRange(source, { ...keyName, cluster: name }, until)
+        : { from: parseRevisionOrTime(from, 'from'), to: until }
+    const response = await source.request('diff', { ...keyName, ...range, cluster: name })
+    const isSame = response.unified === '' && response.changes.length === 0
     if (asJson) {
-      await printJson(answer)
+      await printJson(response)
       return isSame ? 0 : 1
     }
-    const unified = more['show-managed-fields'] ? answer.unified : await withoutManagedFields(answer)
-    await terminal.write(painted(visibleLines(unified), terminal.paint))
-    if (answer.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
+    const unified = more['show-managed-fields'] ? response.unified : await withoutManagedFields(response)
+    await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
+    if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return isSame || unified === '' ? 0 : 1
   },
 )
 
 /** Returns the revisions before and after the key's latest change, which may be a deletion. */
-async function newestVersion(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
+async function latestChangeRange(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
-  const { items } = await source.ask('changes', { ...of, ...bound, limit: 2 })
+  const { items } = await source.request('changes', { ...of, ...bound, limit: 2 })
   const [newest, before] = items
   if (newest === undefined)
     throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
@@ -86,7 +86,7 @@ const tones: readonly (readonly [string, Tone])[] = [
   ['+', 'good'],
 ]
 
-function painted(unified: string, paint: Paint): string {
+function colorizeDiff(unified: string, paint: Paint): string {
   const toneOf = (line: string) => tones.find(([start]) => line.startsWith(start))?.[1] ?? null
   return unified.replace(/^.+$/gm, (line) => paint(toneOf(line), line))
 }

@@ -1,9 +1,9 @@
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { asking } from '../question'
+import { sourceCommand } from '../question'
 import { writeDownload } from '../terminal/writeDownload'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const exportKeys = asking(
+export const exportKeys = sourceCommand(
   {
     name: 'export',
     summary: 'export a namespace, application or prefix, for a rollback or as NDJSON',
@@ -12,7 +12,7 @@ export const exportKeys = asking(
       'that apply it. etcdscope never writes to a cluster.',
     arguments: {
       prefix: {
-        shown: 'PREFIX',
+        placeholder: 'PREFIX',
         help: 'key prefix to export (default: all keys)',
         optional: true,
         completes: 'key',
@@ -41,22 +41,22 @@ export const exportKeys = asking(
     examples: [
       {
         line: 'etcdscope export /registry/configmaps/shop/ --at yesterday > configmaps.yaml',
-        does: "export yesterday's ConfigMaps for kubectl replace",
+        description: "export yesterday's ConfigMaps for kubectl replace",
       },
       {
         line: 'etcdscope export -n shop --at 1h > shop.yaml',
-        does: 'export a namespace as it was an hour ago, even if it has been deleted',
+        description: 'export a namespace as it was an hour ago, even if it has been deleted',
       },
       {
         line: 'etcdscope export /apisix/routes/ --at 1h --format txn > routes.txn',
-        does: 'export a rollback of plain keys for etcdctl txn',
+        description: 'export a rollback of plain keys for etcdctl txn',
       },
     ],
   },
   async ({ prefix, key, at, format, namespace, app, owned, cluster }, { source, terminal, abort }) => {
     const { name } = await chosenCluster(source, cluster)
-    const asked = { prefix, key, namespace, app, owned: owned ? ('true' as const) : undefined, format }
-    const pieces = source.download('export', { cluster: name, ...asked, at: typedMoment(at, 'at') })
-    await writeDownload(pieces, terminal, abort.signal)
+    const parameters = { prefix, key, namespace, app, owned: owned ? ('true' as const) : undefined, format }
+    const chunks = source.download('export', { cluster: name, ...parameters, at: parseRevisionOrTime(at, 'at') })
+    await writeDownload(chunks, terminal, abort.signal)
   },
 )

@@ -1,18 +1,18 @@
 import { presetNames } from '../../contract/presets'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { asking } from '../question'
+import { sourceCommand } from '../question'
 import { writeDownload } from '../terminal/writeDownload'
-import { typedTime } from '../typedMoment'
+import { parseTimeOption } from '../typedMoment'
 import { changeFilterOptions } from './changes'
 
-export const exportChanges = asking(
+export const exportChanges = sourceCommand(
   {
     name: 'export-changes',
     summary: 'export matching changes as CSV or NDJSON',
     about:
       'Writes every matching change to standard output, with its author and the old and new values of its fields. ' +
       'The first rows state the filters, gaps and chain head. The last row has the number of changes.',
-    arguments: { prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
+    arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       format: { value: 'FORMAT', choices: ['csv', 'ndjson'], help: 'csv (default) or ndjson' },
       preset: { value: 'NAME', choices: [...presetNames], help: 'rbac, secrets or admission' },
@@ -23,19 +23,22 @@ export const exportChanges = asking(
       ...clusterOption,
     },
     examples: [
-      { line: 'etcdscope export-changes --preset rbac --from 7d > rbac.csv', does: 'export a week of RBAC changes' },
+      {
+        line: 'etcdscope export-changes --preset rbac --from 7d > rbac.csv',
+        description: 'export a week of RBAC changes',
+      },
     ],
   },
-  async (given, { source, terminal, abort }) => {
-    const { prefix, preset, namespace, resource, manager, user, op, search, format } = given
+  async (values, { source, terminal, abort }) => {
+    const { prefix, preset, namespace, resource, manager, user, op, search, format } = values
     const isUnfiltered = [prefix, preset, search].every((filter) => filter === undefined)
-    const pieces = source.download('exportChanges', {
-      cluster: (await chosenCluster(source, given.cluster)).name,
+    const chunks = source.download('exportChanges', {
+      cluster: (await chosenCluster(source, values.cluster)).name,
       ...{ prefix, preset, namespace, resource, manager, user, op, format, q: search },
-      significance: isUnfiltered && !given.all ? 'spec,metadata' : undefined,
-      from: typedTime(given.from, 'from'),
-      to: typedTime(given.to, 'to'),
+      significance: isUnfiltered && !values.all ? 'spec,metadata' : undefined,
+      from: parseTimeOption(values.from, 'from'),
+      to: parseTimeOption(values.to, 'to'),
     })
-    await writeDownload(pieces, terminal, abort.signal)
+    await writeDownload(chunks, terminal, abort.signal)
   },
 )

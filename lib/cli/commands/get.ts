@@ -2,12 +2,12 @@ import type { AnswerOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
-import { keyArgument, keyMeant, namespaceOption } from '../objectKey'
-import { question } from '../question'
+import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { queryCommand } from '../question'
 import { visibleLines } from '../terminal/visibleText'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const get = question(
+export const get = queryCommand(
   {
     name: 'get',
     summary: 'print the current or a past value of a key',
@@ -22,8 +22,11 @@ export const get = question(
       raw: { help: 'write the exact stored bytes to a file or pipe' },
     },
     examples: [
-      { line: 'etcdscope get deploy/web -n shop --at 1h', does: 'print a Deployment as it was an hour ago' },
-      { line: 'etcdscope get /registry/pods/shop/web-1 --raw > web-1.bin', does: 'save the bytes that etcd stored' },
+      { line: 'etcdscope get deploy/web -n shop --at 1h', description: 'print a Deployment as it was an hour ago' },
+      {
+        line: 'etcdscope get /registry/pods/shop/web-1 --raw > web-1.bin',
+        description: 'save the bytes that etcd stored',
+      },
     ],
   },
   async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
@@ -37,18 +40,18 @@ export const get = question(
       )
     }
     const { name } = await chosenCluster(source, cluster)
-    const answer = await source.ask('value', {
-      ...(await keyMeant(source, name, key, namespace)),
+    const response = await source.request('value', {
+      ...(await resolveKey(source, name, key, namespace)),
       cluster: name,
-      at: typedMoment(at, 'at'),
+      at: parseRevisionOrTime(at, 'at'),
       raw: raw ? 'true' : undefined,
     })
-    if (raw) return terminal.write(bytesOf(answer))
-    if (asJson) return printJson(answer)
-    const text = visibleLines(await printed(answer, more['show-managed-fields']))
+    if (raw) return terminal.write(bytesOf(response))
+    if (asJson) return printJson(response)
+    const text = visibleLines(await formatValue(response, more['show-managed-fields']))
     await terminal.write(text === '' || text.endsWith('\n') ? text : `${text}\n`)
-    if (answer.note !== null) terminal.note(answer.note)
-    if (answer.truncated) terminal.note('Only the first 2 MiB are shown.')
+    if (response.note !== null) terminal.note(response.note)
+    if (response.truncated) terminal.note('Only the first 2 MiB are shown.')
   },
 )
 
@@ -60,10 +63,11 @@ function bytesOf({ base64, redacted, truncated }: Value): Uint8Array {
   return Buffer.from(base64 ?? '', 'base64')
 }
 
-async function printed(answer: Value, withManagedFields: boolean): Promise<string> {
-  if (answer.redacted !== null) return (await import('../../query/values/redactedText')).redactedLines(answer.redacted)
+async function formatValue(response: Value, withManagedFields: boolean): Promise<string> {
+  if (response.redacted !== null)
+    return (await import('../../query/values/redactedText')).redactedLines(response.redacted)
   const { printValue } = await import('../../kubernetes/decode/presentValue')
-  const { encoding, object, text, base64, note } = answer
+  const { encoding, object, text, base64, note } = response
   return printValue({
     encoding,
     note,

@@ -2,13 +2,13 @@ import type { Change } from '../../contract'
 import { authorOrManager } from '../../words/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { type KeyName, keyArgument, keyMeant, namespaceOption } from '../objectKey'
+import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import type { Source } from '../source/source'
 import { type Column, Table } from '../terminal/table'
 
-export const history = question(
+export const history = queryCommand(
   {
     name: 'history',
     summary: 'list the versions of a key, newest first',
@@ -21,14 +21,17 @@ export const history = question(
       limit: { ...limitOption, help: 'maximum number of versions (default: 50)' },
     },
     examples: [
-      { line: 'etcdscope history deploy/web -n shop', does: 'show who changed a Deployment and what they changed' },
-      { line: 'etcdscope history /registry/configmaps/shop/web', does: 'look up an object by its etcd key' },
+      {
+        line: 'etcdscope history deploy/web -n shop',
+        description: 'show who changed a Deployment and what they changed',
+      },
+      { line: 'etcdscope history /registry/configmaps/shop/web', description: 'look up an object by its etcd key' },
     ],
   },
   async ({ key, cluster, namespace, all, limit }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const asked = { ...(await keyMeant(source, name, key, namespace)), cluster: name }
-    const { first, items, nextCursor } = await versionsOf(source, asked, Number(limit ?? 50), all || asJson)
+    const parameters = { ...(await resolveKey(source, name, key, namespace)), cluster: name }
+    const { first, items, nextCursor } = await versionsOf(source, parameters, Number(limit ?? 50), all || asJson)
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
     if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because ${key} was not found.`)
@@ -42,18 +45,21 @@ export const history = question(
 )
 
 /** Returns the versions that changed the spec or metadata, or all versions if there are none, as for a Lease. */
-async function versionsOf(source: Source, asked: KeyName & { cluster: string }, count: number, all: boolean) {
-  const newest = (limit: number) => firstItems((page) => source.ask('history', { ...asked, ...page }), limit)
+async function versionsOf(source: Source, parameters: KeyName & { cluster: string }, count: number, all: boolean) {
+  const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)
   const { first } = await newest(1)
   const significance = 'spec,metadata'
-  const meant = await firstItems((page) => source.ask('changes', { ...asked, ...page, significance }), count)
-  return meant.items.length === 0 ? newest(count) : { ...meant, first }
+  const significant = await firstItems(
+    (page) => source.request('changes', { ...parameters, ...page, significance }),
+    count,
+  )
+  return significant.items.length === 0 ? newest(count) : { ...significant, first }
 }
 
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  { head: 'BY', text: authorOrManager, least: 12 },
-  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, least: 20 },
+  { head: 'BY', text: authorOrManager, minWidth: 12 },
+  { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]

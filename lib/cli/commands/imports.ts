@@ -13,17 +13,19 @@ export const importSnapshot = command(
       'the same cluster oldest first. To resume an interrupted import, run the command again.',
     arguments: {
       file: {
-        shown: 'FILE',
+        placeholder: 'FILE',
         help: 'a snapshot (optionally compressed), or the data directory of a stopped member',
         completes: 'file',
       },
     },
     options: importOptions,
-    examples: [{ line: 'etcdscope import-snapshot monday.db --cluster prod-archive', does: 'import an etcd backup' }],
+    examples: [
+      { line: 'etcdscope import-snapshot monday.db --cluster prod-archive', description: 'import an etcd backup' },
+    ],
   },
-  async (wanted) => {
+  async (values) => {
     const { importSnapshotFile } = await import('../../runtime/importCommand')
-    await importSnapshotFile(wanted)
+    await importSnapshotFile(values)
   },
 )
 
@@ -34,7 +36,7 @@ export const importMetrics = command(
     about: 'Adds earlier metrics to a recorded cluster, or creates an archived cluster.',
     arguments: {
       file: {
-        shown: 'FILE',
+        placeholder: 'FILE',
         help:
           'OpenMetrics or Prometheus text, range query JSON, a VictoriaMetrics export, or a saved /metrics ' +
           'response (optionally gzipped)',
@@ -50,13 +52,13 @@ export const importMetrics = command(
     examples: [
       {
         line: 'etcdscope import-metrics etcd.txt.gz --cluster prod',
-        does: 'add metrics from before etcdscope was installed',
+        description: 'add metrics from before etcdscope was installed',
       },
     ],
   },
-  async (wanted) => {
+  async (values) => {
     const { importMetricsFile } = await import('../../runtime/importCommand')
-    await importMetricsFile(wanted)
+    await importMetricsFile(values)
   },
 )
 
@@ -67,7 +69,7 @@ export const importAudit = command(
     about: 'The cluster must already be recorded. Duplicate events are skipped.',
     arguments: {
       file: {
-        shown: 'FILE',
+        placeholder: 'FILE',
         help: 'audit.log, or an export from CloudWatch, Azure Monitor or Google Cloud Logging (optionally gzipped)',
         completes: 'file',
       },
@@ -77,11 +79,14 @@ export const importAudit = command(
       'source-cluster': { value: 'NAME', help: 'the GKE cluster to import, if the export contains several' },
     },
     examples: [
-      { line: 'etcdscope import-audit audit.log.gz --cluster prod', does: 'attribute recorded changes to users' },
+      {
+        line: 'etcdscope import-audit audit.log.gz --cluster prod',
+        description: 'attribute recorded changes to users',
+      },
     ],
   },
-  async (wanted) => {
+  async (values) => {
     const { importAuditFile } = await import('../../runtime/importCommand')
-    await importAuditFile({ ...wanted, sourceCluster: wanted['source-cluster'] })
+    await importAuditFile({ ...values, sourceCluster: values['source-cluster'] })
   },
 )

@@ -2,16 +2,16 @@ import type { KeyItem } from '../../contract'
 import { exactNumber, formatBytes } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import { type Column, Table } from '../terminal/table'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const keys = question(
+export const keys = queryCommand(
   {
     name: 'keys',
     summary: 'list current or past keys under a prefix',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
+      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
@@ -20,18 +20,23 @@ export const keys = question(
       ...clusterOption,
     },
     examples: [
-      { line: 'etcdscope keys /registry/', does: 'show the number and size of keys for each resource' },
+      { line: 'etcdscope keys /registry/', description: 'show the number and size of keys for each resource' },
       {
         line: 'etcdscope keys /registry/secrets/shop/ -R --at yesterday',
-        does: 'list the Secrets that existed yesterday',
+        description: 'list the Secrets that existed yesterday',
       },
     ],
   },
   async ({ prefix, at, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const asked = { cluster: name, prefix, at: typedMoment(at, 'at'), delimiter: recursive ? undefined : '/' }
+    const parameters = {
+      cluster: name,
+      prefix,
+      at: parseRevisionOrTime(at, 'at'),
+      delimiter: recursive ? undefined : '/',
+    }
     const { items, nextCursor, first } = await firstItems(
-      (page) => source.ask('keys', { ...asked, ...page }),
+      (page) => source.request('keys', { ...parameters, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
@@ -45,7 +50,7 @@ const columns: readonly Column<KeyItem>[] = [
   { head: 'KEYS', text: (item) => exactNumber('count' in item ? item.count : 1), align: 'end' },
   { head: 'SIZE', text: ({ valueBytes }) => formatBytes(valueBytes), align: 'end' },
   { head: 'REVISION', text: (item) => ('modRevision' in item ? item.modRevision : ''), align: 'end' },
-  { head: 'KEY', text: nameOf, tone: (item) => ('prefix' in item ? 'name' : null), least: 30, cut: 'start' },
+  { head: 'KEY', text: nameOf, tone: (item) => ('prefix' in item ? 'name' : null), minWidth: 30, cut: 'start' },
 ]
 
 function nameOf(item: KeyItem): string {

@@ -1,6 +1,6 @@
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { endedBySignals } from '../endedBySignals'
+import { runInterruptible } from '../endedBySignals'
 
 export const migrateStore = command(
   {
@@ -16,23 +16,26 @@ export const migrateStore = command(
       to: { value: 'URL', help: 'target database, which must be empty (required)' },
     },
     examples: [
-      { line: 'etcdscope migrate-store --to postgresql://scope@db/scope', does: 'migrate from SQLite to PostgreSQL' },
+      {
+        line: 'etcdscope migrate-store --to postgresql://scope@db/scope',
+        description: 'migrate from SQLite to PostgreSQL',
+      },
       {
         line: 'etcdscope migrate-store --from file:/backup/etcdscope.db --to postgresql://scope@db/new',
-        does: 'restore a backup into PostgreSQL',
+        description: 'restore a backup into PostgreSQL',
       },
     ],
     exitCodes: { 1: 'the copy failed or does not match the source' },
   },
   ({ from, to }, { terminal, env, abort }) =>
-    endedBySignals(abort, async () => {
-      const { migrateRecord } = await import('../migrateRecord')
-      const moved = await migrateRecord({ from, to, env, terminal, signal: abort.signal })
-      for (const { name, changes, head } of moved.clusters) {
+    runInterruptible(abort, async () => {
+      const { migrateDatabase: migrateRecord } = await import('../migrateRecord')
+      const result = await migrateRecord({ from, to, env, terminal, signal: abort.signal })
+      for (const { name, changes, head } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes copied, head hash ${head}\n`)
       }
-      if (moved.keys.length > 0)
-        terminal.note(`Copy ${moved.keys.join(' and ')} to the data directory of the new installation.`)
+      if (result.keys.length > 0)
+        terminal.note(`Copy ${result.keys.join(' and ')} to the data directory of the new installation.`)
       return 0
     }),
 )

@@ -1,15 +1,15 @@
 import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { endedBySignals } from '../endedBySignals'
+import { runInterruptible } from '../endedBySignals'
 import type { Column } from '../terminal/table'
 
 const columns: readonly Column<PurgedResource>[] = [
   { head: 'CLUSTER', text: ({ cluster }) => cluster },
-  { head: 'RESOURCE', text: ({ resource }) => resource ?? '-', least: 16 },
+  { head: 'RESOURCE', text: ({ resource }) => resource ?? '-', minWidth: 16 },
   { head: 'KEYS', text: ({ keys }) => exactNumber(keys), align: 'end' },
   { head: 'CHANGES', text: ({ changes }) => exactNumber(changes), align: 'end' },
-  { head: 'EXAMPLE', text: ({ example }) => Buffer.from(example).toString(), least: 24, cut: 'start' },
+  { head: 'EXAMPLE', text: ({ example }) => Buffer.from(example).toString(), minWidth: 24, cut: 'start' },
 ]
 
 export const purge = command(
@@ -25,17 +25,17 @@ export const purge = command(
       apply: { help: 'change the database' },
     },
     examples: [
-      { line: 'etcdscope purge', does: 'show what would be purged' },
-      { line: 'etcdscope purge --apply', does: 'purge all clusters' },
+      { line: 'etcdscope purge', description: 'show what would be purged' },
+      { line: 'etcdscope purge --apply', description: 'purge all clusters' },
     ],
     exitCodes: { 1: 'the purge failed or is incomplete' },
   },
   ({ cluster, apply }, { terminal, env, abort }) =>
-    endedBySignals(abort, async () => {
+    runInterruptible(abort, async () => {
       const { existingFingerprintKey } = await import('../../runtime/dataFolder')
       const { purgeHistory } = await import('../../runtime/purgeHistory')
       const { readSettings } = await import('../../runtime/readSettings')
-      const { recordFile } = await import('../source/recordFile')
+      const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
       const { Table } = await import('../terminal/table')
       const { settings } = readSettings(env)
       recordFile(settings.databaseUrl)

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { ScopeError } from '../../core/errors'
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { endedBySignals } from '../endedBySignals'
+import { runInterruptible } from '../endedBySignals'
 
 export const restore = command(
   {
@@ -12,30 +12,30 @@ export const restore = command(
     about:
       'Restores into the SQLite or PostgreSQL database in DATABASE_URL. Run this before you start etcdscope on ' +
       'that database. Key files in the backup directory are also restored.',
-    arguments: { file: { shown: 'FILE', help: 'a file created by `etcdscope backup`', completes: 'file' } },
-    examples: [{ line: 'etcdscope restore /backup/etcdscope.db', does: 'restore a backup' }],
+    arguments: { file: { placeholder: 'FILE', help: 'a file created by `etcdscope backup`', completes: 'file' } },
+    examples: [{ line: 'etcdscope restore /backup/etcdscope.db', description: 'restore a backup' }],
     exitCodes: { 1: 'the restore failed or is incomplete' },
   },
   ({ file }, { terminal, env, abort }) =>
-    endedBySignals(abort, async () => {
+    runInterruptible(abort, async () => {
       const from = resolve(file)
       if (!existsSync(from)) throw new ScopeError('NOT_FOUND', `The file ${from} does not exist.`, { subject: 'FILE' })
-      const packed = packedWith(from)
-      if (packed !== null)
-        throw new ScopeError('BAD_REQUEST', `${from} is compressed. Decompress it with ${packed} first.`, {
+      const decompressor = decompressorFor(from)
+      if (decompressor !== null)
+        throw new ScopeError('BAD_REQUEST', `${from} is compressed. Decompress it with ${decompressor} first.`, {
           subject: 'FILE',
         })
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
       const { readSettings } = await import('../../runtime/readSettings')
       const { copyKeys, keyFilesIn } = await import('../backup')
-      const { migrateRecord } = await import('../migrateRecord')
+      const { migrateDatabase: migrateRecord } = await import('../migrateRecord')
       const { databaseUrl, dataDir } = readSettings(env).settings
       // Copy the keys first, because this fails if the directory has the keys of another database.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
       const given = { from: `file:${from}`, to: databaseUrl }
-      const moved = await migrateRecord({ ...given, env, terminal, signal: abort.signal })
-      for (const { name, changes } of moved.clusters) {
+      const result = await migrateRecord({ ...given, env, terminal, signal: abort.signal })
+      for (const { name, changes } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
       }
       return 0
@@ -43,11 +43,11 @@ export const restore = command(
 )
 
 /** Returns the program that decompresses the file, according to its magic number. Returns null for other files. */
-function packedWith(file: string): string | null {
-  const head = Buffer.alloc(4)
+function decompressorFor(file: string): string | null {
+  const magic = Buffer.alloc(4)
   const opened = openSync(file, 'r')
-  readSync(opened, head)
+  readSync(opened, magic)
   closeSync(opened)
-  if (head.readUInt16BE() === 0x1f8b) return 'gunzip'
-  return head.readUInt32LE() === 0xfd2fb528 ? 'unzstd' : null
+  if (magic.readUInt16BE() === 0x1f8b) return 'gunzip'
+  return magic.readUInt32LE() === 0xfd2fb528 ? 'unzstd' : null
 }

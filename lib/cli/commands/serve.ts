@@ -20,8 +20,11 @@ export const serve = command(
       'SIGHUP reloads the configuration file.',
     options: serveOptions,
     examples: [
-      { line: 'etcdscope', does: 'record the cluster in ETCDCTL_ENDPOINTS and print the web UI URL' },
-      { line: 'etcdscope serve --role=web', does: 'serve only the web UI, with the collector running elsewhere' },
+      { line: 'etcdscope', description: 'record the cluster in ETCDCTL_ENDPOINTS and print the web UI URL' },
+      {
+        line: 'etcdscope serve --role=web',
+        description: 'serve only the web UI, with the collector running elsewhere',
+      },
     ],
   },
   async ({ role, dev }) => {

@@ -10,17 +10,17 @@ import { reasonsOf } from '../../words/overviewVerdict'
 import { gravestFirst, heard } from '../../words/severity'
 import type { StatusTone } from '../../words/statusTone'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import { severityTones } from '../severityTones'
 import { type Column, Table } from '../terminal/table'
 import type { Terminal, Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
 
 /** Further alerts are only counted, so that the output fits on one screen. */
-const listedAlerts = 5
+const maxListedAlerts = 5
 
 /** Users who are limited to some namespaces may not list members. */
-function notForYou(error: unknown): { readonly items: readonly Member[] } {
+function emptyIfDenied(error: unknown): { readonly items: readonly Member[] } {
   if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { items: [] }
   throw error
 }
@@ -31,7 +31,7 @@ interface ClusterStatus {
   readonly firing: readonly Alert[]
 }
 
-export const status = question(
+export const status = queryCommand(
   {
     name: 'status',
     summary: 'show cluster health, recording state and firing alerts',
@@ -40,30 +40,30 @@ export const status = question(
       check: { help: 'exit with code 1 if a cluster needs attention' },
     },
     examples: [
-      { line: 'etcdscope status', does: 'show the status of all clusters' },
+      { line: 'etcdscope status', description: 'show the status of all clusters' },
       {
         line: 'etcdscope status --check >/dev/null || echo "etcd needs attention"',
-        does: 'use the exit code in a monitoring script',
+        description: 'use the exit code in a monitoring script',
       },
     ],
     exitCodes: { 1: 'an error occurred or, with --check, a cluster needs attention or a critical alert is firing' },
   },
   async ({ cluster: named, check }, { source, terminal, asJson, printJson }) => {
-    const { items } = await source.ask('clusters', {})
+    const { items } = await source.request('clusters', {})
     const clusters = named === undefined ? items : [await chosenCluster(source, named)]
     const found: ClusterStatus[] = []
     for (const cluster of clusters) {
       const [members, alerts] = [
-        await source.ask('members', { cluster: cluster.name }).catch(notForYou),
-        await source.ask('alerts', { cluster: cluster.name, state: 'firing' }),
+        await source.request('members', { cluster: cluster.name }).catch(emptyIfDenied),
+        await source.request('alerts', { cluster: cluster.name, state: 'firing' }),
       ]
       const firing = heard(alerts.items)
       found.push({ cluster, members: members.items, firing })
     }
     if (asJson) await printJson(found)
     else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
-    else await terminal.write(found.map((one) => screenOf(one, terminal)).join('\n'))
-    return check && !found.every(isWell) ? 1 : 0
+    else await terminal.write(found.map((one) => formatClusterStatus(one, terminal)).join('\n'))
+    return check && !found.every(isHealthy) ? 1 : 0
   },
 )
 
@@ -76,14 +76,14 @@ const tones: Readonly<Record<StatusTone, Tone | null>> = {
   unknown: 'dim',
 }
 
-function isWell({ cluster, firing }: ClusterStatus): boolean {
+function isHealthy({ cluster, firing }: ClusterStatus): boolean {
   if (cluster.state === 'archived') return true
   const alerts = firing.filter(({ severity }) => severity === 'critical')
   return reasonsOf(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
 }
 
 /** Formats the health, details, alerts and members of one cluster. */
-function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Terminal): string {
+function formatClusterStatus({ cluster, members, firing }: ClusterStatus, terminal: Terminal): string {
   const { paint } = terminal
   const nowMs = Date.now()
   const health = clusterHealth(cluster, nowMs)
@@ -91,10 +91,10 @@ function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Termina
     ...clusterProblems(cluster, nowMs)
       .slice(1)
       .map((problem) => ['problem', healthSentence(problem)] as const),
-    ['leader', leaderWords(cluster, nowMs)],
-    ['database', databaseWords(cluster, nowMs)],
+    ['leader', formatLeader(cluster, nowMs)],
+    ['database', formatDatabase(cluster, nowMs)],
     ...(members.length === 0 ? [] : [['backup', backupWords(cluster, nowMs)] as const]),
-    ['record', recordLine(cluster)],
+    ['record', formatHistory(cluster)],
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
@@ -105,8 +105,8 @@ function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Termina
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
     `${paint('strong', cluster.name)}  ${paint(tones[health.tone], visibleText(healthSentence(health)))}\n`,
-    ...lines.map(([name, words]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(words)}\n`),
-    indented(alerts.lines(inOrder.slice(0, listedAlerts)), 12),
+    ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
+    indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
     ...maintenanceProcedures(cluster, members)
       .filter(({ isUrgent }) => isUrgent)
@@ -123,52 +123,52 @@ function indented(lines: string, by: number): string {
   return lines.replace(/^(?=.)/gm, ' '.repeat(by))
 }
 
-function leaderWords({ source, leader, raftTerm }: Cluster, nowMs: number): string {
+function formatLeader({ source, leader, raftTerm }: Cluster, nowMs: number): string {
   if (source === 'apiserver') return 'not visible through an apiserver'
   if (leader === null) return 'unknown'
   const since = leader.since === null ? '' : ` for ${formatSpan(nowMs - Date.parse(leader.since))}`
   return `${leader.name}${since}, term ${raftTerm ?? 'unknown'}`
 }
 
-function databaseWords(cluster: Cluster, nowMs: number): string {
+function formatDatabase(cluster: Cluster, nowMs: number): string {
   const { dbSizeBytes, quotaBytes } = cluster
-  const { words } = quotaWords(cluster, nowMs)
-  if (dbSizeBytes === null) return words
+  const { words: text } = quotaWords(cluster, nowMs)
+  if (dbSizeBytes === null) return text
   const size = formatBytes(dbSizeBytes)
-  return `${quotaBytes === null ? size : `${size} of ${formatBytes(quotaBytes)}`}, ${words}`
+  return `${quotaBytes === null ? size : `${size} of ${formatBytes(quotaBytes)}`}, ${text}`
 }
 
-function recordLine(cluster: Cluster): string {
+function formatHistory(cluster: Cluster): string {
   const { storedRevision, firstTime } = cluster
   const gaps = cluster.gaps.filter(isMissing)
   // The headline or a problem line already shows why recording stopped.
-  const words =
+  const text =
     cluster.state === 'reconnecting' || cluster.state === 'stopped' ? cluster.state : recordWords(cluster, gaps)
-  if (storedRevision === null) return `empty, ${words}`
+  if (storedRevision === null) return `empty, ${text}`
   const since = firstTime === null ? '' : ` since ${formatSecond(Date.parse(firstTime), Date.now())}`
-  return `up to revision ${storedRevision}${since}, ${words}`
+  return `up to revision ${storedRevision}${since}, ${text}`
 }
 
 const alertColumns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: 'SINCE', text: ({ startsAt }) => formatSecond(Date.parse(startsAt), Date.now()) },
-  { head: 'ALERT', text: ({ summary }) => summary, least: 20 },
+  { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
 ]
 
 const healthTones = { healthy: 'good', unhealthy: 'bad', unknown: 'dim' } as const
 
 /** The WHY column appears only if a member has a problem. */
 function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
-  const troubleOf = (member: Member) => (state === 'stopped' ? '' : (member.error ?? member.difference ?? ''))
+  const problemOf = (member: Member) => (state === 'stopped' ? '' : (member.error ?? member.difference ?? ''))
   return [
-    { head: 'MEMBER', text: ({ name, id }) => name || id, least: 10 },
+    { head: 'MEMBER', text: ({ name, id }) => name || id, minWidth: 10 },
     { head: 'ROLE', text: (member) => (leader === null ? 'unknown' : roleOf(member)) },
     { head: 'HEALTH', text: healthOf, tone: (member) => healthTones[healthOf(member)] },
     { head: 'VERSION', text: ({ version }) => version ?? 'unknown' },
     { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
     { head: 'LATENCY', text: ({ latencyMs }) => (latencyMs === null ? 'unknown' : formatDuration(latencyMs)) },
-    ...(members.some((member) => troubleOf(member) !== '')
-      ? [{ head: 'WHY', text: troubleOf, least: 20 } satisfies Column<Member>]
+    ...(members.some((member) => problemOf(member) !== '')
+      ? [{ head: 'WHY', text: problemOf, minWidth: 20 } satisfies Column<Member>]
       : []),
   ]
 }

@@ -2,7 +2,7 @@ import type { AnswerOf, Cluster } from '../../contract'
 import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'
 
@@ -12,7 +12,7 @@ interface Verified {
   readonly etcd: EtcdComparison | null
 }
 
-export const verify = question(
+export const verify = queryCommand(
   {
     name: 'verify',
     summary: 'verify the integrity of the recorded history',
@@ -23,20 +23,20 @@ export const verify = question(
     options: {
       head: {
         value: 'HEX',
-        form: { pattern: /^[0-9a-f]{64}$/i, refusal: 'must be the 64 hex digits printed by an earlier verify' },
+        form: { pattern: /^[0-9a-f]{64}$/i, message: 'must be the 64 hex digits printed by an earlier verify' },
         help: 'check that the chain still contains this previously saved head hash',
       },
     },
-    examples: [{ line: 'etcdscope verify', does: 'verify all clusters and print their head hashes' }],
+    examples: [{ line: 'etcdscope verify', description: 'verify all clusters and print their head hashes' }],
     exitCodes: { 1: 'verification failed or could not be completed' },
   },
   async ({ head }, { source, terminal, asJson, printJson }) => {
     const knownHead = head?.toLowerCase()
     const found: Verified[] = []
-    for (const cluster of (await source.ask('clusters', {})).items) {
+    for (const cluster of (await source.request('clusters', {})).items) {
       const { name } = cluster
       terminal.progress(`Checking ${name} …`)
-      const record = await source.ask('verify', { cluster: name, head: knownHead })
+      const record = await source.request('verify', { cluster: name, head: knownHead })
       const verified = { cluster, record, etcd: await source.compareWithEtcd(name) }
       terminal.progress(null)
       found.push(verified)
@@ -47,7 +47,7 @@ export const verify = question(
             .join(''),
         )
     }
-    const log = await operatorLogProof(source, knownHead)
+    const log = await verifyOperatorLog(source, knownHead)
     const heads = [...found.map(({ record }) => record.chain.holdsHead), log?.holdsHead]
     const isKnown = knownHead === undefined || heads.includes(true)
     if (asJson) await printJson({ clusters: found, changesByPeople: log })
@@ -57,28 +57,28 @@ export const verify = question(
       const broken = `BROKEN: no hash chain contains ${knownHead}. The history up to that hash was rewritten or deleted.`
       await terminal.write(`${broken}\n`)
     }
-    return isKnown && found.every(isSound) && (log?.firstBad ?? null) === null ? 0 : 1
+    return isKnown && found.every(isIntact) && (log?.firstBad ?? null) === null ? 0 : 1
   },
 )
 
-type LogProof = NonNullable<AnswerOf<'operatorLog'>['proof']>
+type LogVerification = NonNullable<AnswerOf<'operatorLog'>['proof']>
 
 /** Returns the verification result of the operator log, or null if the user may not read it. */
-async function operatorLogProof(source: Source, head: string | undefined): Promise<LogProof | null> {
+async function verifyOperatorLog(source: Source, head: string | undefined): Promise<LogVerification | null> {
   try {
-    return (await source.ask('operatorLog', { head, limit: 1 })).proof
+    return (await source.request('operatorLog', { head, limit: 1 })).proof
   } catch (error) {
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
     throw error
   }
 }
 
-function logLines({ entries, head, firstBad }: LogProof): string {
+function logLines({ entries, head, firstBad }: LogVerification): string {
   if (firstBad !== null) return `changes by users: BROKEN at entry ${firstBad.seq}: ${visibleText(firstBad.reason)}\n`
   return entries === 0 ? '' : `changes by users: ${entries} entries, intact, head ${head}\n`
 }
 
-function isSound({ record, etcd }: Verified): boolean {
+function isIntact({ record, etcd }: Verified): boolean {
   return (
     record.firstBad === null &&
     (record.audit?.firstBad ?? null) === null &&

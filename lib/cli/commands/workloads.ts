@@ -2,14 +2,14 @@ import type { WorkloadHealth, WorkloadItem } from '../../contract'
 import { workloadWords } from '../../words/clusterWords'
 import { formatSpan } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { objectWords } from '../objectKey'
+import { formatObject } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
-import { question } from '../question'
+import { queryCommand } from '../question'
 import { type Column, Table } from '../terminal/table'
 import type { Tone } from '../terminal/terminal'
-import { typedMoment } from '../typedMoment'
+import { parseRevisionOrTime } from '../typedMoment'
 
-export const workloads = question(
+export const workloads = queryCommand(
   {
     name: 'workloads',
     summary: 'list desired and actual workload state, problems first',
@@ -29,19 +29,19 @@ export const workloads = question(
     examples: [
       {
         line: 'etcdscope workloads --health Degraded,Progressing',
-        does: 'list workloads that have not reached their desired state',
+        description: 'list workloads that have not reached their desired state',
       },
       {
         line: 'etcdscope workloads -n shop --at 14:00',
-        does: 'show the workloads in a namespace as they were at 14:00',
+        description: 'show the workloads in a namespace as they were at 14:00',
       },
     ],
   },
   async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const filter = { cluster: name, at: typedMoment(at, 'at'), namespace, kind, health, status, q: search }
+    const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
-      (page) => source.ask('workloads', { ...filter, ...page }),
+      (page) => source.request('workloads', { ...filter, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
@@ -62,19 +62,19 @@ const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
 /** The SINCE column is relative to the requested time `atMs`. */
 function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
   return [
-    { head: 'WORKLOAD', text: objectWords, least: 24, cut: 'start' },
+    { head: 'WORKLOAD', text: formatObject, minWidth: 24, cut: 'start' },
     { head: 'HEALTH', text: ({ health }) => health, tone: ({ health }) => tones[health] },
-    { head: 'READY', text: readyWords },
+    { head: 'READY', text: formatReady },
     { head: 'SINCE', text: ({ healthSince }) => formatSpan(Math.max(0, atMs - Date.parse(healthSince))) },
-    { head: 'WHY', text: whyWords, least: 20 },
+    { head: 'WHY', text: formatReasons, minWidth: 20 },
   ]
 }
 
-function readyWords({ ready, available, desired }: WorkloadItem): string {
+function formatReady({ ready, available, desired }: WorkloadItem): string {
   return desired === null ? '' : `${ready ?? available ?? '?'}/${desired}`
 }
 
-function whyWords({ healthMessage, healthReason, insights }: WorkloadItem): string {
+function formatReasons({ healthMessage, healthReason, insights }: WorkloadItem): string {
   const parts = [healthMessage ?? healthReason, ...insights.map(({ message }) => message)]
   return [...new Set(parts)].filter((part) => part !== null).join('; ')
 }

@@ -1,4 +1,4 @@
-import type { Command, Completed, OptionSpec } from '../command'
+import type { Command, CompletionKind, OptionSpec } from '../command'
 import { commandAt } from '../readCall'
 
 /** A possible value at the cursor. */
@@ -13,7 +13,7 @@ export interface Candidate {
  */
 export type Completion =
   | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
-  | { readonly kind: Completed; readonly typed: string; readonly given: readonly string[]; readonly lead: string }
+  | { readonly kind: CompletionKind; readonly typed: string; readonly given: readonly string[]; readonly lead: string }
 
 /** Completes a command line that begins with the program name and ends at the cursor. */
 export function complete(line: string, commands: readonly Command[]): Completion {
@@ -31,21 +31,21 @@ export function complete(line: string, commands: readonly Command[]): Completion
   if (option?.value !== undefined) return valuesOf(option, { typed: value, lead, given: before })
   if (typed.startsWith('-')) {
     const rows = Object.entries({ ...options, help: { help: 'show help for the command' } })
-    return wordsFrom(
+    return matchingCandidates(
       typed,
       rows.map(([name, { help }]) => ({ value: `--${name}`, means: help })),
     )
   }
   if (spec === undefined) {
     const shown = commands.filter(({ spec: { hidden } }) => hidden !== true)
-    return wordsFrom(
+    return matchingCandidates(
       typed,
       shown.map(({ spec: { name, summary } }) => ({ value: name, means: summary })),
     )
   }
   const position = before.slice(at + 1).filter((word, i, rest) => isArgument(word, rest[i - 1], options)).length
   const argument = Object.values(spec.arguments ?? {})[position]
-  return argument === undefined ? wordsFrom(typed, []) : valuesOf(argument, { typed, lead: '', given: before })
+  return argument === undefined ? matchingCandidates(typed, []) : valuesOf(argument, { typed, lead: '', given: before })
 }
 
 function isArgument(word: string, last: string | undefined, options: Readonly<Record<string, OptionSpec>>): boolean {
@@ -60,14 +60,14 @@ function optionNamed(word: string, options: Readonly<Record<string, OptionSpec>>
 }
 
 function valuesOf(
-  of: { readonly choices?: readonly string[]; readonly completes?: Completed },
+  of: { readonly choices?: readonly string[]; readonly completes?: CompletionKind },
   at: { readonly typed: string; readonly lead: string; readonly given: readonly string[] },
 ): Completion {
   if (of.completes !== undefined) return { kind: of.completes, ...at }
   const words = (of.choices ?? []).map((value) => ({ value: `${at.lead}${value}` }))
-  return wordsFrom(`${at.lead}${at.typed}`, words)
+  return matchingCandidates(`${at.lead}${at.typed}`, words)
 }
 
-function wordsFrom(typed: string, candidates: readonly Candidate[]): Completion {
+function matchingCandidates(typed: string, candidates: readonly Candidate[]): Completion {
   return { kind: 'words', candidates: candidates.filter(({ value }) => value.startsWith(typed)) }
 }

@@ -7,7 +7,7 @@ import type { Source } from '../source/source'
 const candidateLimit = 200
 
 export async function clusterNames(source: Source): Promise<string[]> {
-  return (await source.ask('clusters', {})).items.map(({ name }) => name)
+  return (await source.request('clusters', {})).items.map(({ name }) => name)
 }
 
 /** Completes a key up to the next slash. For `deploy/…`, it completes namespaces and object names. */
@@ -17,27 +17,28 @@ export async function keysFrom(
   { cluster: named, namespace }: { readonly cluster: string | undefined; readonly namespace: string | undefined },
 ): Promise<string[]> {
   const cluster = (await chosenCluster(source, named)).name
-  const ask = (prefix: string) => source.ask('keys', { cluster, prefix, delimiter: '/', limit: candidateLimit })
-  const found = (await ask(typed)).items.map(keyWords)
+  const listKeys = (prefix: string) =>
+    source.request('keys', { cluster, prefix, delimiter: '/', limit: candidateLimit })
+  const found = (await listKeys(typed)).items.map(keyText)
   const [resource = '', ...rest] = typed.split('/')
   if (found.length > 0 || resource === '' || rest.length === 0 || rest.length > 2) return found
 
-  const [example] = (await source.ask('changes', { cluster, resource, limit: 1 })).items
-  const folder = example === undefined ? null : folderOf(example)
-  if (folder === null) return []
+  const [example] = (await source.request('changes', { cluster, resource, limit: 1 })).items
+  const resourcePrefix = example === undefined ? null : resourcePrefixOf(example)
+  if (resourcePrefix === null) return []
   const within = namespace === undefined || rest.length === 2 ? '' : `${namespace}/`
-  const prefix = `${folder}${within}`
-  const objects = (await ask(`${prefix}${rest.join('/')}`)).items.map(keyWords)
+  const prefix = `${resourcePrefix}${within}`
+  const objects = (await listKeys(`${prefix}${rest.join('/')}`)).items.map(keyText)
   return objects.map((key) => `${resource}/${key.slice(prefix.length)}`)
 }
 
 /** Returns the key prefix of the object's kind, which is its key without namespace and name. */
-function folderOf({ key, namespace, name }: Change): string | null {
+function resourcePrefixOf({ key, namespace, name }: Change): string | null {
   const tail = namespace === null ? `${name}` : `${namespace}/${name}`
   return key?.endsWith(`/${tail}`) ? key.slice(0, -tail.length) : null
 }
 
-function keyWords(item: AnswerOf<'keys'>['items'][number]): string {
+function keyText(item: AnswerOf<'keys'>['items'][number]): string {
   if ('prefix' in item) return item.prefix
   const name = keyNameOf(item)
   return 'key' in name ? name.key : ''

@@ -1,22 +1,22 @@
 import { readText } from '../../config/environment'
 import { ScopeError } from '../../core/errors'
 import { readSettings } from '../../runtime/readSettings'
-import type { Surroundings } from '../command'
+import type { CommandContext } from '../command'
 import { version } from '../version'
 import type { Source } from './source'
 
-interface Asked {
+interface SourceFlags {
   readonly server: string | undefined
   readonly token: string | undefined
 }
 
 /** Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database. */
-export async function openSource({ server, token }: Asked, { env, abort }: Surroundings): Promise<Source> {
+export async function openSource({ server, token }: SourceFlags, { env, abort }: CommandContext): Promise<Source> {
   const { settings, env: withFile } = readSettings(env)
   const url = server ?? readText(withFile, 'ETCDSCOPE_URL')
   const { signal } = abort
   if (url === null) {
-    const { openRecordSource } = await import('./recordSource')
+    const { openDatabaseSource: openRecordSource } = await import('./recordSource')
     return openRecordSource({ settings, version: version(), signal })
   }
   const { openServerSource } = await import('./serverSource')
@@ -24,8 +24,8 @@ export async function openSource({ server, token }: Asked, { env, abort }: Surro
 }
 
 /** Accepts `localhost:4380` as well as `https://etcdscope.example/`. */
-function baseUrlOf(typed: string): string {
-  const url = /^https?:\/\//i.test(typed) ? typed : `http://${typed}`
+function baseUrlOf(input: string): string {
+  const url = /^https?:\/\//i.test(input) ? input : `http://${input}`
   if (URL.canParse(url) && new URL(url).search === '') return url.replace(/\/+$/, '')
   throw new ScopeError('BAD_REQUEST', '--server must be a URL such as http://localhost:4380.', {
     subject: '--server',

@@ -1,9 +1,9 @@
 import type { z } from 'zod'
 import { endpoints, type InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import type { Asked, Download, Parameters } from './source'
+import type { Download, Parameters, QueryEndpoint } from './source'
 
-type Checkable = Asked | Download
+type Checkable = QueryEndpoint | Download
 
 /**
  * Validates parameters with the API schema before a request, so that errors are the same for both kinds of source.

@@ -26,11 +26,11 @@ import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
 import { openReader, upgradeRecord } from '../../store'
 import { checkedInput } from './parameters'
-import { recordFile } from './recordFile'
-import type { Asked, Download, Movement, Source } from './source'
+import { requireExistingDatabase } from './recordFile'
+import type { ChangeNotification, Download, QueryEndpoint, Source } from './source'
 
 /** The query of each endpoint. The routes in app/api call the same functions. */
-const answers: { readonly [N in Asked]: (scope: Scope, input: InputOf<N>) => Promise<AnswerOf<N>> } = {
+const queries: { readonly [N in QueryEndpoint]: (scope: Scope, input: InputOf<N>) => Promise<AnswerOf<N>> } = {
   clusters: listClusters,
   members,
   changes: (scope, input) => withEitherSlash(scope, input, changes),
@@ -53,32 +53,32 @@ const downloads: { readonly [N in Download]: (scope: Scope, input: InputOf<N>) =
 }
 
 /** Short enough for `--follow` to appear immediate. */
-const lookEveryMs = 100
+const pollIntervalMs = 100
 
 /** A source that reads the database directly, with or without a running server. */
-export async function openRecordSource(options: {
+export async function openDatabaseSource(options: {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters' | 'dataDir' | 'fingerprintKey'>
   readonly version: string
   readonly signal: AbortSignal
 }): Promise<Source> {
   const { settings, version, signal } = options
   const { databaseUrl } = settings
-  recordFile(databaseUrl)
+  requireExistingDatabase(databaseUrl)
   await upgradeRecord({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl, waitMs: 0 })
-  const hub = new LiveHub(reader, { pollMs: lookEveryMs })
+  const hub = new LiveHub(reader, { pollMs: pollIntervalMs })
   const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))
   const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
   return {
-    async ask(name, parameters) {
+    async request(name, parameters) {
       // Stop paging after the command was aborted.
       signal.throwIfAborted()
-      return answers[name](scope(), checkedInput(name, parameters))
+      return queries[name](scope(), checkedInput(name, parameters))
     },
     async *download(name, parameters) {
       yield* (await downloads[name](scope(), checkedInput(name, parameters))).pieces
     },
-    movements: (cluster, until) => movementsOf(hub, cluster, until),
+    notifications: (cluster, until) => notificationsOf(hub, cluster, until),
     async compareWithEtcd(cluster) {
       const ofCluster = settings.clusters.filter(({ name }) => name === cluster)
       if (ofCluster.length === 0) return null
@@ -97,7 +97,11 @@ export async function openRecordSource(options: {
   }
 }
 
-async function* movementsOf(hub: LiveHub, cluster: string, signal: AbortSignal): AsyncGenerator<Movement | null> {
+async function* notificationsOf(
+  hub: LiveHub,
+  cluster: string,
+  signal: AbortSignal,
+): AsyncGenerator<ChangeNotification | null> {
   // Subscribe in a loop, because the hub drops a subscriber that stops reading, such as one behind a paused pager.
   while (!signal.aborted) {
     const subscription = await hub.subscribe({ cluster, isVisible: () => true, lastEventId: null })

@@ -6,7 +6,7 @@ import { systemClock } from '../../core/clock'
 import { type ErrorCode, errorCodes, isTransient, ScopeError } from '../../core/errors'
 import { parseExactJson } from '../../core/exactJson'
 import { checkedInput } from './parameters'
-import type { Asked, Download, Movement, Parameters, Source } from './source'
+import type { ChangeNotification, Download, Parameters, QueryEndpoint, Source } from './source'
 
 interface Server {
   /** The base URL without a trailing slash, such as `https://etcdscope.example`. It may have a path. */
@@ -18,18 +18,18 @@ interface Server {
 /** A source that queries a running etcdscope through its HTTP API. */
 export function openServerSource(server: Server): Source {
   return {
-    async ask<N extends Asked>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>> {
+    async request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>> {
       checkedInput(name, parameters)
-      const response = await get(server, addressOf(name, parameters), 'application/json', server.signal)
+      const response = await get(server, requestPath(name, parameters), 'application/json', server.signal)
       const schema: z.ZodType = endpoints[name].answer
-      const answer = schema.safeParse(
+      const parsed = schema.safeParse(
         await response
           .text()
           .then(parseExactJson)
           .catch(() => null),
       )
       // The cast is safe because ResponseOf is inferred from the same schema.
-      if (answer.success) return answer.data as AnswerOf<N>
+      if (parsed.success) return parsed.data as AnswerOf<N>
       throw new ScopeError(
         'UNSUPPORTED',
         `${server.url} returned an unexpected response. Use the same etcdscope version as the server.`,
@@ -37,16 +37,16 @@ export function openServerSource(server: Server): Source {
     },
     async *download(name, parameters) {
       checkedInput(name, parameters)
-      const response = await get(server, addressOf(name, parameters), '*/*', server.signal)
+      const response = await get(server, requestPath(name, parameters), '*/*', server.signal)
       if (response.body !== null) yield* response.body
     },
-    movements: (cluster, signal) => movementsOf(server, cluster, signal),
+    notifications: (cluster, signal) => notificationsOf(server, cluster, signal),
     compareWithEtcd: async () => null,
     close: async () => {},
   }
 }
 
-function addressOf<N extends Asked | Download | 'stream'>(name: N, parameters: Parameters<N>): string {
+function requestPath<N extends QueryEndpoint | Download | 'stream'>(name: N, parameters: Parameters<N>): string {
   const query = new URLSearchParams()
   let path: string = endpoints[name].path
   for (const [key, value] of Object.entries(parameters)) {
@@ -58,7 +58,7 @@ function addressOf<N extends Asked | Download | 'stream'>(name: N, parameters: P
 }
 
 /** The maximum attempts and `Retry-After` delay. Paging through a long list can be rate limited. */
-const patience = { times: 10, seconds: 30 }
+const retryLimits = { times: 10, seconds: 30 }
 
 /** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */
 async function get({ url, token }: Server, path: string, accept: string, signal: AbortSignal): Promise<Response> {
@@ -71,18 +71,18 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
     })
     if (response.ok) return response
     const seconds = Number(response.headers.get('retry-after') ?? Number.NaN)
-    if (!(seconds <= patience.seconds) || times === patience.times) break
+    if (!(seconds <= retryLimits.seconds) || times === retryLimits.times) break
     await response.body?.cancel()
     await systemClock.sleep(seconds * 1000, signal)
   }
-  const told = problem.safeParse(await response.json().catch(() => null))
-  if (!told.success) {
+  const parsedProblem = problem.safeParse(await response.json().catch(() => null))
+  if (!parsedProblem.success) {
     throw new ScopeError(
       'UNREACHABLE',
       `${url} returned HTTP ${response.status}, and the response is not from etcdscope.`,
     )
   }
-  const { code, detail, parameter, nearest } = told.data
+  const { code, detail, parameter, nearest } = parsedProblem.data
   if (response.status === 401 && token === null) {
     throw new ScopeError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
   }
@@ -106,11 +106,15 @@ function reasonOf(error: unknown): string {
   return cause === null ? '' : `: ${cause.message}`
 }
 
-async function* movementsOf(server: Server, cluster: string, signal: AbortSignal): AsyncGenerator<Movement | null> {
+async function* notificationsOf(
+  server: Server,
+  cluster: string,
+  signal: AbortSignal,
+): AsyncGenerator<ChangeNotification | null> {
   const backoff = createBackoff({ firstMs: 250, limitMs: 5_000 })
   while (!signal.aborted) {
     try {
-      const response = await get(server, addressOf('stream', { cluster }), 'text/event-stream', signal)
+      const response = await get(server, requestPath('stream', { cluster }), 'text/event-stream', signal)
       backoff.reset()
       yield null
       const events = response.body?.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream())

@@ -1,7 +1,7 @@
 import type { AnswerOf, ChangedFrame, EndpointName, InputOf } from '../../contract'
 
 /** The API endpoints that commands can query. */
-export const askedEndpoints = [
+export const queryEndpoints = [
   'clusters',
   'members',
   'changes',
@@ -17,7 +17,7 @@ export const askedEndpoints = [
   'verify',
   'operatorLog',
 ] as const satisfies readonly EndpointName[]
-export type Asked = (typeof askedEndpoints)[number]
+export type QueryEndpoint = (typeof queryEndpoints)[number]
 
 export type Download = 'export' | 'exportChanges'
 
@@ -27,7 +27,7 @@ export type Parameters<N extends EndpointName> = {
 }
 
 /** Signals that something in a cluster changed. The command must query to find out what. */
-export type Movement = Pick<ChangedFrame, 'topic' | 'cursor'>
+export type ChangeNotification = Pick<ChangedFrame, 'topic' | 'cursor'>
 
 /** `failure` means that etcd could not be queried. It does not imply a problem with the recorded history. */
 export type EtcdComparison =
@@ -43,14 +43,14 @@ export type EtcdComparison =
  * commands do not distinguish them.
  */
 export interface Source {
-  ask<N extends Asked>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>>
+  request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>>
   /** Streams the same file that the web UI downloads. */
   download<N extends Download>(name: N, parameters: Parameters<N>): AsyncIterable<string | Uint8Array>
   /**
    * Yields the cluster's change notifications and reconnects automatically. It yields null at the start and after each
    * reconnection, because anything may have changed before.
    */
-  movements(cluster: string, signal: AbortSignal): AsyncIterable<Movement | null>
+  notifications(cluster: string, signal: AbortSignal): AsyncIterable<ChangeNotification | null>
   /** Compares the latest recorded state with etcd. Returns null if this process has no settings for the cluster. */
   compareWithEtcd(cluster: string): Promise<EtcdComparison | null>
   close(): Promise<void>

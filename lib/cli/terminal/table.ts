@@ -9,17 +9,17 @@ export interface Column<Row> {
   readonly tone?: (row: Row) => Tone | null
   readonly align?: 'end'
   /** The width to which the column may be truncated on a narrow screen. Without it, the column is never truncated. */
-  readonly least?: number
+  readonly minWidth?: number
   /** Truncates the start instead of the end, because keys differ at their end. */
   readonly cut?: 'start'
   /** Hides the column on screens narrower than 100 characters, to leave space for the others. */
   readonly wideOnly?: boolean
 }
 
-const between = '  '
-const wideFrom = 100
+const columnGap = '  '
+const minWideColumns = 100
 /** The maximum width to which a column is padded in a file or a pipe. */
-const padding = 50
+const maxPaddedWidth = 50
 
 /**
  * Prints one line per row. Cells are truncated only on a screen. Column widths are remembered between calls, so that
@@ -29,10 +29,10 @@ export class Table<Row> {
   readonly #columns: readonly Column<Row>[]
   readonly #terminal: Pick<Terminal, 'columns' | 'paint'>
   readonly #widest: number[]
-  #isHeaded = false
+  #hasPrintedHeader = false
 
   constructor(columns: readonly Column<Row>[], terminal: Pick<Terminal, 'columns' | 'paint'>) {
-    const isWide = terminal.columns === null || terminal.columns >= wideFrom
+    const isWide = terminal.columns === null || terminal.columns >= minWideColumns
     this.#columns = columns.filter(({ wideOnly }) => isWide || wideOnly !== true)
     this.#terminal = terminal
     this.#widest = this.#columns.map(({ head }) => stringWidth(head))
@@ -47,9 +47,9 @@ export class Table<Row> {
         this.#widest[i] = Math.max(this.#widest[i] ?? 0, stringWidth(text))
       })
     }
-    const widths = fitted(this.#widest, this.#columns, this.#terminal.columns)
+    const widths = fitWidths(this.#widest, this.#columns, this.#terminal.columns)
     const lines = rows.map((row, r) => this.#line(cells[r] ?? [], widths, (column) => column.tone?.(row) ?? null))
-    if (!this.#isHeaded)
+    if (!this.#hasPrintedHeader)
       lines.unshift(
         this.#line(
           this.#columns.map(({ head }) => head),
@@ -57,7 +57,7 @@ export class Table<Row> {
           () => 'dim',
         ),
       )
-    this.#isHeaded = true
+    this.#hasPrintedHeader = true
     return `${lines.join('\n')}\n`
   }
 
@@ -67,26 +67,26 @@ export class Table<Row> {
       .map((column, i) => {
         const isCut = this.#terminal.columns !== null
         const text = isCut ? cutTo(cells[i] ?? '', widths[i] ?? 0, column.cut) : (cells[i] ?? '')
-        const blanks = ' '.repeat(Math.max(0, (widths[i] ?? 0) - stringWidth(text)))
+        const spaces = ' '.repeat(Math.max(0, (widths[i] ?? 0) - stringWidth(text)))
         const painted = this.#terminal.paint(toneOf(column), text)
-        if (column.align === 'end') return blanks + painted
-        return i === last ? painted : painted + blanks
+        if (column.align === 'end') return spaces + painted
+        return i === last ? painted : painted + spaces
       })
-      .join(between)
+      .join(columnGap)
   }
 }
 
 /** Shrinks the truncatable columns to fit the screen, always starting with the one that has the most spare width. */
-function fitted<Row>(widest: readonly number[], columns: readonly Column<Row>[], screen: number | null): number[] {
+function fitWidths<Row>(widest: readonly number[], columns: readonly Column<Row>[], screen: number | null): number[] {
   // In a file, one long name overflows its column instead of widening every line.
-  if (screen === null) return widest.map((width) => Math.min(width, padding))
+  if (screen === null) return widest.map((width) => Math.min(width, maxPaddedWidth))
   const widths = [...widest]
-  const total = () => widths.reduce((sum, width) => sum + width, between.length * (widths.length - 1))
+  const total = () => widths.reduce((sum, width) => sum + width, columnGap.length * (widths.length - 1))
   for (let excess = total() - screen; excess > 0; excess--) {
-    const spare = widths.map((width, i) => width - Math.max(columns[i]?.least ?? width, 1))
-    const most = Math.max(...spare)
-    if (most <= 0) return widths
-    const at = spare.indexOf(most)
+    const spare = widths.map((width, i) => width - Math.max(columns[i]?.minWidth ?? width, 1))
+    const maxSpare = Math.max(...spare)
+    if (maxSpare <= 0) return widths
+    const at = spare.indexOf(maxSpare)
     widths[at] = (widths[at] ?? 0) - 1
   }
   return widths

@@ -4,22 +4,22 @@ import { stringifyExactJson } from '../../core/exactJson'
  * Keys and values are untrusted. On a terminal, control characters can move the cursor, rename the window or hide text.
  * They are therefore escaped, along with the characters that change the writing direction.
  */
-const unseen = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
-const unseenInLines = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
+const controlCharacters = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
+const controlsExceptLayout = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
 /** Escapes text for a single line or table cell. */
 export function visibleText(text: string): string {
-  return text.replace(unseen, escapeOf)
+  return text.replace(controlCharacters, escapeOf)
 }
 
 /** Escapes multi-line text. It keeps line breaks and tabs. */
 export function visibleLines(text: string): string {
-  return text.replaceAll('\r\n', '\n').replace(unseenInLines, escapeOf)
+  return text.replaceAll('\r\n', '\n').replace(controlsExceptLayout, escapeOf)
 }
 
 /** Returns valid JSON that is safe to print. `JSON.stringify` leaves many control characters unescaped. */
 export function visibleJson(value: unknown, indent?: number): string {
-  return stringifyExactJson(value, indent).replace(unseenInLines, (character) => unicodeEscape(character))
+  return stringifyExactJson(value, indent).replace(controlsExceptLayout, (character) => unicodeEscape(character))
 }
 
 const short: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }

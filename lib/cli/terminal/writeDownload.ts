@@ -6,20 +6,20 @@ const progressEveryMs = 250
 
 /** Writes an export to standard output: unchanged and with progress to a file, or with control characters escaped to a screen. */
 export async function writeDownload(
-  pieces: AsyncIterable<string | Uint8Array>,
+  chunks: AsyncIterable<string | Uint8Array>,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<void> {
   const decoder = new TextDecoder()
   let [bytes, shownMs] = [0, performance.now()]
-  for await (const piece of pieces) {
+  for await (const chunk of chunks) {
     if (signal.aborted) break
     if (terminal.columns !== null) {
-      await terminal.write(visibleLines(typeof piece === 'string' ? piece : decoder.decode(piece, { stream: true })))
+      await terminal.write(visibleLines(typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true })))
       continue
     }
-    await terminal.write(piece)
-    bytes += Buffer.byteLength(piece)
+    await terminal.write(chunk)
+    bytes += Buffer.byteLength(chunk)
     if (performance.now() - shownMs < progressEveryMs) continue
     terminal.progress(`${formatBytes(bytes)} written`)
     // Reading a local database never yields, which would keep Ctrl+C from being handled.

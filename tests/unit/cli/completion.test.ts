@@ -34,23 +34,23 @@ describe('__complete', () => {
 })
 
 /** Each shell loads its script and completes a line. A stub `etcdscope` function prints these candidates. */
-const answers = String.raw`'/registry/clusterroles/system:node\tmeaning\n/registry/clusterroles/system:x\n'`
+const stubOutput = String.raw`'/registry/clusterroles/system:node\tmeaning\n/registry/clusterroles/system:x\n'`
 const shells = {
   bash: [
-    `etcdscope() { printf ${answers}; }; ${scripts.bash}
+    `etcdscope() { printf ${stubOutput}; }; ${scripts.bash}
      COMP_LINE='etcdscope get /registry/clusterroles/system:n' COMP_POINT=46 COMP_WORDS=(etcdscope)
      _etcdscope; printf '%s\\n' "\${COMPREPLY[@]}"`,
     // bash itself keeps the text before the colon.
     'node\nx\n',
   ],
   fish: [
-    `function etcdscope; printf ${answers}; end; ${scripts.fish}
+    `function etcdscope; printf ${stubOutput}; end; ${scripts.fish}
      complete -C 'etcdscope get /registry/clusterroles/system:n'`,
     '/registry/clusterroles/system:node\tmeaning\n',
   ],
   zsh: [
     `compdef() { }; ${scripts.zsh}
-     etcdscope() { printf ${answers}; }; compadd() { print -l -- $values }
+     etcdscope() { printf ${stubOutput}; }; compadd() { print -l -- $values }
      words=(etcdscope get /registry/clusterroles/system:n) CURRENT=3; _etcdscope`,
     '/registry/clusterroles/system:node\n/registry/clusterroles/system:x\n',
   ],

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { followChanges } from '@/lib/cli/followChanges'
-import { openRecordSource } from '@/lib/cli/source/recordSource'
+import { openDatabaseSource } from '@/lib/cli/source/recordSource'
 import type { Source } from '@/lib/cli/source/source'
 import { ScopeError } from '@/lib/core/errors'
 import { seededRandom } from '../../support/seededRandom'
@@ -10,16 +10,16 @@ import { change, testRecord } from '../store/recordFixture'
 function unreliable(source: Source, random: () => number): Source {
   return {
     ...source,
-    ask(name, parameters) {
+    request(name, parameters) {
       if (random() < 0.3) return Promise.reject(new ScopeError('UNREACHABLE', 'away'))
-      return source.ask(name, parameters)
+      return source.request(name, parameters)
     },
-    async *movements(cluster, signal) {
+    async *notifications(cluster, signal) {
       while (!signal.aborted) {
         const connection = new AbortController()
         signal.addEventListener('abort', () => connection.abort(), { once: true })
-        for await (const movement of source.movements(cluster, connection.signal)) {
-          yield movement
+        for await (const notification of source.notifications(cluster, connection.signal)) {
+          yield notification
           if (random() < 0.3) break
         }
       }
@@ -41,13 +41,13 @@ it('yields each change once and in order across disconnections, errors and a clu
   await write(1, 5)
 
   const abort = new AbortController()
-  const source = await openRecordSource({
+  const source = await openDatabaseSource({
     settings: { databaseUrl, clusters: [], dataDir: '', fingerprintKey: Buffer.alloc(32) },
     version: 'test',
     signal: abort.signal,
   })
   onTestFinished(() => source.close())
-  const [found] = (await source.ask('clusters', {})).items
+  const [found] = (await source.request('clusters', {})).items
   if (found === undefined) throw new Error('the record has no cluster')
   const seen: string[] = []
   const following = (async () => {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import type { CommandSpec, OptionSpec } from '@/lib/cli/command'
 import { commands } from '@/lib/cli/commands'
-import { exitCodeWords } from '@/lib/cli/exitCodes'
-import { optionWords } from '@/lib/cli/help'
+import { exitCodeDescriptions } from '@/lib/cli/exitCodes'
+import { formatOption } from '@/lib/cli/help'
 import { formatOptions, sourceOptions } from '@/lib/cli/question'
 import { usageOf } from '@/lib/cli/readCall'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
@@ -10,14 +10,14 @@ import { code, generatedNotice, markdownTable } from '../../support/referencePag
 const specs = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)
 const commonOptions: Record<string, OptionSpec> = { ...sourceOptions, ...formatOptions }
 
-const optionRow = ([name, option]: [string, OptionSpec]) => [code(optionWords(name, option).trim()), option.help]
+const optionRow = ([name, option]: [string, OptionSpec]) => [code(formatOption(name, option).trim()), option.help]
 const isCommon = ([name, option]: [string, OptionSpec]) => commonOptions[name] === option
 
 function sectionOf(spec: CommandSpec): string {
   const { name, summary, about = '', examples } = spec
   const options = Object.entries(spec.options ?? {})
   const rows = [
-    ...Object.values(spec.arguments ?? {}).map(({ shown, help }) => [code(shown), help]),
+    ...Object.values(spec.arguments ?? {}).map(({ placeholder: shown, help }) => [code(shown), help]),
     ...options.filter((option) => !isCommon(option)).map(optionRow),
   ]
   const common = options.filter(isCommon).map(([option]) => code(`--${option}`))
@@ -27,7 +27,7 @@ function sectionOf(spec: CommandSpec): string {
     `${summary.charAt(0).toUpperCase()}${summary.slice(1)}. ${about}`.trim(),
     rows.length > 0 && markdownTable(['Argument or option', 'Description'], rows),
     common.length > 0 && `[Common options](#common-options): ${common.join(', ')}.`,
-    ['```sh', ...examples.flatMap(({ line, does }) => [`# ${does}`, line]), '```'].join('\n'),
+    ['```sh', ...examples.flatMap(({ line, description: does }) => [`# ${does}`, line]), '```'].join('\n'),
   ]
     .filter(Boolean)
     .join('\n\n')
@@ -39,7 +39,7 @@ const exitCodeRows = (command: string, codes: CommandSpec['exitCodes'] = {}) =>
 it('docs/reference/cli.md matches the command definitions', async () => {
   const index = specs.map(({ name, summary }) => [`[${code(name)}](#${name})`, summary])
   const exitCodes = [
-    ...exitCodeRows('Default', exitCodeWords),
+    ...exitCodeRows('Default', exitCodeDescriptions),
     ...specs.flatMap((spec) => exitCodeRows(code(spec.name), spec.exitCodes)),
   ]
   const page = `# Command line

@@ -19,14 +19,14 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-const ask = (line: string, columns?: number) =>
+const run = (line: string, columns?: number) =>
   runHere(line.split(' '), { env, ...(columns === undefined ? {} : { columns }) })
 
 describe('history', () => {
   it.each(['/registry/deployments/media/thumbnailer', 'deploy/media/thumbnailer', 'Deployment/thumbnailer -n media'])(
     'shows who changed what in %s',
-    async (typed) => {
-      const { code, out } = await ask(`history ${typed} --limit 2`)
+    async (key) => {
+      const { code, out } = await run(`history ${key} --limit 2`)
       expect(code).toBe(0)
       expect(out.split('\n')[0]).toMatch(/^TIME +REVISION +BY +CHANGE$/)
       expect(out.split('\n')[1]).toMatch(/^\d+ Nov \d\d:\d\d:\d\d +10786 +kubectl-set +image thumb: 1 → 2$/)
@@ -35,12 +35,12 @@ describe('history', () => {
   )
 
   it('prints the API response as JSON', async () => {
-    const { out } = await ask('history deploy/media/thumbnailer --limit 3 --json')
+    const { out } = await run('history deploy/media/thumbnailer --limit 3 --json')
     expect(historyAnswer.parse(JSON.parse(out)).items.map(({ revision }) => revision)[0]).toBe('10786')
   })
 
   it('exits with code 3 for an unknown key', async () => {
-    expect(await ask('history no/such')).toEqual({
+    expect(await run('history no/such')).toEqual({
       code: 3,
       out: '',
       err: 'etcdscope: No version of this key is recorded.\n',
@@ -52,21 +52,21 @@ describe('changes', () => {
   it('lists the newest last, and hides status updates and heartbeats by default', async () => {
     const revisions = (out: string) =>
       [...out.matchAll(/^\d+ \w{3} \S+ +(\d+)/gm)].map(([, revision]) => Number(revision))
-    const quiet = revisions((await ask('changes --limit 4')).out)
-    const all = revisions((await ask('changes --limit 4 --all')).out)
+    const quiet = revisions((await run('changes --limit 4')).out)
+    const all = revisions((await run('changes --limit 4 --all')).out)
     expect(quiet).toEqual([10786, 10788, 10789, 10790])
     expect(all).toEqual([10925, 10926, 10927, 10928])
   })
 
   it('prints a range of any length as one JSON change per line', async () => {
-    const { out } = await ask('changes --from 2026-11-22T12:04Z --to 2026-11-22T12:18Z --all -o json')
+    const { out } = await run('changes --from 2026-11-22T12:04Z --to 2026-11-22T12:18Z --all -o json')
     const items = out.trimEnd().split('\n')
     expect(changesAnswer.shape.items.parse(items.slice(0, 5).map((line) => JSON.parse(line)))).toHaveLength(5)
     expect(items.length).toBeGreaterThan(10_000)
   })
 
   it('keeps each change on one line of the screen', async () => {
-    const { out } = await ask('changes --limit 50', 80)
+    const { out } = await run('changes --limit 50', 80)
     const lines = out.trimEnd().split('\n')
     expect(lines).toHaveLength(51)
     expect(lines.filter((line) => [...line].length > 80)).toEqual([])
@@ -86,10 +86,10 @@ describe('changes of several clusters', () => {
     await writer.append({ cluster, epoch: 1, ownership, changes, through: 3n })
     await writer.close()
   })
-  const askAll = (line: string) => runHere(line.split(' '), { env: ownEnv })
+  const runOnAll = (line: string) => runHere(line.split(' '), { env: ownEnv })
 
   it('lists all clusters together and names the cluster of each change', async () => {
-    const { code, out, err } = await askAll('changes --limit 3')
+    const { code, out, err } = await runOnAll('changes --limit 3')
     expect(code).toBe(0)
     expect(out.split('\n')[0]).toMatch(/^TIME +CLUSTER +REVISION/)
     expect([...out.matchAll(/ (demo|other) +(\d+) /g)].map((found) => found.slice(1))).toEqual([
@@ -98,56 +98,56 @@ describe('changes of several clusters', () => {
       ['other', '3'],
     ])
     expect(err).toContain('There are older changes')
-    const lines = (await askAll('changes --limit 2 -o json')).out.trimEnd().split('\n')
+    const lines = (await runOnAll('changes --limit 2 -o json')).out.trimEnd().split('\n')
     expect(lines.map((line) => JSON.parse(line).cluster)).toEqual(['other', 'other'])
   })
 
   it('matches a prefix with or without the leading slash', async () => {
-    const { out } = await askAll('changes app/key- --limit 1 -o json')
+    const { out } = await runOnAll('changes app/key- --limit 1 -o json')
     expect(JSON.parse(out)).toMatchObject({ cluster: 'other', key: '/app/key-3' })
   })
 
   it('rejects --follow without a cluster', async () => {
-    expect(await askAll('changes --follow')).toMatchObject({ code: 2, out: '' })
+    expect(await runOnAll('changes --follow')).toMatchObject({ code: 2, out: '' })
   })
 })
 
 describe('get, diff and blame', () => {
   it('prints current and past values like kubectl', async () => {
-    const now = await ask('get deploy/media/thumbnailer')
+    const now = await run('get deploy/media/thumbnailer')
     expect(now.out).toMatch(/^apiVersion: apps\/v1\nkind: Deployment\nmetadata:\n {2}name: thumbnailer\n/)
     expect(now.out).toContain('image: media/thumb:2\n')
     expect(now.out).not.toContain('managedFields')
-    expect((await ask('get deploy/media/thumbnailer --at 10785')).out).toContain('image: media/thumb:1\n')
+    expect((await run('get deploy/media/thumbnailer --at 10785')).out).toContain('image: media/thumb:1\n')
   })
 
   it('writes raw bytes to a pipe, but not to a terminal', async () => {
-    expect((await ask('get cm/looks-like --raw')).out).toMatch(/^k8s\0/)
-    expect(await ask('get cm/looks-like --raw', 80)).toMatchObject({ code: 2, out: '' })
+    expect((await run('get cm/looks-like --raw')).out).toMatch(/^k8s\0/)
+    expect(await run('get cm/looks-like --raw', 80)).toMatchObject({ code: 2, out: '' })
   })
 
   it('compares versions with the exit codes of diff', async () => {
-    const changed = await ask('diff deploy/media/thumbnailer')
+    const changed = await run('diff deploy/media/thumbnailer')
     expect(changed.code).toBe(1)
     expect(changed.out).toMatch(/^--- \/registry\/deployments\/media\/thumbnailer\trevision 9564\n/)
     expect(changed.out.match(/^[-+] .*image: .*/gm)).toEqual([
       '-          image: media/thumb:1',
       '+          image: media/thumb:2',
     ])
-    expect(await ask('diff deploy/media/thumbnailer --from 10900')).toMatchObject({ code: 0, out: '' })
-    expect((await ask('diff deploy/media/none')).code).toBe(3)
+    expect(await run('diff deploy/media/thumbnailer --from 10900')).toMatchObject({ code: 0, out: '' })
+    expect((await run('diff deploy/media/none')).code).toBe(3)
   })
 
   it('attributes each line', async () => {
-    const { out } = await ask('blame deploy/media/thumbnailer')
+    const { out } = await run('blame deploy/media/thumbnailer')
     expect(out).toMatch(/^ +10786 .* kubectl-set +image: media\/thumb:2$/m)
   })
 })
 
 it('keys lists one level or all keys at any revision', async () => {
-  const top = await ask('keys /registry/ --at 800')
+  const top = await run('keys /registry/ --at 800')
   expect(top.out).toMatch(/^ +\d+ +[\d.]+ [KM]iB +\/registry\/configmaps\/$/m)
-  const all = await ask('keys registry/configmaps/iot-edge/ -R')
+  const all = await run('keys registry/configmaps/iot-edge/ -R')
   expect(all.out).toMatch(/^ +1 .* 10717 +\/registry\/configmaps\/iot-edge\/looks-like$/m)
   expect(all.err).toBe(
     'Showing /registry/configmaps/iot-edge/ because there are no keys under registry/configmaps/iot-edge/.\n',
@@ -155,28 +155,28 @@ it('keys lists one level or all keys at any revision', async () => {
 })
 
 it('compare shows the differences under a prefix with the exit codes of diff', async () => {
-  const { code, out } = await ask('compare /registry/configmaps/iot-edge/ --from 10700')
+  const { code, out } = await run('compare /registry/configmaps/iot-edge/ --from 10700')
   expect(code).toBe(1)
   expect(out).toMatch(/^changed +cm\/iot-edge\/looks-like /m)
-  expect(await ask('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: '' })
+  expect(await run('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: '' })
 })
 
 it('workloads lists problems first, for the present or a past revision', async () => {
-  const { out, err } = await ask('workloads --status Failed -n media')
+  const { out, err } = await run('workloads --status Failed -n media')
   expect(out).toMatch(/^deploy\/media\/captions +Degraded +0\/2 .*not ready: asr$/m)
   expect(out.trimEnd().split('\n')).toHaveLength(3)
   expect(err).toMatch(/ not converged: /)
-  expect((await ask('workloads --kind Deployment -n media --at 800 --json')).out).toContain('"revision": "800"')
+  expect((await run('workloads --kind Deployment -n media --at 800 --json')).out).toContain('"revision": "800"')
 })
 
 it('alerts lists firing alerts by default', async () => {
-  expect((await ask('alerts')).out.match(/WorkloadRolloutFailed/g)).toHaveLength(3)
-  expect((await ask('alerts --state resolved')).err).toBe('No alert is resolved.\n')
+  expect((await run('alerts')).out.match(/WorkloadRolloutFailed/g)).toHaveLength(3)
+  expect((await run('alerts --state resolved')).err).toBe('No alert is resolved.\n')
 })
 
 it('verify checks the hash chain and a saved head hash', async () => {
   const head = 'e8b37df8cbffe967f7da3bb51a61f4323542cc143b6d798d880db71980a12bb7'
-  const { code, out } = await ask(`verify --head=${head.toUpperCase()}`)
+  const { code, out } = await run(`verify --head=${head.toUpperCase()}`)
   expect(code).toBe(0)
   expect(out.split('\n').slice(0, 4)).toEqual([
     'prod: 13149 changes and 10440 values checked, stored up to revision 10928 of epoch 1, 0 gaps',
@@ -184,28 +184,28 @@ it('verify checks the hash chain and a saved head hash', async () => {
     '  save the head hash to verify this history later (verify --head=...)',
     `  contains ${head}: the history up to that hash was not truncated`,
   ])
-  const replaced = await ask(`verify --head=${'0'.repeat(64)}`)
+  const replaced = await run(`verify --head=${'0'.repeat(64)}`)
   expect(replaced.code).toBe(1)
   expect(replaced.out).toContain('BROKEN: no hash chain contains 000')
 })
 
 it('export writes the same file as the download', async () => {
-  const { out } = await ask('export /registry/configmaps/iot-edge/ --at 10700 --format ndjson')
+  const { out } = await run('export /registry/configmaps/iot-edge/ --at 10700 --format ndjson')
   const items = out
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
   expect(items.map(({ key }) => key)).toContain('/registry/configmaps/iot-edge/gateway')
-  expect((await ask('export /registry/configmaps/iot-edge/')).out).toMatch(/^(#.*\n)*(---\n)?apiVersion: v1\n/m)
+  expect((await run('export /registry/configmaps/iot-edge/')).out).toMatch(/^(#.*\n)*(---\n)?apiVersion: v1\n/m)
 })
 
 it('status fits on one screen, and --check exits with 1 if a cluster needs attention', async () => {
-  const { code, out } = await ask('status --check', 80)
+  const { code, out } = await run('status --check', 80)
   expect(code).toBe(1)
   expect(out).toMatch(/^prod {2}/)
   expect(out).toContain('4 firing')
   expect(out.split('\n').length).toBeLessThan(24)
-  expect((await ask('status')).code).toBe(0)
+  expect((await run('status')).code).toBe(0)
 })
 
 it.each([
@@ -213,9 +213,9 @@ it.each([
   ['changes --from 2026-02-31', 2, '--from is not a valid calendar date.'],
   ['changes --limit many', 2, '--limit must be a positive integer.'],
   ['changes --op remove', 2, ''],
-])('%s exits with code %i', async (line, code, sentence) => {
-  const said = await ask(line)
-  expect(said.code).toBe(code)
-  expect(said.err).toContain(sentence)
-  expect(said.err.trimEnd().split('\n')).toHaveLength(1)
+])('%s exits with code %i', async (line, code, message) => {
+  const result = await run(line)
+  expect(result.code).toBe(code)
+  expect(result.err).toContain(message)
+  expect(result.err.trimEnd().split('\n')).toHaveLength(1)
 })

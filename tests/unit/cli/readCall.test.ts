@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { commands } from '@/lib/cli/commands'
-import { readCall } from '@/lib/cli/readCall'
+import { parseCommandLine } from '@/lib/cli/readCall'
 import { runHere } from '../../support/commandLine'
 
 const head = 'aB'.repeat(32)
@@ -21,7 +21,7 @@ describe('parseCommandLine', () => {
     [['-n', 'status', 'history', 'a'], 'history', { namespace: 'status', key: 'a' }],
     [['history', '--', '--odd-key'], 'history', { key: '--odd-key' }],
   ])('parses %j', (args, name, given) => {
-    const call = readCall(args, commands)
+    const call = parseCommandLine(args, commands)
     expect(call).toMatchObject({ kind: 'run', command: { spec: { name } } })
     expect(call).toHaveProperty('given', given)
   })
@@ -35,7 +35,7 @@ describe('parseCommandLine', () => {
     [['history', 'a', '-h'], 'help', 'history'],
     [['help', 'history'], 'help', 'history'],
   ])('parses %j as a request for the %s', (args, kind, name) => {
-    const call = readCall(args, commands)
+    const call = parseCommandLine(args, commands)
     expect(call.kind).toBe(kind)
     expect(call.kind === 'help' ? call.command?.spec.name : undefined).toBe(name)
   })
@@ -63,8 +63,8 @@ describe('usage errors', () => {
       'import-metrics requires FILE. Usage: etcdscope import-metrics FILE --cluster NAME [options]',
     ],
     [['verify', '--head=12'], '--head must be the 64 hex digits printed by an earlier verify.'],
-  ])('exits with code 2 and a helpful message for %j', async (args, sentence) => {
-    expect(await runHere(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${sentence}\n` })
+  ])('exits with code 2 and a helpful message for %j', async (args, message) => {
+    expect(await runHere(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${message}\n` })
   })
 })
 
@@ -78,7 +78,7 @@ describe('every command', () => {
     for (const { line } of spec.examples) {
       expect(out).toContain(line)
       const words = line.split(/ [|>]/, 1)[0]?.split(' ').slice(1) ?? []
-      expect(readCall(words, commands)).toMatchObject({ kind: 'run', command: { spec: { name } } })
+      expect(parseCommandLine(words, commands)).toMatchObject({ kind: 'run', command: { spec: { name } } })
     }
     expect(
       out.split('\n').filter((text) => text.length > 80 && !spec.examples.some(({ line }) => text.includes(line))),

@@ -4,7 +4,7 @@ import { freePorts } from '../../support/freePorts'
 import { startHttpReceiver } from '../../support/httpReceiver'
 
 const empty = JSON.stringify({ items: [], nextCursor: null })
-const refusal = (status: number, code: string, detail: string) => ({
+const problemResponse = (status: number, code: string, detail: string) => ({
   status,
   body: JSON.stringify({ type: 'urn:x', title: 'x', status, code, detail }),
 })
@@ -12,7 +12,7 @@ const refusal = (status: number, code: string, detail: string) => ({
 it('sends the token and retries after Retry-After', async () => {
   const server = await startHttpReceiver()
   server.answers.push(
-    { ...refusal(429, 'TOO_MANY_REQUESTS', 'Slowly.'), headers: { 'retry-after': '0' } },
+    { ...problemResponse(429, 'TOO_MANY_REQUESTS', 'Slowly.'), headers: { 'retry-after': '0' } },
     { body: empty },
   )
   const env = { ETCDSCOPE_URL: `${server.url}/under/`, ETCDSCOPE_TOKEN: 'esc_1' }
@@ -22,18 +22,18 @@ it('sends the token and retries after Retry-After', async () => {
 })
 
 it.each([
-  [refusal(401, 'UNAUTHENTICATED', 'Sign in.'), 1, 'Set ETCDSCOPE_TOKEN to an API token.'],
-  [refusal(404, 'NOT_FOUND', 'There is no such cluster.'), 3, 'There is no such cluster.'],
-  [refusal(409, 'NOT_COVERED', 'Nothing was watched then.'), 3, 'Nothing was watched then.'],
-  [refusal(414, 'URL_TOO_LONG', 'The address is too long.'), 1, 'The address is too long.'],
+  [problemResponse(401, 'UNAUTHENTICATED', 'Sign in.'), 1, 'Set ETCDSCOPE_TOKEN to an API token.'],
+  [problemResponse(404, 'NOT_FOUND', 'There is no such cluster.'), 3, 'There is no such cluster.'],
+  [problemResponse(409, 'NOT_COVERED', 'Nothing was watched then.'), 3, 'Nothing was watched then.'],
+  [problemResponse(414, 'URL_TOO_LONG', 'The address is too long.'), 1, 'The address is too long.'],
   [{ status: 502, body: '<html>' }, 1, 'returned HTTP 502, and the response is not from etcdscope.'],
   [{ body: '{"items":1}' }, 1, 'returned an unexpected response'],
-])('handles the response %j with exit code %i', async (answer, code, sentence) => {
+])('handles the response %j with exit code %i', async (response, code, message) => {
   const server = await startHttpReceiver()
-  server.answers.push(answer)
-  const said = await runHere(['alerts', '--server', server.url])
-  expect(said.code).toBe(code)
-  expect(said.err).toContain(sentence)
+  server.answers.push(response)
+  const result = await runHere(['alerts', '--server', server.url])
+  expect(result.code).toBe(code)
+  expect(result.err).toContain(message)
 })
 
 it('names a server that is unreachable', async () => {

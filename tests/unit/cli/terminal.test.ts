@@ -24,7 +24,7 @@ describe('escaping of stored data', () => {
 
 describe('Table', () => {
   const columns: readonly Column<{ key: string; n: number }>[] = [
-    { head: 'KEY', text: ({ key }) => key, least: 8, cut: 'start' },
+    { head: 'KEY', text: ({ key }) => key, minWidth: 8, cut: 'start' },
     { head: 'N', text: ({ n }) => String(n), align: 'end' },
   ]
   const rows = [
