@@ -1,5 +1,5 @@
 import { createDescriber } from '../applications'
-import { createCollectorStatus, createEtcdSource, otherPast, snapshotOf, superviseRecording } from '../collector'
+import { createCollectorStatus, createEtcdSource, findDivergence, snapshotOf, superviseRecording } from '../collector'
 import type { ClusterSettings } from '../config/settings'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
@@ -96,7 +96,7 @@ async function checkSameHistory(settings: ClusterSettings, known: bigint, option
   const connection = connectMember(settings.endpoints[0] ?? '', settings, clock)
   try {
     const header = await linearizableRead(connection)
-    const reason = await otherPast(connection, header, { epoch, through: known }, { cluster, writer })
+    const reason = await findDivergence(connection, header, { epoch, through: known }, { cluster, writer })
     if (reason === null) return
     throw new ScopeError(
       'BAD_SETTING',
@@ -160,7 +160,7 @@ async function record(
       clock,
       signal,
       log,
-      troubles: new Troubles(log),
+      failureLog: new Troubles(log),
       lastRevision,
       notAfterMs,
     })

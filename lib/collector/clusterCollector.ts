@@ -21,7 +21,7 @@ import { recordingSamples } from './recordingSamples'
 import { scopedSource } from './scopedSource'
 import type { Shares } from './shares'
 import { superviseRecording } from './superviseRecording'
-import { createWriteMoments, momentEveryMs } from './writeMoments'
+import { createPeriodicWrites, writeIntervalMs } from './writeMoments'
 
 /**
  * Collects one cluster while this process owns it: members, history, and the status snapshot that the web UI reads.
@@ -43,7 +43,7 @@ export interface CollectorContext {
   readonly log: Log
   readonly shares: Shares
   /** The cluster's failure log. It outlives restarts of the collection. */
-  readonly troubles: Troubles
+  readonly failureLog: Troubles
 }
 
 /** Collects until the signal aborts. Resolves when all tasks have stopped and the lease is released. */
@@ -71,16 +71,16 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
 }
 
 async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: CollectorContext): Promise<void> {
-  const { settings, writer, clock, log, troubles } = context
-  const own = new AbortController()
-  const signal = AbortSignal.any([context.signal, own.signal])
+  const { settings, writer, clock, log, failureLog } = context
+  const ownedAbort = new AbortController()
+  const signal = AbortSignal.any([context.signal, ownedAbort.signal])
   const membership = new Membership(settings.endpoints, await writer.snapshotDocument(cluster))
 
   const status = createCollectorStatus(
     () => clock.nowMs(),
     () => {
       sampledMs = Number.NEGATIVE_INFINITY
-      moments.now()
+      periodicWrites.now()
     },
   )
   const snapshot = createSnapshotWriter(context, cluster, () => ({
@@ -97,21 +97,21 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const members =
     api ??
     startMembers({
-      ...{ settings, cluster, writer, clock, log, troubles, membership },
+      ...{ settings, cluster, writer, clock, log, failureLog, membership },
       onView: () => {
-        if (snapshot.hasNews()) moments.now()
+        if (snapshot.hasChanged()) periodicWrites.now()
       },
-      onWrite: () => moments.now(),
+      onWrite: () => periodicWrites.now(),
     })
 
-  const write = () => troubles.during('failed to store the cluster status', snapshot.write)
+  const write = () => failureLog.during('failed to store the cluster status', snapshot.write)
   let sampledMs = Number.NEGATIVE_INFINITY
   let sampled = ''
   const certificateSamples = createCertificateSampler({ settings, membership, clock, signal, log })
   const sample = () =>
-    troubles.during('failed to store the recording lag', async () => {
+    failureLog.during('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
-      if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - momentEveryMs / 2) return
+      if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - writeIntervalMs / 2) return
       const found = [...recordingSamples(status.view(members.headRevision())), ...certificateSamples()]
       const values = found.map(({ value }) => value).join()
       await writer.writeSamples(cluster, atMs, found, values !== sampled)
@@ -119,11 +119,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       sampledMs = atMs
     })
   const renew = async () => {
-    if (context.shares.gives(settings.name)) {
+    if (context.shares.shouldRelease(settings.name)) {
       log(`${settings.name}: handing the cluster over to a collector with spare capacity`)
-      return own.abort()
+      return ownedAbort.abort()
     }
-    if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return own.abort()
+    if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return ownedAbort.abort()
     // Checks for commits lost in a database failover. The next change would reveal them, but may never come.
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return
@@ -134,11 +134,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       `${settings.name}: the database lost its latest transactions, reading etcd again from revision ${revision}`,
       'warn',
     )
-    own.abort()
+    ownedAbort.abort()
   }
-  const lease = () => troubles.during('failed to renew the collector lease', renew)
-  const moments = createWriteMoments(clock, [write, sample, lease, members.grow])
-  const writing = moments.run(signal)
+  const lease = () => failureLog.during('failed to renew the collector lease', renew)
+  const periodicWrites = createPeriodicWrites(clock, [write, sample, lease, members.extendStates])
+  const writing = periodicWrites.run(signal)
 
   const deriver = createDeriver({
     cluster,
@@ -146,7 +146,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     clock,
     signal,
     log,
-    troubles,
+    troubles: failureLog,
     ownership: () => ownership,
     healthRules: settings.healthRules,
   })
@@ -157,7 +157,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
 
   try {
     let endpoint: string | null = null
-    const seen: CollectorStatus = {
+    const forwardingStatus: CollectorStatus = {
       ...status,
       connection(item) {
         endpoint = item.state === 'open' ? item.endpoint : null
@@ -165,9 +165,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       },
       durable(progress) {
         status.durable(progress)
-        moments.soon()
+        periodicWrites.soon()
         // An endpoint that delivers events is alive, even if it does not respond to polls.
-        if (endpoint !== null) members.heard(endpoint)
+        if (endpoint !== null) members.noteActivity(endpoint)
         deriver.wake()
       },
     }
@@ -175,10 +175,10 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       ...context,
       cluster,
       signal,
-      status: seen,
+      status: forwardingStatus,
       ownership: () => ownership,
       members,
-      onMended: () => deriver.wake(false),
+      onBackdatedWrite: () => deriver.wake(false),
     }
     const source =
       api === null
@@ -203,7 +203,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
     log(`${settings.name}: ${sentenceOf(error)}`, 'warn')
   } finally {
-    own.abort()
+    ownedAbort.abort()
     await Promise.all([writing, deriving, kinds, members.stop()])
     status.stopped()
     await write()
@@ -226,19 +226,19 @@ const withoutNumbers = (_name: string, value: unknown) =>
 function createSnapshotWriter(
   { writer, clock }: Pick<CollectorContext, 'writer' | 'clock'>,
   cluster: ClusterRef,
-  make: () => ClusterSnapshot,
+  build: () => ClusterSnapshot,
 ) {
   let written = ''
-  const wordsOf = (document: ClusterSnapshot) => JSON.stringify(document, withoutNumbers)
+  const signatureOf = (document: ClusterSnapshot) => JSON.stringify(document, withoutNumbers)
   return {
-    hasNews: () => wordsOf(make()) !== written,
+    hasChanged: () => signatureOf(build()) !== written,
     async write(): Promise<void> {
-      const document = make()
-      const words = wordsOf(document)
+      const document = build()
+      const signature = signatureOf(document)
       // During a keyspace read, the progress numbers are the only thing that changes.
-      const isNews = words !== written || document.backfill?.keys != null
+      const isNews = signature !== written || document.backfill?.keys != null
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), isNews })
-      written = words
+      written = signature
     },
   }
 }

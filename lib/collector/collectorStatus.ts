@@ -24,7 +24,7 @@ export interface CollectorStatus {
   reached(storedRevision: bigint, headRevision: bigint): void
   /** Reports the progress of a full keyspace read. */
   resyncing(keys: Backfill['keys']): void
-  heldBack(latency: Backfill['heldBack']): void
+  throttled(latency: Backfill['heldBack']): void
   connection(item: Extract<WatchItem, { kind: 'connection' }>): void
   durable(progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }): void
   stopped(): void
@@ -35,7 +35,7 @@ export interface CollectorStatus {
 const rateWindowMs = 5_000
 /** A backfill counts as live once the stored revision is this close to the head. */
 const liveWithinRevisions = 2n
-const begun: Backfill = { keys: null, heldBack: null }
+const initialBackfill: Backfill = { keys: null, heldBack: null }
 
 export function createCollectorStatus(nowMs: () => number, onStateChange: () => void): CollectorStatus {
   let state: CollectorState = 'reconnecting'
@@ -44,18 +44,18 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
   let endpoint: string | null = null
   let stored: bigint | null = null
   /** The head revision at the last contact with the source. */
-  let headThen: bigint | null = null
+  let headAtContact: bigint | null = null
   let lastLagMs = 0
   /** When the head was first seen ahead of the stored revision, or null while they are equal. */
   let behindSinceMs: number | null = null
   let connected = false
-  let backfill = begun
+  let backfill = initialBackfill
   let recent: { atMs: number; changes: number }[] = []
 
   const enter = (next: CollectorState) => {
     if (next === state) return
     state = next
-    backfill = begun
+    backfill = initialBackfill
     sinceMs = nowMs()
     onStateChange()
   }
@@ -69,15 +69,15 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
     },
     reached(storedRevision, headRevision) {
       stored = storedRevision
-      headThen = headRevision
-      backfill = begun
+      headAtContact = headRevision
+      backfill = initialBackfill
     },
     resyncing(keys) {
       error = null
       enter('backfilling')
       backfill = { ...backfill, keys }
     },
-    heldBack(heldBack) {
+    throttled(heldBack) {
       backfill = { ...backfill, heldBack }
     },
     connection(item) {
@@ -85,7 +85,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
       connected = item.state === 'open'
       if (item.state === 'open') {
         error = null
-        if (state === 'reconnecting') enter(isNear(headThen) ? 'live' : 'backfilling')
+        if (state === 'reconnecting') enter(isNear(headAtContact) ? 'live' : 'backfilling')
       } else if (item.state === 'lost') {
         error = item.error === null ? 'The watch was closed' : sentenceOf(item.error)
         enter('reconnecting')
@@ -110,7 +110,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
       const behind = head !== null && stored !== null && head > stored
       if (!behind) behindSinceMs = null
       else behindSinceMs ??= now
-      if (state === 'backfilling' && connected && isNear(head ?? headThen)) enter('live')
+      if (state === 'backfilling' && connected && isNear(head ?? headAtContact)) enter('live')
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
       // Without a connection, a lack of events does not prove that the lag is 0.
       const lagAtHeadMs = !connected || stored === null ? null : windowed.length === 0 ? 0 : lastLagMs

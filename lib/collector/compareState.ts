@@ -8,7 +8,7 @@ export interface StateComparison {
   readonly firstDifference: { readonly key: Uint8Array; readonly reason: string } | null
 }
 
-const keysAPage = 1_000
+const keysPerPage = 1_000
 
 /**
  * Compares etcd's keyspace at a revision with the recorded state: keys, revisions, versions and values. For a fully or
@@ -18,19 +18,19 @@ export async function compareState(
   connection: MemberConnection,
   reader: RecordReader,
   cluster: ClusterRef,
-  moment: { readonly epoch: number; readonly revision: bigint },
+  position: { readonly epoch: number; readonly revision: bigint },
   isRecorded: (key: Uint8Array) => boolean = () => true,
 ): Promise<StateComparison> {
   let from: Uint8Array = new Uint8Array(0)
   let keys = 0
-  for await (const page of readKeyspace(connection, { revision: moment.revision })) {
+  for await (const page of readKeyspace(connection, { revision: position.revision })) {
     const to = page.nextKey ?? new Uint8Array(0)
-    const recorded = await recordedKeys(reader, cluster, moment, { from, to })
-    for (const own of page.kvs.filter(({ key }) => isRecorded(key))) {
+    const recorded = await recordedKeys(reader, cluster, position, { from, to })
+    for (const etcdKv of page.kvs.filter(({ key }) => isRecorded(key))) {
       keys++
-      const text = byteText(own.key)
-      const reason = await differenceOf(own, recorded.get(text), reader, cluster, moment)
-      if (reason !== null) return { keys, firstDifference: { key: own.key, reason } }
+      const text = byteText(etcdKv.key)
+      const reason = await differenceOf(etcdKv, recorded.get(text), reader, cluster, position)
+      if (reason !== null) return { keys, firstDifference: { key: etcdKv.key, reason } }
       recorded.delete(text)
     }
     const [extra] = recorded.values()
@@ -50,31 +50,31 @@ async function recordedKeys(
   const found = new Map<string, KeyAtRow>()
   let afterKey: Uint8Array | null = null
   for (;;) {
-    const page: KeyAtRow[] = await reader.keysAt(cluster, epoch, revision, range, { limit: keysAPage, afterKey })
+    const page: KeyAtRow[] = await reader.keysAt(cluster, epoch, revision, range, { limit: keysPerPage, afterKey })
     for (const row of page) found.set(byteText(row.key), row)
-    if (page.length < keysAPage) return found
+    if (page.length < keysPerPage) return found
     afterKey = page.at(-1)?.key ?? null
   }
 }
 
 async function differenceOf(
-  own: KeyEvent,
+  etcdKv: KeyEvent,
   row: KeyAtRow | undefined,
   reader: RecordReader,
   cluster: ClusterRef,
   { epoch, revision }: { readonly epoch: number; readonly revision: bigint },
 ): Promise<string | null> {
   if (row === undefined) return 'the key is missing from the recorded history'
-  if (row.modRevision !== own.modRevision) {
-    return `the key was last modified at revision ${own.modRevision} in etcd, but at revision ${row.modRevision} in the recorded history`
+  if (row.modRevision !== etcdKv.modRevision) {
+    return `the key was last modified at revision ${etcdKv.modRevision} in etcd, but at revision ${row.modRevision} in the recorded history`
   }
-  if (row.version !== own.version || row.createRevision !== own.createRevision) {
-    return `etcd has version ${own.version} (created at revision ${own.createRevision}), but the recorded history has version ${row.version} (created at revision ${row.createRevision})`
+  if (row.version !== etcdKv.version || row.createRevision !== etcdKv.createRevision) {
+    return `etcd has version ${etcdKv.version} (created at revision ${etcdKv.createRevision}), but the recorded history has version ${row.version} (created at revision ${row.createRevision})`
   }
-  const stored = await reader.valueAt(cluster, epoch, own.key, revision)
+  const stored = await reader.valueAt(cluster, epoch, etcdKv.key, revision)
   const same =
     stored?.value == null || stored.fingerprint !== null
-      ? stored?.valueBytes === own.value.byteLength
-      : Buffer.compare(stored.value, own.value) === 0
+      ? stored?.valueBytes === etcdKv.value.byteLength
+      : Buffer.compare(stored.value, etcdKv.value) === 0
   return same ? null : 'the values differ'
 }

@@ -13,7 +13,7 @@ import { createDeriver } from '../workloads/deriver'
 const leaseTtlMs = 10_000
 const leaseRenewMs = 3_000
 
-export interface DeriveOthersOptions {
+export interface DeriveUnwatchedOptions {
   /** The watched clusters. They are skipped, because their collection derives their workloads. */
   readonly clusters: readonly Pick<ClusterSettings, 'name'>[]
   readonly writer: RecordWriter
@@ -24,10 +24,10 @@ export interface DeriveOthersOptions {
 }
 
 /** Resolves when all clusters are done or the signal aborts. A failure in one cluster does not affect the others. */
-export async function deriveOthers(options: DeriveOthersOptions): Promise<void> {
-  const own = new Set(options.clusters.map(({ name }) => name))
+export async function deriveUnwatched(options: DeriveUnwatchedOptions): Promise<void> {
+  const watched = new Set(options.clusters.map(({ name }) => name))
   const underived = await options.writer.underived()
-  for (const cluster of underived.filter(({ name }) => !own.has(name))) {
+  for (const cluster of underived.filter(({ name }) => !watched.has(name))) {
     if (options.signal.aborted) return
     try {
       await deriveOne(cluster, options)
@@ -37,7 +37,7 @@ export async function deriveOthers(options: DeriveOthersOptions): Promise<void> 
   }
 }
 
-async function deriveOne(cluster: ClusterRef, { writer, owner, clock, log, signal }: DeriveOthersOptions) {
+async function deriveOne(cluster: ClusterRef, { writer, owner, clock, log, signal }: DeriveUnwatchedOptions) {
   const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
   const first = await acquire()
   // Another collector holds the lease and derives the workloads.

@@ -30,27 +30,27 @@ export interface EventTiming extends Bounds {
  * preceding batch must already have been passed to the writer.
  */
 export async function describeEvents(
-  told: readonly KeyEvent[],
+  received: readonly KeyEvent[],
   timing: EventTiming,
   context: { describer: Describer; writer: RecordWriter; cluster: ClusterRef; epoch: number },
 ): Promise<ChangeInput[]> {
-  const events = onceARevision(told)
+  const events = lastEventPerKey(received)
   const { catchingUp, following = [], receivedAtMs } = timing
   const receivedAt = ({ modRevision }: KeyEvent) => timing.revisionTimes?.get(modRevision) ?? receivedAtMs
   const read = catchingUp ? [...events, ...following] : events
   const described: Described[] = []
   const previous = new Map<string, Previous | null>()
-  for (const step of stepsOf(read)) {
+  for (const chunk of chunksOf(read)) {
     if (described.length > 0) await new Promise(setImmediate)
-    await readPrevious(step, previous, context)
-    for (const one of step)
+    await readPrevious(chunk, previous, context)
+    for (const one of chunk)
       described.push(describeOne(one, previous, context, catchingUp ? null : receivedAt(one.event)))
   }
 
   const times = catchingUp
     ? boundTimes(
         read.map((event, i) => ({ revision: event.modRevision, written: described[i]?.written ?? null })),
-        { ...timing, tellsTimes: timing.tellsTimes === true || described.some(isKubernetesObject) },
+        { ...timing, hasTimestamps: timing.hasTimestamps === true || described.some(isKubernetesObject) },
       )
     : null
 
@@ -76,7 +76,7 @@ export async function describeEvents(
  * Keeps the last event per key and revision. A transaction can delete an open-ended range and put one of its keys
  * again. etcd reports both events, but the state between them was never readable.
  */
-function onceARevision(events: readonly KeyEvent[]): readonly KeyEvent[] {
+function lastEventPerKey(events: readonly KeyEvent[]): readonly KeyEvent[] {
   const replaced = new Set<number>()
   let seen = new Map<string, number>()
   for (let i = 1; i < events.length; i++) {
@@ -98,14 +98,14 @@ function onceARevision(events: readonly KeyEvent[]): readonly KeyEvent[] {
 export function changeOf(
   event: KeyEvent,
   described: Described,
-  place: Pick<ChangeInput, 'ordinal' | 'atMs' | 'atSource' | 'origin'>,
+  position: Pick<ChangeInput, 'ordinal' | 'atMs' | 'atSource' | 'origin'>,
 ): ChangeInput {
   return {
     revision: event.modRevision,
-    ordinal: place.ordinal,
-    atMs: place.atMs,
-    atSource: place.atSource,
-    origin: place.origin,
+    ordinal: position.ordinal,
+    atMs: position.atMs,
+    atSource: position.atSource,
+    origin: position.origin,
     op: described.op,
     key: event.key,
     value: event.type === 'delete' ? null : described.value,
@@ -123,33 +123,33 @@ export function changeOf(
   }
 }
 
-interface Named {
+interface KeyedEvent {
   readonly event: KeyEvent
   /** The key, encoded with `byteText`. */
   readonly id: string
 }
 
 /** Bounds memory: each delete loads its previous value, and one revision can delete every key of a cluster. */
-const deletesAStep = 200
+const deletesPerChunk = 200
 
-function* stepsOf(events: readonly KeyEvent[]): Generator<Named[]> {
-  const step: Named[] = []
+function* chunksOf(events: readonly KeyEvent[]): Generator<KeyedEvent[]> {
+  const chunk: KeyedEvent[] = []
   let deletes = 0
   for (const event of events) {
-    step.push({ event, id: byteText(event.key) })
-    if (event.type === 'delete' && ++deletes % deletesAStep === 0) yield step.splice(0)
+    chunk.push({ event, id: byteText(event.key) })
+    if (event.type === 'delete' && ++deletes % deletesPerChunk === 0) yield chunk.splice(0)
   }
-  if (step.length > 0) yield step
+  if (chunk.length > 0) yield chunk
 }
 
 /** Loads previous values into `previous`. Null marks a key without one. */
 async function readPrevious(
-  step: readonly Named[],
+  chunk: readonly KeyedEvent[],
   previous: Map<string, Previous | null>,
   context: { writer: RecordWriter; cluster: ClusterRef; epoch: number },
 ): Promise<void> {
   const wanted: Uint8Array[] = []
-  for (const { event, id } of step) {
+  for (const { event, id } of chunk) {
     // A key's later events in this batch follow its earlier ones, and a first version has no predecessor.
     if (previous.has(id)) continue
     previous.set(id, null)
@@ -161,7 +161,7 @@ async function readPrevious(
 }
 
 function describeOne(
-  { event, id }: Named,
+  { event, id }: KeyedEvent,
   previous: Map<string, Previous | null>,
   { describer, epoch }: { describer: Describer; epoch: number },
   observedMs: number | null,

@@ -38,8 +38,8 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
   let bytes = 0
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as KeyEvent
-    const atBorder = i > start && events[i - 1]?.modRevision !== event.modRevision
-    if (atBorder && (i - start >= batchLimits.changes || bytes >= batchLimits.bytes)) {
+    const atBoundary = i > start && events[i - 1]?.modRevision !== event.modRevision
+    if (atBoundary && (i - start >= batchLimits.changes || bytes >= batchLimits.bytes)) {
       const through = (events[i - 1] as KeyEvent).modRevision
       yield { ...delivery, events: events.slice(start, i), through, following: events.slice(i, i + followingEvents) }
       start = i
@@ -51,21 +51,21 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
 }
 
 /** Merges adjacent deliveries that are both live or both backfilled. Each live revision keeps its receive time. */
-export function* joined(deliveries: readonly Delivery[]): Generator<Delivery> {
+export function* mergeDeliveries(deliveries: readonly Delivery[]): Generator<Delivery> {
   /** The last delivery with events supplies the other fields. */
   let last: Delivery | null = null
   let events: KeyEvent[] = []
   let revisionTimes = new Map<bigint, number>()
   let through = 0n
-  const whole = (of: Delivery): Delivery => ({
+  const merged = (of: Delivery): Delivery => ({
     ...of,
     events,
     through,
     ...(revisionTimes.size > 0 && { revisionTimes }),
   })
   for (const next of deliveries) {
-    if (last !== null && events.length > 0 && next.events.length > 0 && !mayJoin(last, events.length, next)) {
-      yield whole(last)
+    if (last !== null && events.length > 0 && next.events.length > 0 && !canMerge(last, events.length, next)) {
+      yield merged(last)
       ;[events, revisionTimes] = [[], new Map()]
     }
     if (last === null || next.events.length > 0) last = next
@@ -75,8 +75,8 @@ export function* joined(deliveries: readonly Delivery[]): Generator<Delivery> {
     }
     through = next.through
   }
-  if (last !== null) yield whole(last)
+  if (last !== null) yield merged(last)
 }
 
-const mayJoin = (last: Delivery, events: number, next: Delivery): boolean =>
+const canMerge = (last: Delivery, events: number, next: Delivery): boolean =>
   last.catchingUp === next.catchingUp && events + next.events.length <= batchLimits.changes

@@ -10,16 +10,16 @@ import type { Log } from '../core/log'
 
 export type ReadLatency = NonNullable<Backfill['heldBack']>
 
-export interface HoldBack {
+export interface BackfillThrottle {
   /** Called between backfill steps. `remaining` is the number of revisions left, or null if the backlog cannot grow. */
-  wait(left: bigint | null): Promise<void>
+  wait(remaining: bigint | null): Promise<void>
 }
 
-interface HoldBackOptions {
+interface ThrottleOptions {
   /** Measures the latency of a read now. Returns null if no read is possible. */
   readonly measure: () => Promise<ReadLatency | null>
   /** Receives the latency that causes throttling, or null when throttling ends. */
-  readonly tell: (latency: ReadLatency | null) => void
+  readonly onThrottle: (latency: ReadLatency | null) => void
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
@@ -27,39 +27,39 @@ interface HoldBackOptions {
 
 const workMs = 1_000
 const pauseMs = 1_000
-const pausesInARow = 3
+const maxConsecutivePauses = 3
 /** etcd itself logs requests that take longer than this. */
 const slowMs = 100
 /** Latency must also exceed this multiple of the baseline, so that a distant cluster does not count as slow. */
-const timesUsual = 3
+const baselineFactor = 3
 
-export function createHoldBack({ measure, tell, clock, signal, log }: HoldBackOptions): HoldBack {
+export function createBackfillThrottle({ measure, onThrottle, clock, signal, log }: ThrottleOptions): BackfillThrottle {
   let sinceMs: number | null = null
   /** The remaining revisions at the last pause. */
-  let leftThen: bigint | null = null
+  let remainingAtLastPause: bigint | null = null
   let isLogged = false
 
-  async function slowness(): Promise<ReadLatency | null> {
+  async function measureIfSlow(): Promise<ReadLatency | null> {
     const read = await measure()
-    return read !== null && read.latencyMs > Math.max(slowMs, timesUsual * read.usualMs) ? read : null
+    return read !== null && read.latencyMs > Math.max(slowMs, baselineFactor * read.usualMs) ? read : null
   }
 
   return {
-    async wait(left) {
+    async wait(remaining) {
       sinceMs ??= clock.nowMs()
       if (Math.abs(clock.nowMs() - sinceMs) < workMs) return
-      const isLosing = left !== null && leftThen !== null && left >= leftThen
-      let slow = isLosing ? null : await slowness()
-      tell(slow)
+      const isFallingBehind = remaining !== null && remainingAtLastPause !== null && remaining >= remainingAtLastPause
+      let slow = isFallingBehind ? null : await measureIfSlow()
+      onThrottle(slow)
       if (slow !== null) {
-        leftThen = left
+        remainingAtLastPause = remaining
         if (!isLogged)
           log(`throttling the backfill: etcd read latency is ${slow.latencyMs} ms (baseline ${slow.usualMs} ms)`)
         isLogged = true
       }
       for (let pauses = 1; slow !== null; pauses++) {
         await clock.sleep(pauseMs, signal)
-        slow = pauses < pausesInARow && !signal.aborted ? await slowness() : null
+        slow = pauses < maxConsecutivePauses && !signal.aborted ? await measureIfSlow() : null
       }
       sinceMs = clock.nowMs()
     },

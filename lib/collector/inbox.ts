@@ -21,14 +21,14 @@ export function createInbox<T>(limitWeight: number, clock: Clock = systemClock):
   let items: T[] = []
   let weight = 0
   let ended: { cause: unknown } | null = null
-  let wakeTaker: (() => void) | null = null
+  let wakeConsumer: (() => void) | null = null
   let gathering: { enough: number; stop: AbortController } | null = null
-  let wakePutters: (() => void)[] = []
+  let blockedProducers: (() => void)[] = []
   let closed = false
 
-  const letPuttersGo = () => {
-    const waiting = wakePutters
-    wakePutters = []
+  const releaseProducers = () => {
+    const waiting = blockedProducers
+    blockedProducers = []
     for (const wake of waiting) wake()
   }
 
@@ -37,13 +37,13 @@ export function createInbox<T>(limitWeight: number, clock: Clock = systemClock):
       if (closed) return
       items.push(item)
       weight += itemWeight
-      wakeTaker?.()
+      wakeConsumer?.()
       if (gathering !== null && weight >= gathering.enough) gathering.stop.abort()
-      if (weight >= limitWeight) await new Promise<void>((resolve) => wakePutters.push(resolve))
+      if (weight >= limitWeight) await new Promise<void>((resolve) => blockedProducers.push(resolve))
     },
     end(cause) {
       ended = { cause }
-      wakeTaker?.()
+      wakeConsumer?.()
       gathering?.stop.abort()
     },
     async gather(ms, enough) {
@@ -60,20 +60,20 @@ export function createInbox<T>(limitWeight: number, clock: Clock = systemClock):
           return null
         }
         await new Promise<void>((resolve) => {
-          wakeTaker = resolve
+          wakeConsumer = resolve
         })
-        wakeTaker = null
+        wakeConsumer = null
       }
       const taken = items
       items = []
       weight = 0
-      letPuttersGo()
+      releaseProducers()
       return taken
     },
     close() {
       closed = true
       items = []
-      letPuttersGo()
+      releaseProducers()
     },
   }
 }

@@ -9,17 +9,17 @@ import { Troubles } from '../core/troubles'
 import type { RecordWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
-import { deriveOthers } from './deriveOthers'
+import { deriveUnwatched } from './deriveOthers'
 import { clusterListOf, createLifecycle } from './lifecycle'
 import { superviseRetention } from './retention'
 import { createShares } from './shares'
-import { notRecorded } from './superviseRecording'
+import { recordingFailed } from './superviseRecording'
 
 export { snapshotOf } from './clusterCollector'
 export { createCollectorStatus } from './collectorStatus'
 export { compareState } from './compareState'
 export { createEtcdSource } from './etcd/etcdSource'
-export { otherPast } from './etcd/otherPast'
+export { findDivergence } from './etcd/otherPast'
 export { superviseRecording } from './superviseRecording'
 
 /** How often raw samples are rolled up and old ones dropped. */
@@ -56,9 +56,9 @@ export function startCollector(options: CollectorOptions): Collector {
   /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */
   const newest = new Map<string, Promise<unknown>>()
 
-  const upkeep = new Troubles(log)
-  const shares = createShares({ list: () => list, writer, owner, clock, troubles: upkeep })
-  const present = shares.keepPresent(signal)
+  const maintenanceFailures = new Troubles(log)
+  const shares = createShares({ list: () => list, writer, owner, clock, failureLog: maintenanceFailures })
+  const heartbeat = shares.runHeartbeat(signal)
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
   let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
@@ -81,13 +81,23 @@ export function startCollector(options: CollectorOptions): Collector {
       profiles: settings.profiles,
       fingerprintKey: options.fingerprintKey,
     })
-    const troubles = new Troubles((message, level) => log(`${settings.name}: ${message}`, level))
+    const failureLog = new Troubles((message, level) => log(`${settings.name}: ${message}`, level))
     while (!stop.signal.aborted) {
       try {
-        await collectCluster({ settings, writer, describer, owner, clock, log, shares, troubles, signal: stop.signal })
+        await collectCluster({
+          settings,
+          writer,
+          describer,
+          owner,
+          clock,
+          log,
+          shares,
+          failureLog,
+          signal: stop.signal,
+        })
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : null
-        if (code !== 'NOT_OWNER') troubles.failed(notRecorded, error)
+        if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)
         // The cluster was renamed. It stays stopped until the next reload, so that no second history starts.
         if (code === 'NOT_FOUND' && running.get(settings) === stop) {
           running.delete(settings)
@@ -125,13 +135,13 @@ export function startCollector(options: CollectorOptions): Collector {
     while (!signal.aborted) {
       await clock.sleep(maintainIntervalMs, signal)
       if (signal.aborted) return
-      await upkeep.during('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
-      await upkeep.during('failed to index older change summaries', () => writer.maintainSummaries())
+      await maintenanceFailures.during('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
+      await maintenanceFailures.during('failed to index older change summaries', () => writer.maintainSummaries())
     }
   })()
 
   const shared = { writer, owner, clock, log, signal }
-  const others = deriveOthers({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
+  const derivingUnwatched = deriveUnwatched({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
     log(`failed to derive the workloads of unwatched clusters: ${sentenceOf(error)}`, 'warn'),
   )
   const retention = superviseRetention({
@@ -140,7 +150,7 @@ export function startCollector(options: CollectorOptions): Collector {
       return [...running.keys()]
     },
   })
-  const background = [present, maintenance, others, retention, lifecycle?.run()]
+  const background = [heartbeat, maintenance, derivingUnwatched, retention, lifecycle?.run()]
 
   let stopped: Promise<void> | null = null
   return {

@@ -29,14 +29,14 @@ export function createLifecycle(options: {
   readonly signal: AbortSignal
 }): Lifecycle {
   const { writer, clock, log, signal } = options
-  const troubles = new Troubles(log)
+  const failureLog = new Troubles(log)
   let pending: ClusterList | null = null
   let storedId: string | null = null
   let queue = Promise.resolve()
 
   function storeList(): Promise<void> {
     queue = queue.then(() =>
-      troubles.during('failed to archive removed clusters', async () => {
+      failureLog.during('failed to archive removed clusters', async () => {
         const list = pending
         if (list === null) return
         const isComplete = await writer.applyClusterList(list, storedId)
@@ -48,7 +48,7 @@ export function createLifecycle(options: {
   }
 
   async function erase(): Promise<void> {
-    await troubles.during('failed to erase a deleted cluster', async () => {
+    await failureLog.during('failed to erase a deleted cluster', async () => {
       const erased = await writer.eraseDeletedClusters(() => clock.sleep(pauseMs, signal), signal)
       if (erased > 0) log(`erased the history of ${erased} deleted ${erased === 1 ? 'cluster' : 'clusters'}`)
     })

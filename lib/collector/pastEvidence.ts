@@ -13,17 +13,17 @@ import type { LastChange, RecordWriter } from '../store'
  * Compares a recorded change with the key in the cluster at the same revision. `found` is undefined if the key did not
  * exist. Returns a description of the contradiction, or null.
  */
-export function contradictionThen(recorded: LastChange, found: KeyEvent | undefined): string | null {
-  const key = shownKey(recorded.key)
+export function contradictionAtRevision(recorded: LastChange, found: KeyEvent | undefined): string | null {
+  const key = formatKey(recorded.key)
   const revision = `revision ${recorded.revision}`
   if (recorded.isDelete) return found === undefined ? null : `${revision} deleted ${key} in the record and holds it now`
-  const held = `${revision} held ${key} version ${recorded.version} in the record`
-  if (found === undefined) return `${held} and does not hold it now`
-  if (found.version !== recorded.version) return `${held} and holds version ${found.version} now`
+  const recordedText = `${revision} held ${key} version ${recorded.version} in the record`
+  if (found === undefined) return `${recordedText} and does not hold it now`
+  if (found.version !== recorded.version) return `${recordedText} and holds version ${found.version} now`
   if (found.modRevision !== recorded.revision || found.createRevision !== recorded.createRevision) {
-    return `${held} and holds one that was written at revision ${found.modRevision} now`
+    return `${recordedText} and holds one that was written at revision ${found.modRevision} now`
   }
-  return isSameValue(recorded, found) ? null : `${held} and holds another value now`
+  return isSameValue(recorded, found) ? null : `${recordedText} and holds another value now`
 }
 
 /** Redacted values are compared only by length, because the redaction rules and key may have changed. */
@@ -47,30 +47,34 @@ type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
  * Compares a key that was read at a later revision with its recorded state. `known` is undefined if the key is not live
  * in the recorded history, which is complete up to `through`.
  */
-export function contradictionLater(found: KeyEvent, known: LiveKey | undefined, through: bigint): Contradiction | null {
-  const key = shownKey(found.key)
-  const unheard = (revision: bigint): Contradiction | null =>
+export function contradictionInSnapshot(
+  found: KeyEvent,
+  known: LiveKey | undefined,
+  through: bigint,
+): Contradiction | null {
+  const key = formatKey(found.key)
+  const unrecordedChange = (revision: bigint): Contradiction | null =>
     revision > through
       ? null
       : { reason: `revision ${revision} changed something else in the record and ${key} now`, ifRecordedAt: revision }
-  if (known === undefined) return unheard(found.createRevision)
-  const isExcluded =
+  if (known === undefined) return unrecordedChange(found.createRevision)
+  const isImpossible =
     found.modRevision < known.modRevision ||
     (found.createRevision === known.createRevision
       ? found.modRevision === known.modRevision
         ? found.version !== known.version
         : found.version <= known.version
       : found.createRevision <= known.modRevision)
-  if (isExcluded) {
+  if (isImpossible) {
     const reason = `revision ${known.modRevision} held ${key} version ${known.version} in the record, and it is version ${found.version} of revision ${found.modRevision} now`
     return { reason, ifRecordedAt: null }
   }
   if (found.modRevision === known.modRevision) return null
-  return unheard(found.createRevision === known.createRevision ? found.modRevision : found.createRevision)
+  return unrecordedChange(found.createRevision === known.createRevision ? found.modRevision : found.createRevision)
 }
 
 /** Formats key bytes as one line of text for a message. */
-function shownKey(key: Uint8Array): string {
+function formatKey(key: Uint8Array): string {
   const text = Buffer.from(key)
     .toString('utf8')
     .replace(/\p{Cc}/gu, '·')

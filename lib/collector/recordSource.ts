@@ -20,7 +20,7 @@ export interface SourceContact {
    * Returns the keyspace to read in full if changes after the cursor are unavailable: at the start of an epoch, after a
    * compaction, or if no watch delivers them. Returns null if the watch can deliver all of them.
    */
-  missed(cursor: Cursor): Promise<WholeState | null>
+  missed(cursor: Cursor): Promise<KeyspaceSnapshot | null>
   /**
    * Yields everything after the cursor. It ends with `restored` and a reason if the cluster's history differs from the
    * recorded one, which starts a new epoch. It also ends if changes were missed. The next contact determines which.
@@ -29,7 +29,7 @@ export interface SourceContact {
 }
 
 /** The keyspace at one revision, read after a gap. */
-export interface WholeState {
+export interface KeyspaceSnapshot {
   readonly revision: bigint
   readonly pages: AsyncIterable<KeyspacePage>
   /** Why the changes before `revision` are not recorded. */

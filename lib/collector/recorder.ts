@@ -5,7 +5,7 @@ import type { KeyEvent, WatchItem } from '../etcd'
 import { decodedEventBytes } from '../etcd/limits'
 import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
 import { describeEvents, type EventTiming } from './describeEvents'
-import { batchLimits, catchUpGatherMs, type Delivery, joined, transactionsOf } from './eventBatch'
+import { batchLimits, catchUpGatherMs, type Delivery, mergeDeliveries, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
 
@@ -22,7 +22,7 @@ export interface RecorderContext {
   readonly onDurable: (progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }) => void
   readonly onConnection: (item: Extract<WatchItem, { kind: 'connection' }>) => void
   /** Called after a late change or a gap is stored. */
-  readonly onMended?: () => void
+  readonly onBackdatedWrite?: () => void
   /** Awaited after each transaction. */
   readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
@@ -34,19 +34,19 @@ export interface RecorderContext {
 }
 
 /** Items that only merged API server streams produce: changes below the cursor, gaps and callbacks. */
-export type AsideItem =
+export type OutOfBandItem =
   | Extract<WatchItem, { kind: 'late' }>
   | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
   /** `run` is called once all earlier items are stored. */
   | { readonly kind: 'after'; readonly run: () => Promise<void> }
 
-export type SessionItem = WatchItem | AsideItem
+export type SessionItem = WatchItem | OutOfBandItem
 
 /** Why a session ended. Null if the signal ended it. */
 export type SessionEnd = Extract<WatchItem, { kind: 'missing' | 'compacted' | 'restored' }> | null
 
 /** The state that timestamping carries from one batch to the next. */
-type Told = Required<Pick<EventTiming, 'lastAtMs' | 'tellsTimes'>>
+type TimestampState = Required<Pick<EventTiming, 'lastAtMs' | 'hasTimestamps'>>
 
 /** The capacity for events that arrive during one transaction. The stream is paused when it is full. */
 const inboxLimitBytes = 2 * batchLimits.bytes
@@ -58,9 +58,9 @@ export async function recordSession(
   cursor: Cursor,
   context: RecorderContext,
 ): Promise<SessionEnd> {
-  const inbox = createInbox<FollowedItem | AsideItem>(inboxLimitBytes)
-  const own = new AbortController()
-  const session = withFollowing(openSession(AbortSignal.any([signal, own.signal])))
+  const inbox = createInbox<FollowedItem | OutOfBandItem>(inboxLimitBytes)
+  const sessionAbort = new AbortController()
+  const session = withFollowing(openSession(AbortSignal.any([signal, sessionAbort.signal])))
   const pump = (async () => {
     try {
       for await (const item of session) await inbox.put(item, weightOf(item))
@@ -71,7 +71,7 @@ export async function recordSession(
   })()
 
   let end: SessionEnd = null
-  let told: Told = { lastAtMs: cursor.lastAtMs, tellsTimes: false }
+  let timestamps: TimestampState = { lastAtMs: cursor.lastAtMs, hasTimestamps: false }
   let through = cursor.revision
   let appending: Promise<void> = Promise.resolve()
   try {
@@ -85,16 +85,16 @@ export async function recordSession(
           await appending
           if (item.kind === 'connection') context.onConnection(item)
           else if (item.kind === 'missing' || item.kind === 'compacted' || item.kind === 'restored') end = item
-          else await takeAside(item, through, told, { ...context, epoch: cursor.epoch })
+          else await storeOutOfBand(item, through, timestamps, { ...context, epoch: cursor.epoch })
         } else {
           for (const transaction of transactionsOf(item)) {
             if (transaction.through <= through) continue
             // The store's thread writes one batch while this thread prepares the next.
-            const batch = await write(transaction, told, { epoch: cursor.epoch, through }, context)
+            const batch = await write(transaction, timestamps, { epoch: cursor.epoch, through }, context)
             const previous = appending
             appending = batch.stored
             await previous
-            told = batch.told
+            timestamps = batch.timestamps
             through = transaction.through
             written += transaction.events.length
             catchingUp = transaction.catchingUp
@@ -116,39 +116,39 @@ export async function recordSession(
     }
   } finally {
     // A store failure must also end the session, or the pump would block on the full inbox forever.
-    own.abort()
+    sessionAbort.abort()
     inbox.close()
     await Promise.allSettled([pump, appending])
   }
   return end
 }
 
-type Other = Exclude<SessionItem, { kind: 'events' | 'progress' }>
+type ControlItem = Exclude<SessionItem, { kind: 'events' | 'progress' }>
 
 /** A late change is inserted below the cursor by `appendResync`, which does not modify existing changes. */
-async function takeAside(
-  item: AsideItem,
+async function storeOutOfBand(
+  item: OutOfBandItem,
   through: bigint,
-  { lastAtMs }: Told,
+  { lastAtMs }: TimestampState,
   context: RecorderContext & { epoch: number },
 ) {
   const { writer, cluster, epoch } = context
   if (item.kind === 'after') return item.run()
   if (item.kind === 'late') {
     const { receivedAtMs } = item
-    const timing = { receivedAtMs, lastAtMs: null, untoldMs: lastAtMs ?? undefined, catchingUp: true }
+    const timing = { receivedAtMs, lastAtMs: null, fallbackMs: lastAtMs ?? undefined, catchingUp: true }
     const changes = await describeEvents(item.events, timing, context)
     await writer.appendResync({ cluster, epoch, ownership: context.ownership(), changes })
-    return context.onMended?.()
+    return context.onBackdatedWrite?.()
   }
   const { kind: _, ...missing } = item
   const gap = { ...missing, atMs: context.nowMs() }
   await writer.finishResync(cluster, epoch, context.ownership(), { through, gap })
-  context.onMended?.()
+  context.onBackdatedWrite?.()
 }
 
 /** Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. */
-function* deliveriesOf(items: readonly (FollowedItem | AsideItem)[]): Generator<Delivery | Other> {
+function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Generator<Delivery | ControlItem> {
   const waiting: Delivery[] = []
   for (const item of items) {
     if (item.kind === 'events') {
@@ -157,26 +157,26 @@ function* deliveriesOf(items: readonly (FollowedItem | AsideItem)[]): Generator<
     } else if (item.kind === 'progress') {
       waiting.push({ events: [], through: item.through, receivedAtMs: 0, catchingUp: false })
     } else {
-      yield* joined(waiting.splice(0))
+      yield* mergeDeliveries(waiting.splice(0))
       yield item
     }
   }
-  yield* joined(waiting)
+  yield* mergeDeliveries(waiting)
 }
 
 /** The cursor position before a batch. */
-interface Reached {
+interface StoredPosition {
   readonly epoch: number
   readonly through: bigint
 }
 
-type QueuedBatch = { told: Told; stored: Promise<void> }
+type QueuedBatch = { timestamps: TimestampState; stored: Promise<void> }
 
 /** Resolves when the batch is queued for the store. If the batch before it fails, `after` makes this one fail too. */
 async function write(
   delivery: Delivery,
-  told: Told,
-  { epoch, through: after }: Reached,
+  timestamps: TimestampState,
+  { epoch, through: after }: StoredPosition,
   context: RecorderContext,
 ): Promise<QueuedBatch> {
   const { writer, cluster } = context
@@ -185,7 +185,7 @@ async function write(
   return traced('record batch', { facts }, async (): Promise<QueuedBatch> => {
     const timing = {
       ...delivery,
-      ...told,
+      ...timestamps,
       notAfterMs: context.notAfterMs,
       isDoubted: context.isTimeDoubted?.() ?? false,
     }
@@ -199,8 +199,8 @@ async function write(
       })
     // It can fail before the caller waits for it.
     stored.catch(() => undefined)
-    const tellsTimes = told.tellsTimes || changes.some(isKubernetesObject)
-    return { told: { lastAtMs: changes.at(-1)?.atMs ?? told.lastAtMs, tellsTimes }, stored }
+    const hasTimestamps = timestamps.hasTimestamps || changes.some(isKubernetesObject)
+    return { timestamps: { lastAtMs: changes.at(-1)?.atMs ?? timestamps.lastAtMs, hasTimestamps }, stored }
   })
 }
 

@@ -3,8 +3,8 @@ import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
 import type { ChangeInput, ClusterRef, Cursor, KeyVersion, Ownership, RecordWriter } from '../store'
 import { changeOf } from './describeEvents'
-import { contradictionLater } from './pastEvidence'
-import { believableMs } from './writeTimes'
+import { contradictionInSnapshot } from './pastEvidence'
+import { plausibleTimeMs } from './writeTimes'
 
 /**
  * Recovers from a gap by reading the keyspace at one pinned revision and storing its difference from the recorded
@@ -62,14 +62,14 @@ export async function resync(
   }
 
   // If only one revision was missed, the difference contains all of it, so there is no gap.
-  const isWhole = pinned === cursor.revision + 1n
+  const isComplete = pinned === cursor.revision + 1n
   const gap = {
     fromRevision: cursor.revision + 1n,
     toRevision: pinned,
     reason,
     atMs: context.nowMs(),
   }
-  await writer.finishResync(cluster, cursor.epoch, ownership, { through: pinned, gap: isWhole ? null : gap })
+  await writer.finishResync(cluster, cursor.epoch, ownership, { through: pinned, gap: isComplete ? null : gap })
   return null
 }
 
@@ -84,7 +84,7 @@ async function firstContradiction(
   if (revision === 0n) return null
   const byKey = new Map(known.map((own) => [byteText(own.key), own]))
   for (const kv of page.kvs) {
-    const found = contradictionLater(kv, byKey.get(byteText(kv.key)), revision)
+    const found = contradictionInSnapshot(kv, byKey.get(byteText(kv.key)), revision)
     if (found === null) continue
     if (found.ifRecordedAt === null) return found.reason
     const [newest] = await writer.lastChanged(cluster, epoch, found.ifRecordedAt, 1)
@@ -134,7 +134,7 @@ async function pageChanges(
     return changeOf(event, described, {
       ordinal,
       // Pages are in key order, so `finishResync` later makes the times consistent with revision order.
-      atMs: believableMs(described.written, Math.min(nowMs, context.notAfterMs ?? nowMs)) ?? 0,
+      atMs: plausibleTimeMs(described.written, Math.min(nowMs, context.notAfterMs ?? nowMs)) ?? 0,
       atSource: 'bound',
       origin: 'resync',
     })

@@ -15,14 +15,14 @@ import { classes, cutoffsOf, isReplacedByFile } from '../store/retention'
 
 const runIntervalMs = 3_600_000
 /** How often to check for policies that were changed in the UI. */
-const lookIntervalMs = 5_000
+const policyPollMs = 5_000
 const pauseMs = 60
 const leaseTtlMs = 10_000
 const leaseRenewMs = 3_000
 /** The size limit never removes the last hour, because users are viewing it. */
 const keptForSizeMs = 3_600_000
 /** The fraction of a retention class's time range that is removed before the size is checked again. */
-const shareForSize = 1 / 8
+const shrinkStepFraction = 1 / 8
 
 export interface RetentionOptions {
   /** Read again for each run, because a reload changes it. */
@@ -34,7 +34,7 @@ export interface RetentionOptions {
   readonly signal: AbortSignal
 }
 
-interface Due {
+interface ClusterPolicy {
   readonly cluster: ClusterRef
   readonly policy: RetentionPolicy
 }
@@ -42,7 +42,7 @@ interface Due {
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
 export async function superviseRetention(options: RetentionOptions): Promise<void> {
   const { clock, signal, log } = options
-  const troubles = new Troubles(log)
+  const failureLog = new Troubles(log)
   const ran = new Map<number, { atMs: number; policy: string }>()
   while (!signal.aborted) {
     try {
@@ -53,22 +53,22 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
         if (signal.aborted || !(await runOnce(due, options))) continue
         ran.set(due.cluster.id, { atMs: clock.nowMs(), policy: text })
       }
-      troubles.over('retention')
+      failureLog.over('retention')
     } catch (error) {
-      troubles.failed('retention', error)
-      await clock.sleep(lookIntervalMs, signal)
+      failureLog.failed('retention', error)
+      await clock.sleep(policyPollMs, signal)
     }
-    await clock.sleep(lookIntervalMs, signal)
+    await clock.sleep(policyPollMs, signal)
   }
 }
 
 /** Returns the clusters whose policy sets at least one limit. */
-async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]> {
+async function policiesOf({ clusters, writer }: RetentionOptions): Promise<ClusterPolicy[]> {
   const configured = new Map(clusters.map((settings) => [settings.name, settings]))
-  const due: Due[] = []
-  for (const { cluster, policy: onScreen, setMs } of await writer.screenPolicies()) {
+  const due: ClusterPolicy[] = []
+  for (const { cluster, policy: uiPolicy, setMs } of await writer.screenPolicies()) {
     const settings = configured.get(cluster.name)
-    const policy = settings?.retention ?? retentionPolicy.safeParse(onScreen).data
+    const policy = settings?.retention ?? retentionPolicy.safeParse(uiPolicy).data
     if (policy === undefined) continue
     if (settings === undefined && isReplacedByFile(setMs, await writer.snapshotDocument(cluster))) continue
     due.push({ cluster, policy })
@@ -77,7 +77,7 @@ async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]
 }
 
 /** Returns false if another collector holds the cluster's lease. */
-async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
+async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<boolean> {
   const { writer, clock, owner, signal, log } = options
   const { cluster, policy } = due
   const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
@@ -85,18 +85,18 @@ async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
   if (ownership === null) return false
   const watched = options.clusters.some(({ name }) => name === cluster.name)
   let renewedMs = clock.nowMs()
-  let held: Ownership = ownership
+  let lastOwnership: Ownership = ownership
   const pause = async () => {
     await clock.sleep(pauseMs, signal)
     if (clock.nowMs() - renewedMs < leaseRenewMs) return
     ownership = await acquire()
-    if (ownership !== null) held = ownership
+    if (ownership !== null) lastOwnership = ownership
     renewedMs = clock.nowMs()
   }
   const startedMs = clock.nowMs()
   const before = await writer.usage()
   const total = { changes: 0, keys: 0 }
-  const said = async (endedMs: number | null, freedBytes: number, problem: string | null) =>
+  const writeState = async (endedMs: number | null, freedBytes: number, problem: string | null) =>
     writer.writeRetentionState(
       cluster,
       {
@@ -110,7 +110,7 @@ async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
       clock.nowMs(),
     )
   const retain = async (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => {
-    const run = { ownership: () => held, cutoffs, nowMs: clock.nowMs, pause, signal }
+    const run = { ownership: () => lastOwnership, cutoffs, nowMs: clock.nowMs, pause, signal }
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys
@@ -121,27 +121,27 @@ async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
     const { problem } = await retain(cutoffsOf(policy, clock.nowMs()))
     const sizeProblem = problem ?? (await shrink(due, retain, options))
     const { usedBytes } = await writer.usage()
-    await said(clock.nowMs(), Math.max(0, before.usedBytes - usedBytes), sizeProblem)
+    await writeState(clock.nowMs(), Math.max(0, before.usedBytes - usedBytes), sizeProblem)
     if (total.changes > 0) log(`${cluster.name}: retention removed ${total.changes} changes`)
     return true
   } catch (error) {
-    await said(clock.nowMs(), 0, sentenceOf(error))
+    await writeState(clock.nowMs(), 0, sentenceOf(error))
     throw error
   } finally {
-    if (!watched) await writer.release(cluster, held)
+    if (!watched) await writer.release(cluster, lastOwnership)
   }
 }
 
 /** Removes the oldest changes, least important class first, until the size fits. Returns a message if it cannot. */
 async function shrink(
-  { cluster, policy }: Due,
+  { cluster, policy }: ClusterPolicy,
   retain: (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,
   { writer, clock, signal }: RetentionOptions,
 ): Promise<string | null> {
   const limit = policy.maxDatabaseBytes
   if (limit === null) return null
-  const { usedBytes: usedBefore, tellsFreed } = await writer.usage()
-  if (usedBefore > limit && tellsFreed === false)
+  const { usedBytes: usedBefore, tellsFreed: canEstimateFreeSpace } = await writer.usage()
+  if (usedBefore > limit && canEstimateFreeSpace === false)
     return 'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.'
   const byAge = cutoffsOf(policy, clock.nowMs())
   const cutoffs: Record<RetentionClass, number | null> = { ...byAge }
@@ -149,7 +149,7 @@ async function shrink(
   for (const name of classes) {
     const oldestMs = (await writer.oldestOfClasses(cluster))[name]
     let fromMs = Math.max(oldestMs ?? untilMs, cutoffs[name] ?? 0)
-    const stepMs = Math.max(60_000, Math.ceil((untilMs - fromMs) * shareForSize))
+    const stepMs = Math.max(60_000, Math.ceil((untilMs - fromMs) * shrinkStepFraction))
     while (fromMs < untilMs) {
       if (signal.aborted) return 'The run was stopped.'
       if ((await writer.usage()).usedBytes <= limit) return null

@@ -10,15 +10,15 @@ export interface Shares {
   /** Calls `acquire` if this collector is below its share, and counts the cluster unless the result is null. */
   take<Lease>(cluster: string, acquire: () => Promise<Lease | null>): Promise<Lease | null>
   /** Returns true once for each cluster above the share. The caller must then release that cluster. */
-  gives(cluster: string): boolean
+  shouldRelease(cluster: string): boolean
   ended(cluster: string): void
   /** Writes this collector's heartbeat until the signal aborts. */
-  keepPresent(signal: AbortSignal): Promise<void>
+  runHeartbeat(signal: AbortSignal): Promise<void>
 }
 
 /** A heartbeat expires before the collector's leases do, so that the others can take its clusters immediately. */
-const presentTtlMs = 5_500
-const presentEveryMs = 1_500
+const heartbeatTtlMs = 5_500
+const heartbeatEveryMs = 1_500
 
 export function createShares(options: {
   /** The clusters are divided among the collectors that have the same list. */
@@ -26,9 +26,9 @@ export function createShares(options: {
   readonly writer: Pick<RecordWriter, 'presentCollectors'>
   readonly owner: string
   readonly clock: Clock
-  readonly troubles: Troubles
+  readonly failureLog: Troubles
 }): Shares {
-  const { list, writer, owner, clock, troubles } = options
+  const { list, writer, owner, clock, failureLog } = options
   const held = new Set<string>()
   let collectors = 1
   const share = () => Math.ceil(list().names.length / Math.max(1, collectors))
@@ -44,7 +44,7 @@ export function createShares(options: {
       previous = taken.catch(() => undefined)
       return taken
     },
-    gives(cluster) {
+    shouldRelease(cluster) {
       // After a reload, removed clusters are held until they have stopped. They must not displace the others.
       const { names } = list()
       return (
@@ -52,14 +52,14 @@ export function createShares(options: {
       )
     },
     ended: (cluster) => void held.delete(cluster),
-    async keepPresent(signal) {
+    async runHeartbeat(signal) {
       while (!signal.aborted) {
-        await troubles.during('failed to list the other collectors', async () => {
-          collectors = await writer.presentCollectors(owner, presentTtlMs, clock.nowMs(), list().id)
+        await failureLog.during('failed to list the other collectors', async () => {
+          collectors = await writer.presentCollectors(owner, heartbeatTtlMs, clock.nowMs(), list().id)
         })
-        await clock.sleep(presentEveryMs, signal)
+        await clock.sleep(heartbeatEveryMs, signal)
       }
-      await troubles.during('failed to deregister this collector', () =>
+      await failureLog.during('failed to deregister this collector', () =>
         writer.presentCollectors(owner, 0, clock.nowMs(), list().id),
       )
     },

@@ -7,11 +7,11 @@ import { isSameScope, type RecordingScope, scopeText } from '../core/recordingSc
 import type { Troubles } from '../core/troubles'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
 import type { CollectorStatus } from './collectorStatus'
-import { createHoldBack, type HoldBack } from './holdBack'
+import { type BackfillThrottle, createBackfillThrottle } from './holdBack'
 import { itemsThrough } from './itemsThrough'
 import type { MemberWatch } from './members/memberWatch'
 import { recordSession, type SessionEnd } from './recorder'
-import type { RecordSource, SourceContact, WholeState } from './recordSource'
+import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
 import { type KeyspacePage, resync } from './resync'
 
 /**
@@ -28,14 +28,14 @@ export interface RecordingContext {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
-  readonly troubles: Troubles
+  readonly failureLog: Troubles
   /** The keys that the source delivers. If absent or null, it delivers the whole cluster. */
   readonly scope?: RecordingScope | null
   readonly commitIntervalMs?: number | undefined
   /** If omitted, a backfill is never throttled. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
   /** Called after a write that did not come from the ordered watch: a resync, a late change or a gap. */
-  readonly onMended?: () => void
+  readonly onBackdatedWrite?: () => void
   /** If set, recording returns after this revision. Otherwise it continues until the signal aborts. */
   readonly lastRevision?: bigint
   /** For an archive, the latest time at which its contents can have been written. */
@@ -43,41 +43,41 @@ export interface RecordingContext {
 }
 
 /** The failure log message for recording errors. */
-export const notRecorded = 'recording failed'
+export const recordingFailed = 'recording failed'
 
 /** The retry delay for errors that an operator has to fix. */
 const permanentRetryMs = 5_000
 
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
-  const { signal, clock, status, troubles, cluster, lastRevision } = context
+  const { signal, clock, status, failureLog, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
   /** The revision was compacted during the read, so the next attempt is not throttled. */
-  let isOvertaken = false
+  let wasCompacted = false
   while (!signal.aborted) {
     try {
       const before = await context.writer.cursor(cluster)
-      const own: RecordingContext = isOvertaken ? { ...context, members: undefined } : context
-      const { epoch, revision } = await recordOnce(source, before, own, () => backoff.reset())
-      isOvertaken = false
+      const attemptContext: RecordingContext = wasCompacted ? { ...context, members: undefined } : context
+      const { epoch, revision } = await recordOnce(source, before, attemptContext, () => backoff.reset())
+      wasCompacted = false
       if (lastRevision !== undefined && revision >= lastRevision) return
       // Backs off after an attempt without progress, to avoid a busy loop.
       if (epoch === before.epoch && revision === before.revision) await clock.sleep(backoff.next(), signal)
     } catch (error) {
       if (signal.aborted) return
       if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
-      isOvertaken ||= error instanceof ScopeError && error.code === 'NOT_COVERED'
+      wasCompacted ||= error instanceof ScopeError && error.code === 'NOT_COVERED'
       status.failed(error)
-      troubles.failed(notRecorded, error)
+      failureLog.failed(recordingFailed, error)
       const delayMs = isTransient(error) ? backoff.next() : permanentRetryMs
-      await clock.sleep(Math.max(delayMs, askedDelayMs(error)), signal)
+      await clock.sleep(Math.max(delayMs, retryAfterMsOf(error)), signal)
     }
   }
 }
 
 /** Returns the retry delay that the server requested, or 0. */
-function askedDelayMs(error: unknown): number {
-  const asked = error instanceof ScopeError ? error.detail?.retryAfterMs : undefined
-  return typeof asked === 'number' ? asked : 0
+function retryAfterMsOf(error: unknown): number {
+  const retryAfterMs = error instanceof ScopeError ? error.detail?.retryAfterMs : undefined
+  return typeof retryAfterMs === 'number' ? retryAfterMs : 0
 }
 
 /** Runs one resync or one watch session, and returns the resulting cursor. */
@@ -89,20 +89,20 @@ async function recordOnce(
 ): Promise<Cursor> {
   const { writer, cluster, status, lastRevision } = context
   const contact = await source.contact(context.signal)
-  const cursor = await presentEpoch(contact, await withPresentScope(known, context), context)
+  const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
   status.reached(cursor.revision, contact.headRevision)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)
   if (missed !== null) {
-    const otherPast = await storeWhole(missed, cursor, context)
+    const divergence = await storeSnapshot(missed, cursor, context)
     const clusterId = contact.clusterId ?? cursor.etcdClusterId ?? 'unknown'
-    return otherPast === null ? writer.cursor(cluster) : openEpoch(clusterId, otherPast, context)
+    return divergence === null ? writer.cursor(cluster) : openEpoch(clusterId, divergence, context)
   }
   const end = await session(contact, cursor, context, onProgress)
   return end?.kind === 'restored' ? openEpoch(end.etcdClusterId, end.reason, context) : writer.cursor(cluster)
 }
 
-async function withPresentScope(cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+async function applyScopeChange(cursor: Cursor, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster, clock, log, scope = null } = context
   const recorded = cursor.scope ?? null
   if (isSameScope(recorded, scope)) return cursor
@@ -112,7 +112,7 @@ async function withPresentScope(cursor: Cursor, context: RecordingContext): Prom
 }
 
 /** Returns the cursor to continue from. A different cluster ID starts a new epoch. */
-async function presentEpoch({ clusterId }: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+async function resolveEpoch({ clusterId }: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster } = context
   if (clusterId === null || cursor.etcdClusterId === clusterId) return cursor
   if (cursor.etcdClusterId !== null) {
@@ -128,8 +128,8 @@ async function session(
   context: RecordingContext,
   onProgress: () => void,
 ): Promise<SessionEnd> {
-  const { status, troubles, lastRevision, clock } = context
-  let holdBack: HoldBack | null = null
+  const { status, failureLog, lastRevision, clock } = context
+  let throttle: BackfillThrottle | null = null
   return recordSession(
     (signal) => {
       const items = contact.watch(cursor, signal)
@@ -142,17 +142,17 @@ async function session(
       nowMs: () => clock.nowMs(),
       isTimeDoubted: () => clock.isDoubted?.() ?? false,
       async pace({ through, catchingUp }) {
-        holdBack = catchingUp ? (holdBack ?? holdBackOf(context)) : null
-        await holdBack?.wait((context.members?.headRevision() ?? contact.headRevision) - through)
+        throttle = catchingUp ? (throttle ?? throttleOf(context)) : null
+        await throttle?.wait((context.members?.headRevision() ?? contact.headRevision) - through)
       },
       onDurable: (progress) => {
         onProgress()
-        troubles.over(notRecorded)
+        failureLog.over(recordingFailed)
         status.durable(progress)
       },
       onConnection(item) {
         // If there are changes to catch up on, the failure is only resolved once they are stored.
-        if (item.state === 'open' && contact.headRevision <= cursor.revision) troubles.over(notRecorded)
+        if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.over(recordingFailed)
         status.connection(item)
       },
     },
@@ -166,22 +166,26 @@ async function openEpoch(etcdClusterId: string, reason: string, context: Recordi
 }
 
 /** Stores a keyspace snapshot. Stops and returns the reason if it contradicts the recorded history. */
-async function storeWhole(state: WholeState, cursor: Cursor, context: RecordingContext): Promise<string | null> {
+async function storeSnapshot(
+  state: KeyspaceSnapshot,
+  cursor: Cursor,
+  context: RecordingContext,
+): Promise<string | null> {
   const { clock, log, cluster } = context
   if (cursor.revision > 0n) {
     const { revision, gapReason } = state
     log(`${cluster.name}: revisions ${cursor.revision + 1n} to ${revision} are not recorded: ${gapReason}`, 'warn')
   }
   const write = { ...context, ownership: context.ownership(), nowMs: () => clock.nowMs() }
-  const otherPast = await resync(paced(state.pages, context), state.revision, cursor, state.gapReason, write)
-  if (otherPast === null) await state.onStored?.()
-  context.onMended?.()
-  return otherPast
+  const divergence = await resync(paced(state.pages, context), state.revision, cursor, state.gapReason, write)
+  if (divergence === null) await state.onStored?.()
+  context.onBackdatedWrite?.()
+  return divergence
 }
 
 /** Throttles the pages and reports progress. A source that denies the read is never reported as backfilling. */
 async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
-  const holdBack = holdBackOf(context)
+  const throttle = throttleOf(context)
   let read = 0
   for await (const page of pages) {
     const total = page.count === undefined ? null : read + Number(page.count)
@@ -189,14 +193,14 @@ async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingCont
     context.status.resyncing({ read, total })
     yield page
     context.signal.throwIfAborted()
-    await holdBack.wait(null)
+    await throttle.wait(null)
   }
 }
 
-function holdBackOf({ members, status, clock, signal, log, cluster }: RecordingContext): HoldBack {
-  return createHoldBack({
+function throttleOf({ members, status, clock, signal, log, cluster }: RecordingContext): BackfillThrottle {
+  return createBackfillThrottle({
     measure: async () => (await members?.readLatency()) ?? null,
-    tell: status.heldBack,
+    onThrottle: status.throttled,
     clock,
     signal,
     log: (message) => log(`${cluster.name}: ${message}`),

@@ -8,27 +8,27 @@ import { followingEvents } from './eventBatch'
  */
 
 /** How long to wait for the next batch. During a backfill, a member sends it sooner than this. */
-const silenceMs = 500
+const lookaheadWaitMs = 500
 
 type Events = Extract<WatchItem, { kind: 'events' }>
 export type FollowedItem = Exclude<WatchItem, Events> | (Events & { readonly following?: readonly KeyEvent[] })
 
-export async function* withFollowing<Aside extends { readonly kind: 'late' | 'gap' | 'after' }>(
-  items: AsyncIterable<WatchItem | Aside>,
+export async function* withFollowing<OutOfBand extends { readonly kind: 'late' | 'gap' | 'after' }>(
+  items: AsyncIterable<WatchItem | OutOfBand>,
   clock: Clock = systemClock,
-): AsyncGenerator<FollowedItem | Aside> {
+): AsyncGenerator<FollowedItem | OutOfBand> {
   const iterator = items[Symbol.asyncIterator]()
-  let held: Events | null = null
+  let pending: Events | null = null
   try {
     for (;;) {
       const next = iterator.next()
-      if (held !== null) {
-        yield { ...held, following: await eventsSoon(next, clock) }
-        held = null
+      if (pending !== null) {
+        yield { ...pending, following: await peekEvents(next, clock) }
+        pending = null
       }
       const { done, value } = await next
       if (done) return
-      if (value.kind === 'events' && value.catchingUp) held = value
+      if (value.kind === 'events' && value.catchingUp) pending = value
       else yield value
     }
   } finally {
@@ -36,19 +36,19 @@ export async function* withFollowing<Aside extends { readonly kind: 'late' | 'ga
   }
 }
 
-async function eventsSoon(
+async function peekEvents(
   next: Promise<IteratorResult<{ readonly kind: string; readonly events?: readonly KeyEvent[] }>>,
   clock: Clock,
 ): Promise<readonly KeyEvent[]> {
-  const over = new AbortController()
+  const finished = new AbortController()
   const events = next.then(
     ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, followingEvents) : []),
     // The caller gets the error from the iterator, after the events that preceded it.
     () => [],
   )
   try {
-    return await Promise.race([events, clock.sleep(silenceMs, over.signal).then(() => [])])
+    return await Promise.race([events, clock.sleep(lookaheadWaitMs, finished.signal).then(() => [])])
   } finally {
-    over.abort()
+    finished.abort()
   }
 }

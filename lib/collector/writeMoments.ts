@@ -6,11 +6,11 @@ import type { Clock } from '../core/clock'
  */
 
 /** Readers assume a failure after five seconds without a write. */
-export const momentEveryMs = 2_000
+export const writeIntervalMs = 2_000
 /** The minimum interval for a busy cluster. */
-const soonMs = 1_000
+const minIntervalMs = 1_000
 
-export interface WriteMoments {
+export interface PeriodicWrites {
   /** Runs the writers now, because another write is starting. */
   now(): void
   /** Runs the writers now, unless they ran less than a second ago. */
@@ -19,23 +19,23 @@ export interface WriteMoments {
   run(signal: AbortSignal): Promise<void>
 }
 
-export function createWriteMoments(clock: Clock, writers: readonly (() => Promise<void>)[]): WriteMoments {
-  let nap = new AbortController()
+export function createPeriodicWrites(clock: Clock, writers: readonly (() => Promise<void>)[]): PeriodicWrites {
+  let sleepAbort = new AbortController()
   let lastMs = Number.NEGATIVE_INFINITY
   return {
-    now: () => nap.abort(),
+    now: () => sleepAbort.abort(),
     soon() {
-      if (Math.abs(clock.nowMs() - lastMs) >= soonMs) nap.abort()
+      if (Math.abs(clock.nowMs() - lastMs) >= minIntervalMs) sleepAbort.abort()
     },
     async run(signal) {
-      const wake = () => nap.abort()
+      const wake = () => sleepAbort.abort()
       signal.addEventListener('abort', wake)
       while (!signal.aborted) {
         // A request that arrives during the writes triggers another run.
-        nap = new AbortController()
+        sleepAbort = new AbortController()
         lastMs = clock.nowMs()
         await Promise.all(writers.map((write) => write()))
-        if (!signal.aborted) await clock.sleep(momentEveryMs, nap.signal)
+        if (!signal.aborted) await clock.sleep(writeIntervalMs, sleepAbort.signal)
       }
       signal.removeEventListener('abort', wake)
     },

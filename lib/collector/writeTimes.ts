@@ -19,17 +19,17 @@ export interface Bounds {
   /** The source's claim of the latest possible write time, such as the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
   /** Objects in this keyspace normally have timestamps. A change without one gets the previous change's time. */
-  readonly tellsTimes?: boolean
+  readonly hasTimestamps?: boolean
   /** The time for a change without a timestamp or a predecessor. Defaults to the receive time. */
-  readonly untoldMs?: number | undefined
+  readonly fallbackMs?: number | undefined
 }
 
 /** Synchronized clocks differ by less than this. */
 const skewMs = 60_000
 /** A timestamp that the API server set for this write outweighs timestamps from nodes and earlier writes. */
-const weights = { stamped: 4, told: 1 } as const
+const weights = { stamped: 4, other: 1 } as const
 /** A change still counts as observed if the clock went back by no more than this. */
-const unnoticedMs = 1_000
+const toleratedRegressionMs = 1_000
 
 /**
  * Returns the receive time of a live event, but never a time before the last stored change. The result is a bound if
@@ -41,11 +41,11 @@ export function observedTime(
   isDoubted = false,
 ): { readonly atMs: number; readonly atSource: 'observed' | 'bound' } {
   const atMs = Math.max(receivedAtMs, lastAtMs ?? receivedAtMs)
-  return { atMs, atSource: isDoubted || atMs - receivedAtMs > unnoticedMs ? 'bound' : 'observed' }
+  return { atMs, atSource: isDoubted || atMs - receivedAtMs > toleratedRegressionMs ? 'bound' : 'observed' }
 }
 
 /** Returns the object's own timestamp. Returns null if it has none, or if it is implausibly far after `latestMs`. */
-export function believableMs(written: Described['written'], latestMs: number): number | null {
+export function plausibleTimeMs(written: Described['written'], latestMs: number): number | null {
   if (written === null || written.ms <= 0 || written.ms > latestMs + skewMs) return null
   return Math.min(written.ms, latestMs)
 }
@@ -59,29 +59,29 @@ export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): num
   for (const change of changes) {
     if (change.revision !== revision) claims.push(null)
     revision = change.revision
-    const ms = believableMs(change.written, latestMs)
+    const ms = plausibleTimeMs(change.written, latestMs)
     if (ms === null) continue
-    const weight = change.written?.stamped ? weights.stamped : weights.told
-    const held = claims.at(-1) ?? null
-    if (held === null || weight > held.weight || (weight === held.weight && ms > held.ms)) {
+    const weight = change.written?.stamped ? weights.stamped : weights.other
+    const best = claims.at(-1) ?? null
+    if (best === null || weight > best.weight || (weight === best.weight && ms > best.ms)) {
       claims[claims.length - 1] = { ms, weight }
     }
   }
-  const isTold = bounds.tellsTimes === true || claims.some((claim) => claim !== null)
-  const times = isTold ? timesInOrder(claims, bounds.lastAtMs) : null
-  let place = -1
+  const canUseTimestamps = bounds.hasTimestamps === true || claims.some((claim) => claim !== null)
+  const times = canUseTimestamps ? timesInOrder(claims, bounds.lastAtMs) : null
+  let revisionIndex = -1
   revision = null
   return changes.map((change) => {
-    if (change.revision !== revision) place++
+    if (change.revision !== revision) revisionIndex++
     revision = change.revision
-    return times?.[place] ?? bounds.untoldMs ?? Math.max(latestMs, bounds.lastAtMs ?? latestMs)
+    return times?.[revisionIndex] ?? bounds.fallbackMs ?? Math.max(latestMs, bounds.lastAtMs ?? latestMs)
   })
 }
 
 /** Trusts `notAfterMs` unless most of the objects' timestamps are later. */
 function latest(changes: readonly TimedChange[], { receivedAtMs, notAfterMs }: Bounds): number {
   if (notAfterMs === undefined || notAfterMs >= receivedAtMs) return receivedAtMs
-  const told = changes.flatMap(({ written }) => (written === null ? [] : [written.ms]))
-  const later = told.filter((ms) => ms > notAfterMs + skewMs && ms <= receivedAtMs)
-  return later.length * 2 > told.length ? receivedAtMs : notAfterMs
+  const timestamps = changes.flatMap(({ written }) => (written === null ? [] : [written.ms]))
+  const later = timestamps.filter((ms) => ms > notAfterMs + skewMs && ms <= receivedAtMs)
+  return later.length * 2 > timestamps.length ? receivedAtMs : notAfterMs
 }

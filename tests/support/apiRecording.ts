@@ -113,7 +113,7 @@ export async function createApiRecording(
         clock: systemClock,
         signal: abort.signal,
         log: (message: string) => void log.push(message),
-        troubles: new Troubles((message) => log.push(message)),
+        failureLog: new Troubles((message) => log.push(message)),
       }
       const limits = { ...quickLimits, ...options.limits }
       const source = createApiSource({ ...recording, settings, kubernetes, view, limits })

@@ -1,8 +1,8 @@
 import type {
   ListedMember,
+  MemberStatus,
   MemberTransport,
   ScrapedFamily,
-  StatusAnswer,
 } from '@/lib/collector/members/memberTransport'
 import type { Timing } from '@/lib/collector/members/statusRound'
 import { ScopeError } from '@/lib/core/errors'
@@ -12,7 +12,7 @@ import { FakeClock } from './fakeReaderClock'
 export class FakeMembers implements MemberTransport {
   readonly clock = new FakeClock()
   /** The Status response of each endpoint. An endpoint without an entry refuses connections. */
-  readonly answers = new Map<string, StatusAnswer | Error | 'hangs'>()
+  readonly answers = new Map<string, MemberStatus | Error | 'hangs'>()
   readonly delaysMs = new Map<string, number>()
   /** The `/metrics` response of each endpoint. */
   readonly metrics = new Map<string, readonly ScrapedFamily[] | Error>()
@@ -33,12 +33,12 @@ export class FakeMembers implements MemberTransport {
     sleep: (ms, signal) => this.clock.sleep(ms, signal),
     elapsedMs: this.clock.nowMs,
     awakeMs: this.clock.nowMs,
-    standstills: () => 0,
-    stoodStillMs: () => 0,
+    stallCount: () => 0,
+    stalledMs: () => 0,
   }
 
   connect(endpoint: string) {
-    const answer = async (verb: string, deadlineMs: number): Promise<StatusAnswer> => {
+    const answer = async (verb: string, deadlineMs: number): Promise<MemberStatus> => {
       this.calls.push(`${verb} ${endpoint}`)
       const given = this.answers.get(endpoint) ?? new ScopeError('UNREACHABLE', `${endpoint} refused the connection`)
       const delayMs = given === 'hangs' ? Number.POSITIVE_INFINITY : (this.delaysMs.get(endpoint) ?? 0)
@@ -106,7 +106,7 @@ export const listedAs = (id: string, isLearner = false): ListedMember => ({
   isLearner,
 })
 
-export function statusOf(memberId: string, leader: string | null, more: Partial<StatusAnswer> = {}): StatusAnswer {
+export function statusOf(memberId: string, leader: string | null, more: Partial<MemberStatus> = {}): MemberStatus {
   return {
     clusterId: 'c1',
     memberId,

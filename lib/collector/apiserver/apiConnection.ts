@@ -6,7 +6,7 @@ export interface ApiInventory {
   /** Resources that can be listed and are stored in the same etcd as `reference`. */
   readonly readable: readonly ApiResource[]
   /** The resources that cannot be recorded, each with a short reason. */
-  readonly unread: ReadonlyMap<string, string>
+  readonly unreadable: ReadonlyMap<string, string>
   /** All discovered resources, readable or not. */
   readonly served: ReadonlyMap<string, ApiResource>
   /** Groups whose discovery failed. Their resources may exist although they are missing from `served`. */
@@ -25,7 +25,7 @@ export async function clusterIdOf(client: ApiClient, signal: AbortSignal): Promi
     const digits = uid.toLowerCase().replaceAll('-', '').slice(0, 16)
     return /^[0-9a-f]{16}$/.test(digits) ? digits : null
   } catch (error) {
-    if (isRefusal(error)) return null
+    if (isDeniedOrMissing(error)) return null
     throw error
   }
 }
@@ -36,7 +36,7 @@ export async function versionOf(client: ApiClient, signal: AbortSignal): Promise
     const { gitVersion } = await client.json('/version', {}, signal)
     return typeof gitVersion === 'string' ? gitVersion.replace(/^v/, '').slice(0, 60) : null
   } catch (error) {
-    if (isRefusal(error)) return null
+    if (isDeniedOrMissing(error)) return null
     throw error
   }
 }
@@ -58,21 +58,21 @@ export async function takeInventory(
   const resources = discovered.resources.flatMap(inScope)
   const reference = await findReference(client, resources, discovered.resources, signal)
   const before = await headOf(client, reference, signal)
-  const asked = resources.filter((resource) => !skip.has(resourceName(resource)))
-  const answers = await inTurns(asked, limits.requests, (resource) => look(client, resource, signal))
+  const toProbe = resources.filter((resource) => !skip.has(resourceName(resource)))
+  const probes = await mapConcurrently(toProbe, limits.requests, (resource) => probeHead(client, resource, signal))
   const head = await headOf(client, reference, signal)
   const readable: ApiResource[] = resources.filter((resource) => skip.has(resourceName(resource)))
-  const unread = new Map<string, string>()
-  for (const { resource, result } of answers) {
-    if (typeof result === 'string') unread.set(resourceName(resource), result)
+  const unreadable = new Map<string, string>()
+  for (const { resource, result } of probes) {
+    if (typeof result === 'string') unreadable.set(resourceName(resource), result)
     else if (result >= before && result <= head) readable.push(resource)
-    else unread.set(resourceName(resource), 'stored in a different etcd')
+    else unreadable.set(resourceName(resource), 'stored in a different etcd')
   }
   const served = new Map(resources.map((resource) => [resourceName(resource), resource]))
-  return { readable, unread, served, unknownGroups, head, reference }
+  return { readable, unreadable, served, unknownGroups, head, reference }
 }
 
-async function look(client: ApiClient, resource: ApiResource, signal: AbortSignal) {
+async function probeHead(client: ApiClient, resource: ApiResource, signal: AbortSignal) {
   try {
     return { resource, result: await headOf(client, resource, signal) }
   } catch (error) {
@@ -99,7 +99,7 @@ async function findReference(
       await headOf(client, resource, signal)
       return resource
     } catch (error) {
-      if (!isRefusal(error)) throw error
+      if (!isDeniedOrMissing(error)) throw error
     }
   }
   throw new ScopeError(
@@ -111,17 +111,21 @@ async function findReference(
   )
 }
 
-function isRefusal(error: unknown): boolean {
+function isDeniedOrMissing(error: unknown): boolean {
   return error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
 }
 
 /** Runs `work` on all items, at most `concurrency` at a time. Rejects with the first failure. */
-async function inTurns<T, R>(items: readonly T[], width: number, work: (item: T) => Promise<R>): Promise<R[]> {
+async function mapConcurrently<T, R>(
+  items: readonly T[],
+  concurrency: number,
+  work: (item: T) => Promise<R>,
+): Promise<R[]> {
   const results: R[] = new Array(items.length)
   let next = 0
-  const lane = async () => {
+  const worker = async () => {
     for (let i = next++; i < items.length; i = next++) results[i] = await work(items[i] as T)
   }
-  await Promise.all(Array.from({ length: Math.min(width, items.length) }, lane))
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker))
   return results
 }

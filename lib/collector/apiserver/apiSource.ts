@@ -17,7 +17,7 @@ import { earlierScope, mayRecordUnder } from '../../core/recordingScope'
 import { scopeFilter, storagePrefix } from '../../kubernetes'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../../store'
 import type { SessionItem } from '../recorder'
-import type { RecordSource, WholeState } from '../recordSource'
+import type { KeyspaceSnapshot, RecordSource } from '../recordSource'
 import { type ApiInventory, clusterIdOf, takeInventory, versionOf } from './apiConnection'
 import { apiPages, type KeyRange, prefixEnd } from './apiPages'
 import type { ApiView } from './apiView'
@@ -54,7 +54,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
       const inventory = await takeInventory(client, limits, signal, new Set(), inScope(options.settings))
       const { head } = inventory
       view.identified({ clusterId, version: await versionOf(client, signal), revision: head })
-      tellUnread(shared, inventory)
+      reportUnreadable(shared, inventory)
       return {
         clusterId,
         headRevision: head,
@@ -64,9 +64,9 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           const { resumesAfter } = cursor
           const resumes = !hasResumed && resumesAfter !== undefined && resumesAfter <= head
           hasResumed = true
-          if (!resumes) return wholeState(shared, inventory, cursor, signal)
+          if (!resumes) return initialSnapshot(shared, inventory, cursor, signal)
           return {
-            ...wholeState(shared, { ...inventory, head: resumesAfter }, cursor, signal),
+            ...initialSnapshot(shared, { ...inventory, head: resumesAfter }, cursor, signal),
             gapReason: earlierScope,
           }
         },
@@ -91,7 +91,12 @@ function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }:
 }
 
 /** Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. */
-function wholeState(shared: Shared, { readable, head }: ApiInventory, cursor: Cursor, signal: AbortSignal): WholeState {
+function initialSnapshot(
+  shared: Shared,
+  { readable, head }: ApiInventory,
+  cursor: Cursor,
+  signal: AbortSignal,
+): KeyspaceSnapshot {
   const { writer, cluster, client, limits, settings } = shared
   const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
   const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(namespacedPrefix(keyPrefix, resource))
@@ -131,7 +136,7 @@ async function* watch(
   const streams: ObjectStream[] = []
   for (const [name, resource] of inventory.served) {
     // A recorded resource that is now unreadable keeps being retried from its cursor.
-    if (inventory.unread.has(name) && !saved.has(name)) continue
+    if (inventory.unreadable.has(name) && !saved.has(name)) continue
     streams.push(await streamOf(shared, resource, saved, cursor.epoch))
   }
   const gone: ObjectStream[] = []
@@ -142,9 +147,9 @@ async function* watch(
   const parked = new Map(
     [...saved].filter(([name]) => !inventory.served.has(name) && inventory.unknownGroups.has(groupOf(name))),
   )
-  let unread = inventory.unread
-  let trouble: string | null = null
-  const tell = () => view.trouble(trouble ?? unreadWords(unread))
+  let unreadable = inventory.unreadable
+  let watchError: string | null = null
+  const reportError = () => view.setError(watchError ?? unreadableMessage(unreadable))
   const items = watchCluster({
     client,
     clock,
@@ -157,18 +162,18 @@ async function* watch(
     readHead: (now) => headOf(client, inventory.reference, now),
     async rediscover(watched) {
       const now = await takeInventory(client, limits, signal, new Set(watched.keys()), inScope(shared.settings))
-      unread = now.unread
+      unreadable = now.unreadable
       const kept = [...watched].filter(([name]) => now.served.has(name) || now.unknownGroups.has(groupOf(name)))
       const fresh = now.readable.filter((resource) => !watched.has(resourceName(resource)))
       for (const resource of fresh) log(`${cluster.name}: started recording ${resourceName(resource)}`)
-      const begun = await Promise.all(fresh.map((resource) => streamOf(shared, resource, parked, cursor.epoch)))
+      const started = await Promise.all(fresh.map((resource) => streamOf(shared, resource, parked, cursor.epoch)))
       for (const resource of fresh) parked.delete(resourceName(resource))
       for (const [name, stream] of kept) stream.updateResource(now.served.get(name) ?? stream.resource)
-      return { streams: [...kept.map(([, stream]) => stream), ...begun], head: now.head }
+      return { streams: [...kept.map(([, stream]) => stream), ...started], head: now.head }
     },
-    onError(sentence) {
-      trouble = sentence
-      tell()
+    onError(message) {
+      watchError = message
+      reportError()
     },
     log: (message) => log(`${cluster.name}: ${message}`),
   })
@@ -181,17 +186,17 @@ async function* watch(
   })
 }
 
-function tellUnread({ log, cluster, view }: Shared, { unread }: ApiInventory): void {
-  const words = unreadWords(unread)
-  view.trouble(words)
-  if (words !== null) log(`${cluster.name}: ${words}`)
+function reportUnreadable({ log, cluster, view }: Shared, { unreadable }: ApiInventory): void {
+  const message = unreadableMessage(unreadable)
+  view.setError(message)
+  if (message !== null) log(`${cluster.name}: ${message}`)
 }
 
 /** Returns a message that lists the unreadable resources, or null if there are none. */
-function unreadWords(unread: ReadonlyMap<string, string>): string | null {
-  if (unread.size === 0) return null
-  const shown = [...unread].slice(0, 4).map(([name, reason]) => `${name} (${reason})`)
-  const rest = unread.size > shown.length ? ` and ${unread.size - shown.length} more` : ''
+function unreadableMessage(unreadable: ReadonlyMap<string, string>): string | null {
+  if (unreadable.size === 0) return null
+  const shown = [...unreadable].slice(0, 4).map(([name, reason]) => `${name} (${reason})`)
+  const rest = unreadable.size > shown.length ? ` and ${unreadable.size - shown.length} more` : ''
   return `Not recorded: ${shown.join(', ')}${rest}`
 }
 

@@ -11,7 +11,7 @@ export interface ApiView extends MemberWatch {
   }): void
   /** Advances the head revision. It never decreases it. */
   reached(revision: bigint): void
-  trouble(sentence: string | null): void
+  setError(message: string | null): void
 }
 
 const unknown: MembersView = {
@@ -37,9 +37,9 @@ export function createApiView(): ApiView {
     headRevision: () => view.revision,
     newestRevision: () => view.revision,
     hasDiverged: () => false,
-    heard: () => undefined,
+    noteActivity: () => undefined,
     readLatency: async () => null,
-    grow: async () => undefined,
+    extendStates: async () => undefined,
     stop: async () => undefined,
     identified: (cluster) => {
       view = { ...view, ...cluster }
@@ -47,7 +47,7 @@ export function createApiView(): ApiView {
     reached: (revision) => {
       view = { ...view, revision: maxBigInt(view.revision ?? 0n, revision) }
     },
-    trouble: (error) => {
+    setError: (error) => {
       if (view.error !== error) view = { ...view, error }
     },
   }

@@ -25,8 +25,8 @@ export async function watchKinds(context: KindsContext): Promise<void> {
   const { clock, signal, limits = apiLimits, cluster } = context
   const client = createApiClient({ settings: context.kubernetes, clock, limits })
   let known = ''
-  const troubles = new Troubles((message, level) => context.log(`${cluster.name}: ${message}`, level))
-  const part = 'failed to discover resource kinds'
+  const failureLog = new Troubles((message, level) => context.log(`${cluster.name}: ${message}`, level))
+  const failureMessage = 'failed to discover resource kinds'
   while (!signal.aborted) {
     try {
       const { resources } = await discover(client, signal)
@@ -40,9 +40,9 @@ export async function watchKinds(context: KindsContext): Promise<void> {
       const text = JSON.stringify(rows)
       if (text !== known) await context.writer.saveApiResources(cluster, context.ownership(), rows)
       known = text
-      troubles.over(part)
+      failureLog.over(failureMessage)
     } catch (error) {
-      if (!signal.aborted) troubles.failed(part, error)
+      if (!signal.aborted) failureLog.failed(failureMessage, error)
     }
     await clock.sleep(limits.discoverEveryMs, signal)
   }

@@ -25,20 +25,20 @@ export interface FollowOptions {
   readonly onSkipped?: (() => void) | undefined
 }
 
-const lookMs = 1_000
-const bytesAtOnce = 4 * 1024 * 1024
+const pollIntervalMs = 1_000
+const chunkBytes = 4 * 1024 * 1024
 
 /** Resolves when the signal aborts. Rejects if the file cannot be read. */
 export async function followLog({ file, sinceMs, clock, signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
   for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests, onSkipped })
   while (!signal.aborted) {
-    await readOn(file, {
+    await tailFile(file, {
       signal,
       onRequests,
       onSkipped,
       // If the file was renamed or replaced, the rest of it is read before the new file is opened.
       async isOver(inode) {
-        await clock.sleep(lookMs, signal)
+        await clock.sleep(pollIntervalMs, signal)
         return (await stat(file).catch(() => null))?.ino !== inode
       },
     })
@@ -49,7 +49,7 @@ async function readRotated(
   file: string,
   { signal, onRequests, onSkipped }: Omit<ReadOptions, 'isOver'>,
 ): Promise<void> {
-  const source = createReadStream(file, { highWaterMark: bytesAtOnce })
+  const source = createReadStream(file, { highWaterMark: chunkBytes })
   const lines = new LineBuffer(onSkipped)
   const store = async (chunks: AsyncIterable<Buffer>) => {
     for await (const bytes of chunks) {
@@ -59,7 +59,7 @@ async function readRotated(
     }
   }
   // The API server may still be compressing the file. The uncompressed one then exists too.
-  const gunzip = () => createGunzip({ chunkSize: bytesAtOnce, finishFlush: constants.Z_SYNC_FLUSH })
+  const gunzip = () => createGunzip({ chunkSize: chunkBytes, finishFlush: constants.Z_SYNC_FLUSH })
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
 
@@ -68,22 +68,22 @@ interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests' | 'onS
   readonly isOver: (inode: number) => Promise<boolean>
 }
 
-async function readOn(file: string, { signal, onRequests, onSkipped, isOver }: ReadOptions): Promise<void> {
+async function tailFile(file: string, { signal, onRequests, onSkipped, isOver }: ReadOptions): Promise<void> {
   const handle = await open(file)
   try {
     const { ino } = await handle.stat()
     const lines = new LineBuffer(onSkipped)
-    for (let [at, over] = [0, false]; !signal.aborted; ) {
-      const bytes = await readAt(handle, at)
-      at += bytes.byteLength
+    for (let [offset, wasRotated] = [0, false]; !signal.aborted; ) {
+      const bytes = await readAt(handle, offset)
+      offset += bytes.byteLength
       const requests = lines.take(bytes).flatMap(requestsIn)
       if (requests.length > 0) await onRequests(requests)
       if (bytes.byteLength > 0) continue
       // Returns only after one more read, because the file may have been written to until it was renamed.
-      if (over) return
-      over = await isOver(ino)
-      if ((await handle.stat()).size < at) {
-        at = 0
+      if (wasRotated) return
+      wasRotated = await isOver(ino)
+      if ((await handle.stat()).size < offset) {
+        offset = 0
         lines.clear()
       }
     }
@@ -92,8 +92,8 @@ async function readOn(file: string, { signal, onRequests, onSkipped, isOver }: R
   }
 }
 
-async function readAt(handle: FileHandle, at: number): Promise<Buffer> {
-  const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(bytesAtOnce), 0, bytesAtOnce, at)
+async function readAt(handle: FileHandle, offset: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(chunkBytes), 0, chunkBytes, offset)
   return buffer.subarray(0, bytesRead)
 }
 
@@ -142,8 +142,8 @@ async function rotatedSince(file: string, sinceMs: number | null): Promise<strin
     .sort()
   const found: string[] = []
   for (const one of names) {
-    const at = path.join(dir, one)
-    if ((await stat(at)).mtimeMs >= sinceMs) found.push(at)
+    const rotatedPath = path.join(dir, one)
+    if ((await stat(rotatedPath)).mtimeMs >= sinceMs) found.push(rotatedPath)
   }
   return found
 }

@@ -19,8 +19,8 @@ export interface AuditOptions {
 
 const attributeEveryMs = 3_000
 /** On a busy cluster, attribution runs less often instead of using more than about a tenth of a core. */
-const restFactor = 9
-const maxRestMs = 30_000
+const pauseFactor = 9
+const maxPauseMs = 30_000
 /** A backlog, such as an import, is processed in slices of this length with equally long pauses. */
 const budgetMs = 1_000
 const dropEveryMs = 3_600_000
@@ -28,23 +28,23 @@ const retryMs = 10_000
 
 /** Resolves when the signal aborts. */
 export async function superviseAudit(options: AuditOptions): Promise<void> {
-  const troublesOf = (name: string) => new Troubles((message, level) => options.log(`${name}: ${message}`, level))
+  const failureLogOf = (name: string) => new Troubles((message, level) => options.log(`${name}: ${message}`, level))
   await Promise.all([
-    attributeUnwatched(options, troublesOf),
+    attributeUnwatched(options, failureLogOf),
     ...options.clusters.flatMap((cluster) => {
-      const troubles = troublesOf(cluster.name)
+      const failureLog = failureLogOf(cluster.name)
       const file = cluster.audit?.logFile ?? null
-      const attributing = attributeContinuously(cluster, troubles, options)
-      return file === null ? [attributing] : [attributing, follow(cluster.name, file, troubles, options)]
+      const attributing = attributeContinuously(cluster, failureLog, options)
+      return file === null ? [attributing] : [attributing, follow(cluster.name, file, failureLog, options)]
     }),
   ])
 }
 
-const notAttributed = 'failed to match audit events to changes'
+const attributionFailed = 'failed to match audit events to changes'
 
 /** An upgrade can reopen the requests of imported and retired clusters. */
-async function attributeUnwatched(options: AuditOptions, troublesOf: (name: string) => Troubles): Promise<void> {
-  await troublesOf('audit').during(notAttributed, async () => {
+async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: string) => Troubles): Promise<void> {
+  await failureLogOf('audit').during(attributionFailed, async () => {
     for (const cluster of await options.reader.clusters()) {
       if (!options.clusters.some(({ name }) => name === cluster.name))
         await createAttributor({ ...options, cluster }).run()
@@ -54,7 +54,7 @@ async function attributeUnwatched(options: AuditOptions, troublesOf: (name: stri
 
 async function attributeContinuously(
   settings: ClusterSettings,
-  troubles: Troubles,
+  failureLog: Troubles,
   options: AuditOptions,
 ): Promise<void> {
   const { store, reader, clock, signal } = options
@@ -62,30 +62,30 @@ async function attributeContinuously(
   let attributor: Attributor | null = null
   let droppedMs = Number.NEGATIVE_INFINITY
   while (!signal.aborted) {
-    let restMs = attributeEveryMs
-    await troubles.during(notAttributed, async () => {
+    let pauseMs = attributeEveryMs
+    await failureLog.during(attributionFailed, async () => {
       known ??= await reader.cluster(settings.name)
       if (known === null) return
       attributor ??= createAttributor({ ...options, cluster: known })
       const startedMs = performance.now()
       const isDone = await attributor.run(budgetMs)
       const tookMs = performance.now() - startedMs
-      restMs = isDone ? Math.min(maxRestMs, Math.max(attributeEveryMs, tookMs * restFactor)) : tookMs
+      pauseMs = isDone ? Math.min(maxPauseMs, Math.max(attributeEveryMs, tookMs * pauseFactor)) : tookMs
     })
-    await troubles.during('failed to delete expired audit events', async () => {
+    await failureLog.during('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
       await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
       droppedMs = nowMs
     })
-    await clock.sleep(restMs, signal)
+    await clock.sleep(pauseMs, signal)
   }
 }
 
-async function follow(name: string, file: string, troubles: Troubles, options: AuditOptions): Promise<void> {
+async function follow(name: string, file: string, failureLog: Troubles, options: AuditOptions): Promise<void> {
   const { store, reader, clock, signal } = options
   while (!signal.aborted) {
-    await troubles.during(`failed to read the audit log ${file}`, async () => {
+    await failureLog.during(`failed to read the audit log ${file}`, async () => {
       const cluster = await reader.cluster(name)
       if (cluster === null) return
       const span = await reader.auditSpan(cluster)

@@ -19,11 +19,11 @@ import {
   watchReadable,
 } from '../../etcd'
 import type { ClusterRef, Cursor, RecordWriter } from '../../store'
-import type { RecordSource, WholeState } from '../recordSource'
+import type { KeyspaceSnapshot, RecordSource } from '../recordSource'
 import type { KeyspacePage } from '../resync'
 import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
-import { otherPast } from './otherPast'
+import { findDivergence } from './otherPast'
 
 export interface EtcdSourceOptions extends Pick<Others, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
@@ -36,7 +36,7 @@ export interface EtcdSourceOptions extends Pick<Others, 'newestRevision' | 'hasD
   readonly clock: Clock
 }
 
-interface Reach extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
+interface ConnectOptions extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
   readonly clusterId: string
   readonly membership: Membership
   /** In the order in which they are tried. */
@@ -46,38 +46,42 @@ interface Reach extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
 /** Records etcd directly, with range reads and watches. It needs only read permission. See lib/collector/README.md. */
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   /** Watches on every endpoint omit revisions up to `through`. */
-  let leftOut: { readonly epoch: number; readonly through: bigint } | null = null
+  let omitted: { readonly epoch: number; readonly through: bigint } | null = null
   /** The last watched endpoint. It is preferred, because another member may have diverged from its history. */
-  let last: string | null = null
+  let lastEndpoint: string | null = null
   const { membership = new Membership(options.settings.endpoints) } = options
   return {
     async contact(signal) {
       const { clusterId, endpoints: responding } = await identifyCluster({ ...options, membership }, signal)
       membership.follow(clusterId)
-      const preferred = [...responding.filter((endpoint) => endpoint === last), ...responding]
+      const preferred = [...responding.filter((endpoint) => endpoint === lastEndpoint), ...responding]
       const inOrder = {
         ...options,
         membership,
         clusterId,
         endpoints: [...new Set([...preferred, ...membership.endpoints])],
       }
-      const { connection, header } = await reachMember(inOrder, options)
+      const { connection, header } = await connectToHealthyMember(inOrder, options)
       connection.close()
-      const reach = { ...inOrder, endpoints: [...new Set([connection.endpoint, ...inOrder.endpoints])] }
+      const connectOptions = { ...inOrder, endpoints: [...new Set([connection.endpoint, ...inOrder.endpoints])] }
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
         missed({ epoch, revision, resumesAfter = 0n }) {
           if (revision === 0n && resumesAfter > 0n && resumesAfter <= header.revision) {
-            return missedAfter(0n, { through: resumesAfter, reason: earlierScope }, reach)
+            return missedAfter(0n, { through: resumesAfter, reason: earlierScope }, connectOptions)
           }
-          const through = leftOut?.epoch === epoch ? leftOut.through : 0n
-          return missedAfter(revision, { through, reason: 'left out by every watch, though later ones came' }, reach)
+          const through = omitted?.epoch === epoch ? omitted.through : 0n
+          return missedAfter(
+            revision,
+            { through, reason: 'left out by every watch, though later ones came' },
+            connectOptions,
+          )
         },
         async *watch(cursor, signal) {
-          for await (const item of watch(cursor, signal, reach)) {
-            if (item.kind === 'connection') last = item.endpoint
-            if (item.kind === 'missing') leftOut = { epoch: cursor.epoch, through: item.through }
+          for await (const item of watch(cursor, signal, connectOptions)) {
+            if (item.kind === 'connection') lastEndpoint = item.endpoint
+            if (item.kind === 'missing') omitted = { epoch: cursor.epoch, through: item.through }
             yield item
           }
         },
@@ -90,9 +94,9 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
 async function missedAfter(
   recorded: bigint,
   skipped: { readonly through: bigint; readonly reason: string },
-  options: Reach,
-): Promise<WholeState | null> {
-  const { connection } = await reachMember(options)
+  options: ConnectOptions,
+): Promise<KeyspaceSnapshot | null> {
+  const { connection } = await connectToHealthyMember(options)
   try {
     const compacted = await findCompactRevision(connection)
     const lost = compacted > recorded && (recorded > 0n || compacted > skipped.through) ? compacted : skipped.through
@@ -115,8 +119,8 @@ async function missedAfter(
   }
 }
 
-async function* pagesAt(revision: bigint, options: Reach): AsyncGenerator<KeyspacePage> {
-  const { connection } = await reachMember(options)
+async function* pagesAt(revision: bigint, options: ConnectOptions): AsyncGenerator<KeyspacePage> {
+  const { connection } = await connectToHealthyMember(options)
   try {
     yield* readKeyspace(connection, { revision })
   } finally {
@@ -125,18 +129,18 @@ async function* pagesAt(revision: bigint, options: Reach): AsyncGenerator<Keyspa
 }
 
 /** How often to check whether delivered revisions have been stored. */
-const storedLookMs = 20
+const cursorPollMs = 20
 
 async function* watch(
   cursor: Cursor,
   signal: AbortSignal,
-  options: EtcdSourceOptions & Reach,
+  options: EtcdSourceOptions & ConnectOptions,
 ): AsyncGenerator<WatchItem> {
   const { settings, cluster, writer, headRevision, newestRevision, hasDiverged, clock, membership } = options
   const [first] = options.endpoints
   // The first write to etcd has revision 2, so the history of an empty cluster is already complete.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
-  const left = new AbortController()
+  const abandoned = new AbortController()
   yield* watchReadable({
     settings,
     endpoints: () => membership.endpoints.toSorted((a, b) => Number(b === first) - Number(a === first)),
@@ -144,20 +148,20 @@ async function* watch(
     afterRevision: cursor.revision,
     expectedClusterId: cursor.etcdClusterId,
     clock,
-    signal: AbortSignal.any([signal, left.signal]),
+    signal: AbortSignal.any([signal, abandoned.signal]),
     headRevision,
     newestRevision,
     hasDiverged,
     async continues(connection, header, through, ended) {
       // The watch of one prefix can be ahead of the others. If one of those ends, the cursor never gets there.
-      while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(storedLookMs, ended)
+      while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)
       if (ended.aborted) return null
       try {
-        return await otherPast(connection, header, { through, epoch: cursor.epoch }, options)
+        return await findDivergence(connection, header, { through, epoch: cursor.epoch }, options)
       } catch (error) {
         if (!(error instanceof RevisionCompactedError)) throw error
         // Later revisions may be compacted too. The next contact determines what was missed.
-        left.abort()
+        abandoned.abort()
         return null
       }
     },
@@ -165,14 +169,17 @@ async function* watch(
 }
 
 /** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */
-async function reachMember({ settings, clock, endpoints, clusterId }: Reach, others?: Omit<Others, 'endpoints'>) {
+async function connectToHealthyMember(
+  { settings, clock, endpoints, clusterId }: ConnectOptions,
+  others?: Omit<Others, 'endpoints'>,
+) {
   const failures: ScopeError[] = []
   for (const endpoint of endpoints) {
     const connection = pinnedTo(clusterId, connectMember(endpoint, settings, clock))
     try {
       const header = await linearizableRead(connection)
-      const isAlone = others && (await isHeldAlone(header, endpoint, { ...others, endpoints }))
-      if (isAlone) throw heldAlone(header, endpoint)
+      const lacksConfirmation = others && (await isHeldAlone(header, endpoint, { ...others, endpoints }))
+      if (lacksConfirmation) throw heldAlone(header, endpoint)
       return { connection, header }
     } catch (error) {
       connection.close()

@@ -1,6 +1,6 @@
 import { type MemberConnection, type ResponseHeader, RevisionCompactedError } from '../../etcd'
 import type { ClusterRef, LastChange, RecordWriter } from '../../store'
-import { contradictionThen } from '../pastEvidence'
+import { contradictionAtRevision } from '../pastEvidence'
 
 /** Each connection checks this many recently changed live keys, and as many deleted keys. */
 const comparedKeys = 4
@@ -10,7 +10,7 @@ const comparedKeys = 4
  * most recently changed keys at the revision of their change, which is immutable within one history. Rejects with
  * RevisionCompactedError if etcd has compacted the newest recorded revision.
  */
-export async function otherPast(
+export async function findDivergence(
   connection: MemberConnection,
   header: ResponseHeader,
   recorded: { readonly epoch: number; readonly through: bigint },
@@ -20,19 +20,19 @@ export async function otherPast(
   if (header.revision < through) return `its head is revision ${header.revision}, below ${through} in the record`
   const changes = await writer.lastChanged(cluster, epoch, through, comparedKeys)
   const found = await Promise.all(
-    changes.map(async (change) => contradictionThen(change, await keyThen(connection, change, through))),
+    changes.map(async (change) => contradictionAtRevision(change, await readKeyAtChange(connection, change, through))),
   )
   return found.find((reason) => reason !== null) ?? null
 }
 
 /** Reads the key at its last change. If that is compacted, reads it at `through`, where it is the same. */
-async function keyThen(connection: MemberConnection, { key, revision }: LastChange, through: bigint) {
-  const at = async (asked: bigint) =>
-    (await connection.range({ key, rangeEnd: new Uint8Array(0), revision: asked })).kvs[0]
+async function readKeyAtChange(connection: MemberConnection, { key, revision }: LastChange, through: bigint) {
+  const readAt = async (atRevision: bigint) =>
+    (await connection.range({ key, rangeEnd: new Uint8Array(0), revision: atRevision })).kvs[0]
   try {
-    return await at(revision)
+    return await readAt(revision)
   } catch (error) {
     if (!(error instanceof RevisionCompactedError) || revision === through) throw error
-    return at(through)
+    return readAt(through)
   }
 }

@@ -10,7 +10,7 @@ export interface Agreement {
   readonly difference: string | null
 }
 
-export interface Compared {
+export interface ComparisonResults {
   readonly hashes: ReadonlyMap<string, NonNullable<Member['hash']>>
   readonly differences: readonly RevisionDifference[]
   /** Members whose revisions were compared. */
@@ -20,24 +20,24 @@ export interface Compared {
 export function agreementOf(
   id: string,
   members: readonly Pick<Member, 'id' | 'name'>[],
-  { hashes, differences, revisions }: Compared,
+  { hashes, differences, revisions }: ComparisonResults,
 ): Agreement {
   const own = differences.filter(({ ahead, behind }) => ahead === id || behind === id)
   const compared = members.filter((member) => revisions.has(member.id)).length
   const [first] = own
   // A member has diverged only if the members that agree with it are not a majority.
   if (first !== undefined && (compared - own.length) * 2 <= compared) {
-    return { agrees: false, difference: revisionWords(first, id, members) }
+    return { agrees: false, difference: describeRevisionDifference(first, id, members) }
   }
   const hash = hashes.get(id)
   if (hash?.agrees === false) {
     return { agrees: false, difference: `Its data at revision ${hash.revision} differs from the other members` }
   }
-  const told = revisions.has(id) && compared > 1 ? true : null
-  return { agrees: hash?.agrees ?? told, difference: null }
+  const revisionsAgree = revisions.has(id) && compared > 1 ? true : null
+  return { agrees: hash?.agrees ?? revisionsAgree, difference: null }
 }
 
-function revisionWords(
+function describeRevisionDifference(
   { ahead, aheadRevision, behind, behindRevision }: RevisionDifference,
   id: string,
   members: readonly Pick<Member, 'id' | 'name'>[],

@@ -10,10 +10,10 @@ export type MemberAlarm = ClusterSnapshot['alarms'][number]
  * and etcdscope never writes to a watched cluster. Each entry is the text form of etcd's AlarmMember:
  * `memberID:9372538179322589801 alarm:NOSPACE `. An ID of 0 is omitted: `alarm:CORRUPT `.
  */
-export function alarmsOf(remarks: readonly string[]): MemberAlarm[] {
-  return eachOnce(
-    remarks.flatMap((remark) => {
-      const found = /^\s*(?:memberID:(\d{1,20})\s+)?alarm:([A-Z]+)/.exec(remark)
+export function alarmsOf(statusErrors: readonly string[]): MemberAlarm[] {
+  return uniqueAlarms(
+    statusErrors.flatMap((statusError) => {
+      const found = /^\s*(?:memberID:(\d{1,20})\s+)?alarm:([A-Z]+)/.exec(statusError)
       return found === null
         ? []
         : [{ memberId: found[1] === undefined ? wholeCluster : hexOfId(BigInt(found[1])), type: typeOf(found[2]) }]
@@ -27,7 +27,7 @@ export function alarmsOf(remarks: readonly string[]): MemberAlarm[] {
  */
 export function scrapedAlarms(series: readonly ScrapedPoint[]): MemberAlarm[] {
   const raised = series.filter(({ value, labels }) => value > 0 && /^[0-9a-f]{1,16}$/.test(labels.server_id ?? ''))
-  return eachOnce(
+  return uniqueAlarms(
     raised.map(({ labels }) => ({ memberId: labels.server_id ?? wholeCluster, type: typeOf(labels.alarm_type) })),
   )
 }
@@ -46,12 +46,12 @@ export function clusterAlarms(
   members: readonly Pick<KnownMember, 'status'>[],
   scraped: readonly MemberAlarm[],
 ): ClusterAlarms {
-  const told = members.flatMap(({ status }) => (status?.errors == null ? [] : [status.errors]))
-  if (told.length === 0) return { alarms: scraped, alarmsKnown: false }
-  return { alarms: alarmsOf(told.flat()), alarmsKnown: true }
+  const reported = members.flatMap(({ status }) => (status?.errors == null ? [] : [status.errors]))
+  if (reported.length === 0) return { alarms: scraped, alarmsKnown: false }
+  return { alarms: alarmsOf(reported.flat()), alarmsKnown: true }
 }
 
-export function eachOnce(alarms: readonly MemberAlarm[]): MemberAlarm[] {
+export function uniqueAlarms(alarms: readonly MemberAlarm[]): MemberAlarm[] {
   const keyed = new Map(alarms.map((alarm) => [`${alarm.memberId} ${alarm.type}`, alarm]))
   return [...keyed].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, alarm]) => alarm)
 }
@@ -73,7 +73,7 @@ export class AlarmMemory {
     return [...this.#raised.values()]
   }
 
-  take(members: readonly Pick<KnownMember, 'id' | 'name'>[], alarms: readonly MemberAlarm[]): void {
+  update(members: readonly Pick<KnownMember, 'id' | 'name'>[], alarms: readonly MemberAlarm[]): void {
     for (const { id, name } of members) if (name !== '') this.#names.set(id, name)
     for (const { memberId, type } of alarms) {
       const name = memberId === wholeCluster ? null : (this.#names.get(memberId) ?? memberId)

@@ -1,6 +1,6 @@
 import { wholeCluster } from '../../contract'
 import type { SampleInput } from '../../store'
-import { agreementOf, type Compared } from './agreement'
+import { agreementOf, type ComparisonResults } from './agreement'
 import type { ClusterAlarms, NamedAlarm } from './alarms'
 import type { KnownMember } from './knownMembers'
 import { sortedLabels } from './scrape'
@@ -12,16 +12,16 @@ const alarmTypes = ['NOSPACE', 'CORRUPT'] as const
 /** An unknown value produces no sample, never a 0. */
 export function clusterSamples(
   members: readonly KnownMember[],
-  compared: Compared,
+  compared: ComparisonResults,
   { alarms, alarmsKnown }: ClusterAlarms,
   raisedBefore: readonly NamedAlarm[],
 ): SampleInput[] {
   const gauge = (metric: string, labels: Record<string, string>, value: number): SampleInput => {
     return { metric, labels: sortedLabels(labels), kind: 'gauge', value, spanMs: 0 }
   }
-  const told = new Set<string>()
+  const emitted = new Set<string>()
   const alarm = (labels: Record<string, string>, memberId: string, type: string) => {
-    told.add(`${memberId} ${type}`)
+    emitted.add(`${memberId} ${type}`)
     const raised = alarms.some((one) => one.memberId === memberId && one.type === type)
     return raised || alarmsKnown
       ? [gauge('etcdscope_alarm', { ...labels, member_id: memberId, type }, raised ? 1 : 0)]
@@ -35,7 +35,8 @@ export function clusterSamples(
     if (agrees !== null) samples.push(gauge('etcdscope_hash_agrees', { member: name, member_id: id }, agrees ? 1 : 0))
   }
   for (const { memberId, type, name } of raisedBefore) {
-    if (!told.has(`${memberId} ${type}`)) samples.push(...alarm(name === null ? {} : { member: name }, memberId, type))
+    if (!emitted.has(`${memberId} ${type}`))
+      samples.push(...alarm(name === null ? {} : { member: name }, memberId, type))
   }
   return samples
 }

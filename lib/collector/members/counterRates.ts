@@ -1,5 +1,5 @@
 import type { SampleInput } from '../../store'
-import { histogramDelta, histogramWentBack } from './histogramDeltas'
+import { histogramDelta, histogramWasReset } from './histogramDeltas'
 import type { Scrape, ScrapedSeries } from './scrape'
 
 /**
@@ -11,11 +11,12 @@ import type { Scrape, ScrapedSeries } from './scrape'
 /** An increase over a longer interval is dropped, because a chart would show all of it at the interval's end. */
 export const maxSpanMs = 5 * 60_000
 
-export function samplesBetween(previous: Scrape | null, present: Scrape): SampleInput[] {
-  const spanMs = previous === null ? 0 : present.atMs - previous.atMs
-  const base = previous !== null && spanMs > 0 && spanMs <= maxSpanMs && sameLife(previous, present) ? previous : null
+export function samplesBetween(previous: Scrape | null, current: Scrape): SampleInput[] {
+  const spanMs = previous === null ? 0 : current.atMs - previous.atMs
+  const base =
+    previous !== null && spanMs > 0 && spanMs <= maxSpanMs && isSameProcess(previous, current) ? previous : null
   const samples: SampleInput[] = []
-  for (const [key, series] of present.series) {
+  for (const [key, series] of current.series) {
     const sample = series.kind === 'gauge' ? gauge(series) : base === null ? null : increase(key, series, base, spanMs)
     if (sample !== null) samples.push(sample)
   }
@@ -23,12 +24,12 @@ export function samplesBetween(previous: Scrape | null, present: Scrape): Sample
 }
 
 /** True if both scrapes are from one process: the start time is unchanged, and no counter decreased. */
-export function sameLife(previous: Scrape, present: Scrape): boolean {
-  if (previous.processStart !== present.processStart) return false
-  for (const [key, now] of present.series) {
+export function isSameProcess(previous: Scrape, current: Scrape): boolean {
+  if (previous.processStart !== current.processStart) return false
+  for (const [key, now] of current.series) {
     const before = previous.series.get(key)
     if (before === undefined || now.kind === 'gauge') continue
-    if (now.kind === 'counter' ? now.value < before.value : histogramWentBack(before, now)) return false
+    if (now.kind === 'counter' ? now.value < before.value : histogramWasReset(before, now)) return false
   }
   return true
 }

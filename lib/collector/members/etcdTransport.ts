@@ -12,7 +12,7 @@ import {
   scrapeMetrics,
 } from '../../etcd'
 import { connectionEnd } from '../../etcd/connectionEnd'
-import type { HeaderAnswer, MemberSource, MemberTransport, StatusAnswer } from './memberTransport'
+import type { MemberHeader, MemberSource, MemberStatus, MemberTransport } from './memberTransport'
 import { vitalFamilies } from './vitals'
 import { sparseFamilies, wantedFamilies } from './wantedMetrics'
 
@@ -24,24 +24,24 @@ const memberListDeadlineMs = 2_000
 /** A scrape normally takes milliseconds. A slow one must end before the next is due. */
 const scrapeDeadlineMs = 3_000
 /** These errors are responses from the member, so the connection still works. */
-const refusals: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
+const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
 /** The families that are stored as series, and those that are read as vitals. */
-const scraped: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
+const scrapedFamilies: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
 
 export function etcdTransport(settings: ClusterSettings, clock: Clock): MemberTransport {
   return {
-    connect: (endpoint) => new EtcdSource(endpoint, settings, clock),
+    connect: (endpoint) => new EtcdMemberSource(endpoint, settings, clock),
     connectionEnd: (endpoint, signal) => connectionEnd(endpoint, settings.tls, signal),
     version: (baseUrl, signal) => readServerVersion(baseUrl, settings.tls, signal),
     scrape: (baseUrl, signal) =>
       scrapeMetrics(baseUrl, settings.tls, {
         ...{ signal, clock, deadlineMs: scrapeDeadlineMs },
-        ...{ wanted: scraped, sparse: sparseFamilies },
+        ...{ wanted: scrapedFamilies, sparse: sparseFamilies },
       }),
   }
 }
 
-class EtcdSource implements MemberSource {
+class EtcdMemberSource implements MemberSource {
   readonly #endpoint: string
   readonly #settings: ClusterSettings
   readonly #clock: Clock
@@ -53,14 +53,14 @@ class EtcdSource implements MemberSource {
     this.#settings = settings
   }
 
-  async status(deadlineMs: number): Promise<StatusAnswer> {
-    return await this.#answeredAlone(async (connection) => statusAnswer(await connection.status({ deadlineMs })))
+  async status(deadlineMs: number): Promise<MemberStatus> {
+    return await this.#localCall(async (connection) => toMemberStatus(await connection.status({ deadlineMs })))
   }
 
-  async header(deadlineMs: number): Promise<HeaderAnswer> {
+  async header(deadlineMs: number): Promise<MemberHeader> {
     // A gRPC proxy serves serializable reads from its cache long after etcd is gone. Revision -1 bypasses the cache.
     const fresh = { serializable: true, revision: -1n }
-    return await this.#answeredAlone(
+    return await this.#localCall(
       async (connection) => (await connection.range({ ...probeOf(connection), ...fresh }, { deadlineMs })).header,
     )
   }
@@ -83,14 +83,14 @@ class EtcdSource implements MemberSource {
     this.#connection = null
   }
 
-  async #answeredAlone<T>(ask: (connection: MemberConnection) => Promise<T>): Promise<T> {
+  async #localCall<T>(call: (connection: MemberConnection) => Promise<T>): Promise<T> {
     const connection = this.#open()
     try {
-      return await ask(connection)
+      return await call(connection)
     } catch (error) {
       // These calls involve no other member, so any error except a denial means that the connection failed. It is
       // replaced, because a new one connects without backoff and finds a recovered member at the next request.
-      if (error instanceof ScopeError && refusals.has(error.code)) throw error
+      if (error instanceof ScopeError && authErrorCodes.has(error.code)) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()
       throw error
@@ -104,9 +104,9 @@ class EtcdSource implements MemberSource {
 }
 
 /** Status reports the quota since 3.6.0, but the value is wrong before 3.6.6. */
-const quotaIsRight = (version: string) => hasFix(version, ['3.6.6'])
+const reportsCorrectQuota = (version: string) => hasFix(version, ['3.6.6'])
 
-function statusAnswer(response: StatusResponse): StatusAnswer {
+function toMemberStatus(response: StatusResponse): MemberStatus {
   const { header, leaderId, dbSizeInUseBytes, dbSizeQuotaBytes, ...rest } = response
   return {
     ...rest,
@@ -116,6 +116,6 @@ function statusAnswer(response: StatusResponse): StatusAnswer {
     leader: leaderId === '0' ? null : leaderId,
     hasLeader: leaderId !== '0',
     dbSizeInUseBytes: dbSizeInUseBytes === 0 ? null : dbSizeInUseBytes,
-    quotaBytes: quotaIsRight(response.version) ? dbSizeQuotaBytes : null,
+    quotaBytes: reportsCorrectQuota(response.version) ? dbSizeQuotaBytes : null,
   }
 }

@@ -7,11 +7,11 @@ import type { PollResult } from './statusPoller'
  * Returns the same object if nothing has expired.
  */
 export function expireHealth(result: PollResult, sinceMs: number): PollResult {
-  const { census, read, atMs } = result
+  const { observed, read, atMs } = result
   const isExpired = ({ healthy, evidenceMs = atMs }: KnownMember) => healthy === true && evidenceMs < sinceMs
-  if (!census.members.some(isExpired)) return result
-  const members = census.members.map((member) =>
+  if (!observed.members.some(isExpired)) return result
+  const members = observed.members.map((member) =>
     isExpired(member) ? { ...member, healthy: null, latencyMs: null, error: 'Waiting for a response' } : member,
   )
-  return { ...result, census: { ...census, members }, read: read?.ok && atMs < sinceMs ? null : read }
+  return { ...result, observed: { ...observed, members }, read: read?.ok && atMs < sinceMs ? null : read }
 }

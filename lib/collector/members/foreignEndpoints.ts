@@ -1,5 +1,5 @@
 import type { ForeignEndpoint } from '../../contract'
-import type { RouteAnswer } from './statusRound'
+import type { RouteResult } from './statusRound'
 
 /** One missed poll must not resolve the alert. */
 const keptMs = 10_000
@@ -10,8 +10,8 @@ const keptBehindBalancerMs = 60_000
 export class ForeignEndpoints {
   readonly #seen = new Map<string, ForeignEndpoint & { readonly untilMs: number }>()
 
-  update(answers: readonly RouteAnswer[], expectedId: string | null, nowMs: number): ForeignEndpoint[] {
-    for (const { endpoint, status, shared } of answers) {
+  update(results: readonly RouteResult[], expectedId: string | null, nowMs: number): ForeignEndpoint[] {
+    for (const { endpoint, status, shared } of results) {
       if (status === null) continue
       const untilMs = nowMs + (shared ? keptBehindBalancerMs : keptMs)
       if (status.clusterId !== expectedId) this.#seen.set(endpoint, { endpoint, clusterId: status.clusterId, untilMs })

@@ -2,7 +2,7 @@ import type { Member } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { maxBigInt, minBigInt } from '../../core/int64'
 import { RevisionCompactedError } from '../../etcd'
-import type { HashAnswer } from './memberTransport'
+import type { HashResult } from './memberTransport'
 
 /**
  * Checks that the members have the same keyspace. HashKV results are comparable only if both the revision and the
@@ -15,7 +15,7 @@ export type MemberHash = NonNullable<Member['hash']>
 export interface HashTarget {
   readonly memberId: string
   readonly revision: bigint
-  hashKv(revision: bigint, signal: AbortSignal): Promise<HashAnswer>
+  hashKv(revision: bigint, signal: AbortSignal): Promise<HashResult>
 }
 
 export interface HashRound {
@@ -32,7 +32,7 @@ export interface HashRound {
 export interface RevisionHash {
   readonly memberId: string
   readonly revision: bigint
-  readonly answer: HashAnswer
+  readonly result: HashResult
 }
 
 /**
@@ -40,25 +40,25 @@ export interface RevisionHash {
  * ignored, because the others have already discarded their revisions.
  */
 export function pinnedRevision(revisions: readonly bigint[], compactRevision: bigint): bigint | null {
-  const held = revisions.filter((revision) => revision > 0n && revision >= compactRevision)
-  return held.length === 0 ? null : held.reduce(minBigInt)
+  const available = revisions.filter((revision) => revision > 0n && revision >= compactRevision)
+  return available.length === 0 ? null : available.reduce(minBigInt)
 }
 
 /** Marks whether each hash matches the majority of comparable hashes. `agrees` is null if none is comparable. */
-export function compareHashes(answers: readonly RevisionHash[]): Map<string, MemberHash> {
-  const groupOf = (a: RevisionHash) => `${a.revision}/${a.answer.compactRevision}`
+export function compareHashes(results: readonly RevisionHash[]): Map<string, MemberHash> {
+  const groupOf = (a: RevisionHash) => `${a.revision}/${a.result.compactRevision}`
   return new Map(
-    answers.map((own) => {
-      const comparable = answers.filter((a) => groupOf(a) === groupOf(own))
-      const same = comparable.filter((a) => a.answer.hash === own.answer.hash).length
+    results.map((own) => {
+      const comparable = results.filter((a) => groupOf(a) === groupOf(own))
+      const same = comparable.filter((a) => a.result.hash === own.result.hash).length
       const agrees = comparable.length < 2 ? null : same * 2 > comparable.length
       return [
         own.memberId,
         {
           revision: own.revision.toString(),
           // etcd reports -1 before the first compaction.
-          compactRevision: maxBigInt(0n, own.answer.compactRevision).toString(),
-          value: own.answer.hash.toString(16).padStart(8, '0'),
+          compactRevision: maxBigInt(0n, own.result.compactRevision).toString(),
+          value: own.result.hash.toString(16).padStart(8, '0'),
           agrees,
         },
       ]
@@ -79,8 +79,8 @@ export async function hashRound(
       targets.map((target) => target.revision),
       floor,
     )
-    const asked = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
-    const round = await askHashes(asked, pinned ?? 0n, signal)
+    const eligible = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
+    const round = await requestHashes(eligible, pinned ?? 0n, signal)
     if (round.compactedAt === null) return { ...round, compactedAt }
     // The revision is compacted, or is the compact revision, which etcd before 3.4.27 and 3.5.10 cannot hash.
     compactedAt = round.compactedAt
@@ -88,24 +88,28 @@ export async function hashRound(
 }
 
 /** Queries one member at a time, because each has to scan its keyspace. */
-async function askHashes(targets: readonly HashTarget[], revision: bigint, signal: AbortSignal): Promise<HashRound> {
+async function requestHashes(
+  targets: readonly HashTarget[],
+  revision: bigint,
+  signal: AbortSignal,
+): Promise<HashRound> {
   const failures = new Map<string, unknown>()
-  const answers: RevisionHash[] = []
+  const results: RevisionHash[] = []
   const none = { hashes: new Map(), compactRevision: null, failures, denied: false, compactedAt: null }
   for (const { memberId, hashKv } of targets) {
     if (signal.aborted) break
     try {
-      answers.push({ memberId, revision, answer: await hashKv(revision, signal) })
+      results.push({ memberId, revision, result: await hashKv(revision, signal) })
     } catch (error) {
       if (error instanceof RevisionCompactedError) return { ...none, compactedAt: revision }
       if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { ...none, denied: true }
       if (!signal.aborted) failures.set(memberId, error)
     }
   }
-  const compacted = answers.map((a) => a.answer.compactRevision)
+  const compacted = results.map((a) => a.result.compactRevision)
   return {
     ...none,
-    hashes: compareHashes(answers),
+    hashes: compareHashes(results),
     compactRevision: compacted.length > 0 ? compacted.reduce(maxBigInt, 0n) : null,
   }
 }

@@ -18,7 +18,7 @@ const firstCheckMs = 10_000
 /** A difference is checked again after this delay before it is reported. */
 const confirmMs = 2_000
 /** The retry delay after a denial. etcd counts each one as a failed call, and only an operator can fix it. */
-const deniedAgainMs = 6 * 3_600_000
+const deniedRetryMs = 6 * 3_600_000
 /** How often to check for a new write while no revision can be hashed. */
 const nextWriteMs = 5_000
 
@@ -60,17 +60,19 @@ export class HashChecker {
     await this.#clock.sleep(Math.min(firstCheckMs, intervalMs), signal)
     while (!signal.aborted) {
       const compactedAt = await this.#check(signal)
-      const pauseMs = this.#denied ? Math.max(deniedAgainMs, intervalMs) : intervalMs
-      await (compactedAt === null ? this.#clock.sleep(pauseMs, signal) : this.#written(compactedAt, pauseMs, signal))
+      const pauseMs = this.#denied ? Math.max(deniedRetryMs, intervalMs) : intervalMs
+      await (compactedAt === null
+        ? this.#clock.sleep(pauseMs, signal)
+        : this.#waitForWrite(compactedAt, pauseMs, signal))
     }
   }
 
   /** Returns the compacted revision if compaction prevented all hashes, and null otherwise. */
   async #check(signal: AbortSignal): Promise<bigint | null> {
     try {
-      const round = await this.#confirmed(signal)
+      const round = await this.#confirmedRound(signal)
       if (signal.aborted) return null
-      this.#take(round)
+      this.#applyRound(round)
       return round.hashes.size === 0 ? round.compactedAt : null
     } catch (error) {
       this.#log(`the hash check failed: ${sentenceOf(error)}`, 'warn')
@@ -79,15 +81,15 @@ export class HashChecker {
   }
 
   /** Waits until a revision after `since` can be hashed, for at most `maxWaitMs`. */
-  async #written(since: bigint, atMostMs: number, signal: AbortSignal): Promise<void> {
-    for (let waitedMs = 0; waitedMs < atMostMs && !signal.aborted; waitedMs += nextWriteMs) {
+  async #waitForWrite(since: bigint, maxWaitMs: number, signal: AbortSignal): Promise<void> {
+    for (let waitedMs = 0; waitedMs < maxWaitMs && !signal.aborted; waitedMs += nextWriteMs) {
       await this.#clock.sleep(nextWriteMs, signal)
       const revisions = this.#targets().map((target) => target.revision)
       if (pinnedRevision(revisions, since + 1n) !== null) return
     }
   }
 
-  async #confirmed(signal: AbortSignal): Promise<HashRound> {
+  async #confirmedRound(signal: AbortSignal): Promise<HashRound> {
     const first = await this.#round(signal)
     if (!disagrees(first) && !incomparable(first)) return first
     await this.#clock.sleep(confirmMs, signal)
@@ -98,7 +100,7 @@ export class HashChecker {
     return hashRound(this.#targets(), this.#compactRevision ?? 0n, signal)
   }
 
-  #take(round: HashRound): void {
+  #applyRound(round: HashRound): void {
     this.#denied = round.denied
     if (round.denied) this.#hashes = new Map()
     if (disagrees(round)) {

@@ -2,7 +2,7 @@ import type { Clock } from '../../core/clock'
 import { compareVersions } from '../../etcd'
 import type { KnownMember } from './knownMembers'
 import type { Disconnect } from './leaderTransition'
-import type { NamedLeader } from './leaderView'
+import type { TermLeader } from './leaderView'
 import type { MemberTransport } from './memberTransport'
 
 /** A leader that still responds this long after a disconnect is not stopping: a proxy closed the idle connection. */
@@ -12,7 +12,7 @@ const retryMs = 10_000
 const handoverMs = 50
 
 interface Connection {
-  readonly leader: NamedLeader
+  readonly leader: TermLeader
   readonly abort: AbortController
   disconnect: Disconnect | null
   reconnectAtMs: number
@@ -35,14 +35,22 @@ export class LeaderConnection {
   }
 
   /** Called after each poll, with the members that responded on an address of their own. */
-  follow(leader: NamedLeader | null, members: readonly Pick<KnownMember, 'endpoint' | 'askedMs' | 'status'>[]): void {
+  follow(
+    leader: TermLeader | null,
+    members: readonly Pick<KnownMember, 'endpoint' | 'requestedMs' | 'status'>[],
+  ): void {
     const followed = this.#current?.leader
     if (followed?.term !== leader?.term || followed?.memberId !== leader?.memberId) this.close()
     if (leader === null) return
-    const { endpoint, askedMs, status } = members.find((one) => one.status?.memberId === leader.memberId) ?? {}
-    if (endpoint == null || askedMs == null || status?.leader !== leader.memberId || status.raftTerm !== leader.term)
+    const { endpoint, requestedMs, status } = members.find((one) => one.status?.memberId === leader.memberId) ?? {}
+    if (
+      endpoint == null ||
+      requestedMs == null ||
+      status?.leader !== leader.memberId ||
+      status.raftTerm !== leader.term
+    )
       return
-    if (this.#current !== null && askedMs < this.#current.reconnectAtMs) return
+    if (this.#current !== null && requestedMs < this.#current.reconnectAtMs) return
     const announcesShutdown = endpoint.startsWith('https:') || compareVersions(status.version ?? '0.0.0', '3.5.0') >= 0
     void this.#hold(leader, endpoint, announcesShutdown)
   }
@@ -62,7 +70,7 @@ export class LeaderConnection {
     this.#current = null
   }
 
-  async #hold(leader: NamedLeader, endpoint: string, announcesShutdown: boolean): Promise<void> {
+  async #hold(leader: TermLeader, endpoint: string, announcesShutdown: boolean): Promise<void> {
     const abort = new AbortController()
     const connection: Connection = { leader, abort, disconnect: null, reconnectAtMs: Number.POSITIVE_INFINITY }
     this.#current = connection

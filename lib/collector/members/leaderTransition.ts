@@ -1,5 +1,5 @@
 import type { LeaderTransition } from '../../contract/leaderTransition'
-import type { MemberLook, NamedLeader } from './leaderView'
+import type { MemberLeaderView, TermLeader } from './leaderView'
 
 /** Decides how leadership changed hands. docs/adr/0018-leader-change-evidence.md explains the evidence. */
 
@@ -30,10 +30,10 @@ export interface Symptoms {
 export const noSymptoms: Symptoms = { sinceMs: null, untilMs: 0, stalled: false, missed: false, deserted: [] }
 
 interface Evidence {
-  readonly from: NamedLeader
-  readonly to: NamedLeader
+  readonly from: TermLeader
+  readonly to: TermLeader
   /** When the old leader was last known to lead. */
-  readonly heldMs: number
+  readonly lastLedMs: number
   /** When the successor was first seen. */
   readonly atMs: number
   /** The collector was running throughout. */
@@ -41,7 +41,7 @@ interface Evidence {
   readonly symptoms: Symptoms
   readonly disconnect: Disconnect | null
   /** The old leader, after the change has settled. */
-  readonly old: MemberLook | undefined
+  readonly old: MemberLeaderView | undefined
 }
 
 /** A handover takes one round of votes. etcd's election timeout is longer: 1 s by default. */
@@ -68,15 +68,15 @@ function afterAnnouncement(evidence: Evidence, disconnect: Disconnect): LeaderTr
 }
 
 function afterClose(evidence: Evidence, disconnect: Disconnect): LeaderTransition {
-  const { symptoms, atMs, heldMs } = evidence
-  if (timedOut(symptoms) || symptoms.untilMs - Math.max(heldMs, disconnect.atMs) > maxHandoverMs) return 'crash'
+  const { symptoms, atMs, lastLedMs } = evidence
+  if (timedOut(symptoms) || symptoms.untilMs - Math.max(lastLedMs, disconnect.atMs) > maxHandoverMs) return 'crash'
   const isPrompt = atMs - disconnect.atMs <= maxHandoverMs
   if (disconnect.kind === 'abrupt') return isPrompt ? 'inconclusive' : 'crash'
   return isPrompt && fitsHandover(evidence) && !symptoms.stalled ? 'shutdown' : 'inconclusive'
 }
 
 function fromPolls(evidence: Evidence): LeaderTransition {
-  const { symptoms, old, from, to, atMs, heldMs } = evidence
+  const { symptoms, old, from, to, atMs, lastLedMs } = evidence
   const hasFailed = symptoms.stalled || timedOut(symptoms)
   if (old?.reachable !== true) return hasFailed ? 'unresponsive' : 'inconclusive'
   // The old leader may be polled after its vote and before the successor's first message.
@@ -87,6 +87,6 @@ function fromPolls(evidence: Evidence): LeaderTransition {
   if (hasFailed || symptoms.deserted.includes(to.memberId)) return 'timeout'
   if (!fitsHandover(evidence))
     return symptoms.sinceMs !== null || to.term === from.term + 1n ? 'timeout' : 'inconclusive'
-  const isPrompt = atMs - heldMs <= maxPollGapMs && atMs - (symptoms.sinceMs ?? atMs) <= maxHandoverMs
+  const isPrompt = atMs - lastLedMs <= maxPollGapMs && atMs - (symptoms.sinceMs ?? atMs) <= maxHandoverMs
   return isPrompt && !symptoms.missed ? 'transfer' : 'inconclusive'
 }

@@ -1,6 +1,6 @@
 /** One member's view of the leader in one poll. `leaderDerivation.ts` interprets the sequence of polls. */
 
-export interface MemberLook {
+export interface MemberLeaderView {
   readonly memberId: string
   readonly name: string
   readonly isLearner: boolean
@@ -12,10 +12,10 @@ export interface MemberLook {
   /** It is the leader or follows one, even if `leader` is null. */
   readonly hasLeader: boolean
   /** When the request was sent. Defaults to the start of the poll. */
-  readonly askedMs?: number
+  readonly requestedMs?: number
 }
 
-export interface NamedLeader {
+export interface TermLeader {
   readonly term: bigint
   readonly memberId: string
 }
@@ -28,17 +28,21 @@ export interface NamedLeader {
  * etcd reports a new leader at once, but the new term only with the next applied entry. A leader that is reported for
  * the term of `known` and differs from `known` therefore leads a newer term.
  */
-export function newestNamed(members: readonly MemberLook[], known: NamedLeader | null): NamedLeader | null {
-  let newest: NamedLeader | null = null
+export function newestReportedLeader(
+  members: readonly MemberLeaderView[],
+  known: TermLeader | null,
+): TermLeader | null {
+  let newest: TermLeader | null = null
   for (const { term, leader } of members) {
     if (term === null || leader === null) continue
-    const isNews = newest !== null && term === newest.term && known?.term === term && newest.memberId === known.memberId
-    if (newest === null || term > newest.term || isNews) newest = { term, memberId: leader }
+    const replacesKnown =
+      newest !== null && term === newest.term && known?.term === term && newest.memberId === known.memberId
+    if (newest === null || term > newest.term || replacesKnown) newest = { term, memberId: leader }
   }
   return newest
 }
 
-export type Hold =
+export type LeadershipStatus =
   /** The leader reports itself, and no majority of the responding voters contradicts it. */
   | 'confirmed'
   /** The leader does not respond, but most responding voters report it. They do so until their election timeout. */
@@ -49,17 +53,17 @@ export type Hold =
   | 'unseen'
 
 /** Determines whether `leader` is leading in this poll. */
-export function holdOf(leader: NamedLeader, members: readonly MemberLook[]): Hold {
-  const answering = members.filter((m) => m.reachable === true)
-  if (answering.length === 0) return 'unseen'
+export function leadershipOf(leader: TermLeader, members: readonly MemberLeaderView[]): LeadershipStatus {
+  const responding = members.filter((m) => m.reachable === true)
+  if (responding.length === 0) return 'unseen'
   // A follower that does not identify its leader is not counted.
-  const voters = answering.filter((m) => !m.isLearner && (m.leader !== null || !m.hasLeader))
-  const naming = voters.filter((m) => names(m, leader)).length
-  const itself = answering.find((m) => m.memberId === leader.memberId)
-  if (itself === undefined) return naming > 0 && naming * 2 > voters.length ? 'named' : 'lost'
-  return names(itself, leader) && naming * 2 >= voters.length ? 'confirmed' : 'lost'
+  const voters = responding.filter((m) => !m.isLearner && (m.leader !== null || !m.hasLeader))
+  const supporters = voters.filter((m) => reportsLeader(m, leader)).length
+  const itself = responding.find((m) => m.memberId === leader.memberId)
+  if (itself === undefined) return supporters > 0 && supporters * 2 > voters.length ? 'named' : 'lost'
+  return reportsLeader(itself, leader) && supporters * 2 >= voters.length ? 'confirmed' : 'lost'
 }
 
-export function names(member: MemberLook, leader: NamedLeader): boolean {
+export function reportsLeader(member: MemberLeaderView, leader: TermLeader): boolean {
   return member.term === leader.term && member.leader === leader.memberId
 }

@@ -8,11 +8,11 @@ import type { ClusterRef, LeaderChangeInput, MemberStateInput, RecordWriter } fr
  */
 
 /** How often unchanged states are written, which extends their intervals. */
-const growEveryMs = 2_000
-const looksLimit = 120
-const changesLimit = 1_000
+const extendEveryMs = 2_000
+const maxQueuedPolls = 120
+const maxQueuedChanges = 1_000
 
-interface Look {
+interface PolledStates {
   readonly states: readonly MemberStateInput[]
   readonly atMs: number
 }
@@ -21,67 +21,67 @@ export class MemberRecorder {
   readonly #cluster: ClusterRef
   readonly #writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>
   readonly #pausedAfterMs: number
-  readonly #troubles: Troubles
-  readonly #looks: Look[] = []
+  readonly #failureLog: Troubles
+  readonly #polls: PolledStates[] = []
   readonly #changes: LeaderChangeInput[] = []
   /** The last poll that was queued, and the latest later poll with the same states. */
-  #taken = { states: '', atMs: Number.NEGATIVE_INFINITY }
-  #same: Look | null = null
+  #lastQueued = { states: '', atMs: Number.NEGATIVE_INFINITY }
+  #unchanged: PolledStates | null = null
   #writing: Promise<void> | null = null
 
   constructor(
     cluster: ClusterRef,
     writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>,
     pausedAfterMs: number,
-    troubles: Troubles,
+    failureLog: Troubles,
   ) {
     this.#cluster = cluster
     this.#writer = writer
     this.#pausedAfterMs = pausedAfterMs
-    this.#troubles = troubles
+    this.#failureLog = failureLog
   }
 
-  take(looks: readonly Look[], changes: readonly LeaderChangeInput[]): void {
+  enqueue(polls: readonly PolledStates[], changes: readonly LeaderChangeInput[]): void {
     this.#changes.push(...changes)
-    for (const look of looks) if (look.states.length > 0) this.#takeLook(look)
-    if (this.#changes.length > changesLimit) this.#changes.splice(1, 1)
+    for (const poll of polls) if (poll.states.length > 0) this.#enqueuePoll(poll)
+    if (this.#changes.length > maxQueuedChanges) this.#changes.splice(1, 1)
     this.#start()
   }
 
   /** Extends the stored states to the last poll. Resolves when the write has succeeded or failed. */
-  grow(): Promise<void> {
-    if (this.#same !== null) {
-      this.#taken = { ...this.#taken, atMs: this.#same.atMs }
-      this.#push(this.#same)
-      this.#same = null
+  extendStates(): Promise<void> {
+    if (this.#unchanged !== null) {
+      this.#lastQueued = { ...this.#lastQueued, atMs: this.#unchanged.atMs }
+      this.#push(this.#unchanged)
+      this.#unchanged = null
     }
     return this.#start()
   }
 
   /** Resolves when the queue is stored, or one more attempt has failed. */
   async settle(): Promise<void> {
-    await this.grow()
+    await this.extendStates()
     await this.#start()
   }
 
-  #takeLook(look: Look): void {
-    const states = JSON.stringify(look.states, (_name, value) => (typeof value === 'bigint' ? String(value) : value))
-    const sinceMs = look.atMs - this.#taken.atMs
-    if (states === this.#taken.states && sinceMs >= 0 && sinceMs < growEveryMs) {
-      this.#same = look
+  #enqueuePoll(poll: PolledStates): void {
+    const states = JSON.stringify(poll.states, (_name, value) => (typeof value === 'bigint' ? String(value) : value))
+    const sinceMs = poll.atMs - this.#lastQueued.atMs
+    if (states === this.#lastQueued.states && sinceMs >= 0 && sinceMs < extendEveryMs) {
+      this.#unchanged = poll
       return
     }
     // The previous states lasted until the preceding poll.
-    if (this.#same !== null && states !== this.#taken.states) this.#push(this.#same)
-    this.#same = null
-    this.#taken = { states, atMs: look.atMs }
-    this.#push(look)
+    if (this.#unchanged !== null && states !== this.#lastQueued.states) this.#push(this.#unchanged)
+    this.#unchanged = null
+    this.#lastQueued = { states, atMs: poll.atMs }
+    this.#push(poll)
   }
 
-  #push(look: Look): void {
-    this.#looks.push(look)
+  #push(poll: PolledStates): void {
+    this.#polls.push(poll)
     // The first entry may be in the middle of a write, so the second is dropped.
-    if (this.#looks.length > looksLimit) this.#looks.splice(1, 1)
+    if (this.#polls.length > maxQueuedPolls) this.#polls.splice(1, 1)
   }
 
   #start(): Promise<void> {
@@ -93,14 +93,14 @@ export class MemberRecorder {
 
   /** A failed write is retried at the next poll. */
   #drain(): Promise<void> {
-    return this.#troubles.during('failed to store member states', async () => {
+    return this.#failureLog.during('failed to store member states', async () => {
       for (let change = this.#changes[0]; change !== undefined; change = this.#changes[0]) {
         await this.#writer.recordLeaderChange(this.#cluster, change)
         this.#changes.shift()
       }
-      for (let look = this.#looks[0]; look !== undefined; look = this.#looks[0]) {
-        await this.#writer.observeMembers(this.#cluster, look.states, look.atMs, this.#pausedAfterMs)
-        this.#looks.shift()
+      for (let poll = this.#polls[0]; poll !== undefined; poll = this.#polls[0]) {
+        await this.#writer.observeMembers(this.#cluster, poll.states, poll.atMs, this.#pausedAfterMs)
+        this.#polls.shift()
       }
     })
   }

@@ -1,5 +1,5 @@
 import { mayContact, normalUrl } from '../../etcd'
-import type { ListedMember, MemberSource, MemberTransport, StatusAnswer } from './memberTransport'
+import type { ListedMember, MemberSource, MemberStatus, MemberTransport } from './memberTransport'
 
 /**
  * Decides which endpoints are polled, each over its own connection. Configured endpoints are always polled. Advertised
@@ -7,13 +7,13 @@ import type { ListedMember, MemberSource, MemberTransport, StatusAnswer } from '
  */
 
 /** A Status request to one member. `outcome` is null while it is pending. `StallDetector` counts the stalls. */
-export interface Ask {
+export interface StatusRequest {
   readonly startedMs: number
   readonly awakeMs: number
-  readonly standstills: number
+  readonly stallCount: number
   readonly settled: Promise<void>
   readonly done: AbortSignal
-  outcome: { readonly status: StatusAnswer; readonly latencyMs: number } | { readonly error: unknown } | null
+  outcome: { readonly status: MemberStatus; readonly latencyMs: number } | { readonly error: unknown } | null
   /** A poll has used the response. */
   isRead: boolean
 }
@@ -27,19 +27,19 @@ export interface Route {
   /** The last response came from another cluster. A wiped member can keep its member ID, so the ID does not show this. */
   isForeign: boolean
   /** The last response time per member ID. A load balancer or proxy has several entries. */
-  readonly answeredMs: Map<string, number>
+  readonly respondedMs: Map<string, number>
   /** The last error message. Null while the endpoint responds. */
-  explanation: string | null
+  lastError: string | null
   /** The latest request. It can outlive its poll, so that a late response still counts. */
-  ask: Ask | null
+  request: StatusRequest | null
   /** Recent latencies, newest last. They predict the next one. */
   readonly latenciesMs: number[]
   /** When Status was denied to this user, in awake time. Null while it is permitted. */
-  refusedAtMs: number | null
+  deniedAtMs: number | null
   /** The number of consecutive failed requests. */
   failures: number
   /** The endpoint is not polled before this awake time. */
-  restsUntilMs: number
+  skipUntilMs: number
 }
 
 /** The maximum number of advertised URLs that are tried per member. */
@@ -47,7 +47,7 @@ const advertisedUrlsLimit = 3
 /** The maximum number of members whose advertised URLs are tried. Real clusters are much smaller. */
 const advertisedMembersLimit = 32
 /** A member that responded at an address within this time may still be one of its backends. */
-const behindForMs = 600_000
+const backendTtlMs = 600_000
 
 export class MemberRoutes {
   readonly #transport: MemberTransport
@@ -60,15 +60,15 @@ export class MemberRoutes {
   }
 
   /** Returns the routes for the next poll. `covered` lists the members that have a dedicated configured endpoint. */
-  asked(listed: readonly ListedMember[], answered: ReadonlySet<string>): readonly Route[] {
+  toPoll(listed: readonly ListedMember[], covered: ReadonlySet<string>): readonly Route[] {
     const members = new Set(listed.map((m) => m.id))
-    for (const { answeredMs } of members.size === 0 ? [] : this.#all()) {
+    for (const { respondedMs } of members.size === 0 ? [] : this.#all()) {
       // Forgets replaced members, so that their address does not look like a load balancer.
-      for (const id of answeredMs.keys()) if (!members.has(id)) answeredMs.delete(id)
+      for (const id of respondedMs.keys()) if (!members.has(id)) respondedMs.delete(id)
     }
     const configured = new Set(this.#configured.map((r) => r.endpoint))
     const wanted = new Set<string>()
-    for (const member of listed.filter((m) => !answered.has(m.id)).slice(0, advertisedMembersLimit)) {
+    for (const member of listed.filter((m) => !covered.has(m.id)).slice(0, advertisedMembersLimit)) {
       const allowed = member.clientUrls.filter((url) => mayContact(url, [...configured]))
       for (const url of allowed.slice(0, advertisedUrlsLimit).map(normalUrl)) {
         if (!configured.has(url)) wanted.add(url)
@@ -91,9 +91,9 @@ export class MemberRoutes {
   }
 
   /** Returns the ID of the member at an endpoint, or null unless there is exactly one. */
-  behind(endpoint: string): string | null {
+  soleMemberAt(endpoint: string): string | null {
     const route = this.#all().find((r) => r.endpoint === normalUrl(endpoint))
-    return route?.answeredMs.size === 1 && !route.isForeign ? route.memberId : null
+    return route?.respondedMs.size === 1 && !route.isForeign ? route.memberId : null
   }
 
   close(): void {
@@ -112,18 +112,18 @@ export class MemberRoutes {
       source: this.#transport.connect(endpoint),
       memberId: null,
       isForeign: false,
-      answeredMs: new Map(),
-      explanation: null,
-      ask: null,
+      respondedMs: new Map(),
+      lastError: null,
+      request: null,
       latenciesMs: [],
-      refusedAtMs: null,
+      deniedAtMs: null,
       failures: 0,
-      restsUntilMs: 0,
+      skipUntilMs: 0,
     }
   }
 }
 
 /** Returns the members that recently responded at an address. A load balancer or proxy has more than one. */
-export function membersBehind(route: Pick<Route, 'answeredMs'>, nowMs: number): readonly string[] {
-  return [...route.answeredMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < behindForMs ? [id] : []))
+export function membersBehind(route: Pick<Route, 'respondedMs'>, nowMs: number): readonly string[] {
+  return [...route.respondedMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < backendTtlMs ? [id] : []))
 }

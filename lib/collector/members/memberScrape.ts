@@ -1,7 +1,7 @@
 import { type MemberAlarm, scrapedAlarms } from './alarms'
 import { derivedSeries } from './derivedSeries'
 import type { ScrapedFamily, ScrapedPoint } from './memberTransport'
-import type { IndexLook } from './revisionCheck'
+import type { IndexReading } from './revisionCheck'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
 import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
 
@@ -22,12 +22,12 @@ export interface MemberScrape extends Scrape {
   readonly quotaBytes: number | null
   readonly compactRevision: bigint | null
   /** Null if the member has no leader, or has applied nothing since it started. */
-  readonly indexLook: IndexLook | null
+  readonly indexReading: IndexReading | null
   readonly alarms: readonly MemberAlarm[]
 }
 
 /** Returns the ID of the member that served the metrics. Null before etcd 3.4, which does not expose it. */
-export function writtenBy(families: readonly ScrapedFamily[]): string | null {
+export function scrapedMemberId(families: readonly ScrapedFamily[]): string | null {
   return familyNamed(families, serverIdMetric)?.series[0]?.labels.server_id ?? null
 }
 
@@ -68,12 +68,12 @@ export function memberScrape(
     quotaBytes: quota === 0 ? null : quota,
     // etcd reports -1 until the first compaction.
     compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
-    indexLook: indexLookOf(families),
+    indexReading: indexReadingOf(families),
     alarms: scrapedAlarms(familyNamed(families, 'etcd_debugging_server_alarms')?.series ?? []),
   }
 }
 
-function indexLookOf(families: readonly ScrapedFamily[]): IndexLook | null {
+function indexReadingOf(families: readonly ScrapedFamily[]): IndexReading | null {
   const revision = singleValue(families, 'etcd_debugging_mvcc_current_revision')
   const applied = singleValue(families, 'etcd_server_proposals_applied_total')
   const committed = singleValue(families, 'etcd_server_proposals_committed_total')

@@ -4,7 +4,7 @@ import type { ConnectionEnd } from '../../etcd/connectionEnd'
 /** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 
 /** The fields of a response header, which are available to any user who can read a key. */
-export interface HeaderAnswer {
+export interface MemberHeader {
   readonly clusterId: string
   readonly memberId: string
   readonly revision: bigint
@@ -12,7 +12,7 @@ export interface HeaderAnswer {
 }
 
 /** A null field was not disclosed to this user. */
-export interface StatusAnswer extends HeaderAnswer {
+export interface MemberStatus extends MemberHeader {
   readonly version: string | null
   readonly raftIndex: bigint | null
   /** 0 before etcd 3.4, which does not report it. */
@@ -34,7 +34,7 @@ export interface StatusAnswer extends HeaderAnswer {
 /** The name is empty until the member has started once. */
 export type ListedMember = ClusterMember
 
-export interface HashAnswer {
+export interface HashResult {
   readonly hash: number
   readonly compactRevision: bigint
 }
@@ -42,12 +42,12 @@ export interface HashAnswer {
 /** A dedicated connection to one member, so that a hanging member does not delay the others. */
 export interface MemberSource {
   /** Rejects with PERMISSION_DENIED if Status requires the root role. */
-  status(deadlineMs: number): Promise<StatusAnswer>
+  status(deadlineMs: number): Promise<MemberStatus>
   /** Returns the header of a serializable read, which involves no other member. */
-  header(deadlineMs: number): Promise<HeaderAnswer>
+  header(deadlineMs: number): Promise<MemberHeader>
   /** Empty if a different cluster responds. */
   memberList(clusterId: string): Promise<readonly ListedMember[]>
-  hashKv(revision: bigint, signal: AbortSignal): Promise<HashAnswer>
+  hashKv(revision: bigint, signal: AbortSignal): Promise<HashResult>
   linearizableRead(deadlineMs: number): Promise<void>
   close(): void
 }

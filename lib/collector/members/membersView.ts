@@ -1,10 +1,10 @@
 import type { ForeignEndpoint, Member, Restriction } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import { compareVersions, knownBugs } from '../../etcd'
-import { type Agreement, agreementOf, type Compared } from './agreement'
+import { type Agreement, agreementOf, type ComparisonResults } from './agreement'
 import type { ClusterAlarms } from './alarms'
-import { type Census, headOf, healthFields, type KnownMember } from './knownMembers'
-import { type LeaderState, leadingNow } from './leaderDerivation'
+import { type ClusterObservation, headOf, healthFields, type KnownMember } from './knownMembers'
+import { currentLeader, type LeaderState } from './leaderDerivation'
 
 /** The current state of a cluster's members. Unknown values are null, never estimated. */
 export interface MembersView extends ClusterAlarms {
@@ -31,11 +31,11 @@ export interface MembersView extends ClusterAlarms {
 export interface MemberExtras {
   readonly seenMs: ReadonlyMap<string, number>
   readonly quotaBytes: ReadonlyMap<string, number>
-  readonly compared: Compared
+  readonly compared: ComparisonResults
 }
 
 export interface ViewInput {
-  readonly census: Census
+  readonly observed: ClusterObservation
   readonly leader: LeaderState | null
   readonly healthy: boolean | null
   readonly readError: string | null
@@ -46,29 +46,29 @@ export interface ViewInput {
 }
 
 export function membersView(input: ViewInput): MembersView {
-  const { census, leader, healthy } = input
-  const statuses = census.members.flatMap((m) => (m.status === null ? [] : [m.status]))
-  const leading = statuses.length > 0 ? leadingNow(leader) : null
+  const { observed, leader, healthy } = input
+  const statuses = observed.members.flatMap((m) => (m.status === null ? [] : [m.status]))
+  const leading = statuses.length > 0 ? currentLeader(leader) : null
   const terms = statuses.map((s) => s.raftTerm)
   return {
-    clusterId: census.clusterId,
+    clusterId: observed.clusterId,
     version: lowestVersion(statuses.flatMap((s) => s.version ?? [])),
     leader: leading && {
       memberId: leading.leader.memberId,
-      name: census.members.find((m) => m.id === leading.leader.memberId)?.name ?? '',
+      name: observed.members.find((m) => m.id === leading.leader.memberId)?.name ?? '',
       sinceMs: leading.sinceMs,
     },
     // The leader's term is preferred, because a partitioned member increments its term on its own.
     raftTerm: leading?.leader.term ?? (terms.length > 0 ? terms.reduce(maxBigInt) : null),
-    revision: headOf(census.members),
+    revision: headOf(observed.members),
     compactRevision: input.compactRevision,
     // The last successful read is outdated once no member responds.
     healthy: healthy === true && statuses.length === 0 ? false : healthy,
-    members: census.members.map((member) => ({
+    members: observed.members.map((member) => ({
       ...memberOf(member, leading, input.extras),
-      ...agreementOf(member.id, census.members, input.extras.compared),
+      ...agreementOf(member.id, observed.members, input.extras.compared),
     })),
-    foreign: census.foreign,
+    foreign: observed.foreign,
     ...input.alarms,
     restrictions: input.restrictions,
     error: clusterError(input, statuses.length),
@@ -77,7 +77,7 @@ export function membersView(input: ViewInput): MembersView {
 
 function memberOf(
   member: KnownMember,
-  leading: ReturnType<typeof leadingNow>,
+  leading: ReturnType<typeof currentLeader>,
   extras: MemberExtras,
 ): Omit<Member, keyof Agreement> {
   const { status } = member
@@ -108,14 +108,14 @@ function memberOf(
   }
 }
 
-function clusterError({ census, healthy, leader, readError }: ViewInput, answering: number): string | null {
-  if (answering === 0) {
-    const cause = census.error ?? census.members.find((m) => m.error !== null)?.error
+function clusterError({ observed, healthy, leader, readError }: ViewInput, responding: number): string | null {
+  if (responding === 0) {
+    const cause = observed.error ?? observed.members.find((m) => m.error !== null)?.error
     return cause == null ? 'No member responds' : `No member responds: ${cause}`
   }
-  if (leader !== null && !leader.holds) return 'The cluster has no leader'
+  if (leader !== null && !leader.isLeading) return 'The cluster has no leader'
   if (healthy === false) return `Linearizable reads fail: ${readError ?? 'no quorum'}`
-  return census.error
+  return observed.error
 }
 
 /** Compares numerically, so 3.10 is higher than 3.9. */

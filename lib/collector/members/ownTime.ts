@@ -5,60 +5,60 @@ import type { Clock } from '../../core/clock'
  * short of CPU receives no responses, so missed polls during a stall are no evidence about the members.
  */
 
-const beatMs = 500
+const tickMs = 500
 /** A timer that is this late indicates a stall. A busy machine delays timers by a few hundred milliseconds. */
-export const standstillMs = 1_000
+export const stallThresholdMs = 1_000
 
-export interface Standstill {
+export interface Stall {
   readonly fromMs: number
   readonly toMs: number
 }
 
-export class OwnTime {
+export class StallDetector {
   readonly #clock: Clock
-  #beats = 0
-  #standstills = 0
-  #stoodStillMs = 0
-  #beatenMs: number
+  #ticks = 0
+  #stallCount = 0
+  #stalledMs = 0
+  #lastTickMs: number
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.#beatenMs = clock.nowMs()
+    this.#lastTickMs = clock.nowMs()
   }
 
   /** The time for which the process has been running. A stall of any length adds only one tick. */
   awakeMs(): number {
-    return this.#beats * beatMs
+    return this.#ticks * tickMs
   }
 
   /** The number of stalls so far, including one that is just ending. */
-  standstills(): number {
-    return this.#standstills + (this.#isLate() ? 1 : 0)
+  stallCount(): number {
+    return this.#stallCount + (this.#isLate() ? 1 : 0)
   }
 
   /** The total duration of all stalls so far. */
-  stoodStillMs(): number {
-    return this.#stoodStillMs + (this.#isLate() ? Math.max(0, this.#clock.nowMs() - this.#beatenMs) : 0)
+  stalledMs(): number {
+    return this.#stalledMs + (this.#isLate() ? Math.max(0, this.#clock.nowMs() - this.#lastTickMs) : 0)
   }
 
   /** Ticks until the signal aborts. A clock jump counts as a stall, because it also invalidates measurements. */
-  async run(signal: AbortSignal, onStandstill: (standstill: Standstill) => void): Promise<void> {
-    this.#beatenMs = this.#clock.nowMs()
+  async run(signal: AbortSignal, onStall: (stall: Stall) => void): Promise<void> {
+    this.#lastTickMs = this.#clock.nowMs()
     while (!signal.aborted) {
-      await this.#clock.sleep(beatMs, signal)
-      const fromMs = this.#beatenMs
+      await this.#clock.sleep(tickMs, signal)
+      const fromMs = this.#lastTickMs
       const toMs = this.#clock.nowMs()
-      const stoodStill = this.#isLate()
-      this.#beats++
-      this.#beatenMs = toMs
-      if (!stoodStill || signal.aborted) continue
-      this.#standstills++
-      this.#stoodStillMs += Math.max(0, toMs - fromMs)
-      if (toMs > fromMs) onStandstill({ fromMs, toMs })
+      const hasStalled = this.#isLate()
+      this.#ticks++
+      this.#lastTickMs = toMs
+      if (!hasStalled || signal.aborted) continue
+      this.#stallCount++
+      this.#stalledMs += Math.max(0, toMs - fromMs)
+      if (toMs > fromMs) onStall({ fromMs, toMs })
     }
   }
 
   #isLate(): boolean {
-    return Math.abs(this.#clock.nowMs() - this.#beatenMs - beatMs) >= standstillMs
+    return Math.abs(this.#clock.nowMs() - this.#lastTickMs - tickMs) >= stallThresholdMs
   }
 }

@@ -1,7 +1,7 @@
 import type { SampleInput } from '../../store'
 
 /** The metrics that indicate failures: member liveness, alarms, data consistency and quorum. */
-const prompt: ReadonlySet<string> = new Set([
+const healthMetrics: ReadonlySet<string> = new Set([
   'up',
   'etcdscope_alarm',
   'etcdscope_hash_agrees',
@@ -16,14 +16,14 @@ const prompt: ReadonlySet<string> = new Set([
  * Returns a function that reports whether the health samples changed since its last call. Polls are more frequent than
  * scrapes, so a failure or recovery is stored with the poll that saw it instead of with the next scrape.
  */
-export function createPromptness(): (samples: readonly SampleInput[]) => boolean {
-  let told: string | null = null
+export function createHealthChangeDetector(): (samples: readonly SampleInput[]) => boolean {
+  let previous: string | null = null
   return (samples) => {
-    const now = JSON.stringify(
-      samples.flatMap(({ metric, labels, value }) => (prompt.has(metric) ? [[metric, labels, value]] : [])),
+    const current = JSON.stringify(
+      samples.flatMap(({ metric, labels, value }) => (healthMetrics.has(metric) ? [[metric, labels, value]] : [])),
     )
-    if (now === told) return false
-    told = now
+    if (current === previous) return false
+    previous = current
     return true
   }
 }

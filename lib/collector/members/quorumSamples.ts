@@ -1,10 +1,13 @@
 import { quorumOf } from '../../contract'
 import type { SampleInput } from '../../store'
-import { type Census, healthFields } from './knownMembers'
+import { type ClusterObservation, healthFields } from './knownMembers'
 import { sortedLabels } from './scrape'
 
 /** The health model as samples, so that alerts and backtests see what the screens show. Unknown values are omitted. */
-export function quorumSamples({ members, foreign, clusterId }: Census, readOk: boolean | null): SampleInput[] {
+export function quorumSamples(
+  { members, foreign, clusterId }: ClusterObservation,
+  readOk: boolean | null,
+): SampleInput[] {
   const gauge = (metric: string, value: number | boolean, labels: Record<string, string> = {}): SampleInput => {
     return { metric, labels: sortedLabels(labels), kind: 'gauge', value: Number(value), spanMs: 0 }
   }

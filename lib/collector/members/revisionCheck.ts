@@ -1,5 +1,5 @@
 import { maxBigInt } from '../../core/int64'
-import type { StatusAnswer } from './memberTransport'
+import type { MemberStatus } from './memberTransport'
 
 /**
  * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
@@ -11,7 +11,7 @@ import type { StatusAnswer } from './memberTransport'
  * took the other to a revision, but is still below that revision.
  */
 
-export interface IndexLook {
+export interface IndexReading {
   readonly revision: bigint
   /** 0 if unknown. */
   readonly appliedIndex: bigint
@@ -19,7 +19,7 @@ export interface IndexLook {
 }
 
 /** The readings of each member, oldest first. */
-export type IndexLooks = ReadonlyMap<string, readonly IndexLook[]>
+export type IndexReadings = ReadonlyMap<string, readonly IndexReading[]>
 
 export interface RevisionDifference {
   readonly ahead: string
@@ -31,20 +31,20 @@ export interface RevisionDifference {
 }
 
 /** Returns each pair of conflicting members once. */
-export function revisionDifferences(looks: IndexLooks): RevisionDifference[] {
-  const ids = [...looks.keys()]
+export function revisionDifferences(readings: IndexReadings): RevisionDifference[] {
+  const ids = [...readings.keys()]
   return ids.flatMap((ahead) =>
     ids.flatMap((behind) => {
-      const found = ahead === behind ? null : contradiction(looks, ahead, behind)
+      const found = ahead === behind ? null : contradiction(readings, ahead, behind)
       return found === null ? [] : [found]
     }),
   )
 }
 
-function contradiction(looks: IndexLooks, ahead: string, behind: string): RevisionDifference | null {
-  for (const [before, after] of successive(looks.get(ahead))) {
+function contradiction(readings: IndexReadings, ahead: string, behind: string): RevisionDifference | null {
+  for (const [before, after] of successive(readings.get(ahead))) {
     const index = maxBigInt(after.committedIndex, after.appliedIndex)
-    for (const [applied, later] of successive(looks.get(behind))) {
+    for (const [applied, later] of successive(readings.get(behind))) {
       if (index === 0n || applied.appliedIndex < index || later.revision >= before.revision) continue
       return { ahead, behind, index, aheadRevision: before.revision, behindRevision: later.revision }
     }
@@ -52,48 +52,50 @@ function contradiction(looks: IndexLooks, ahead: string, behind: string): Revisi
   return null
 }
 
-function successive(looks: readonly IndexLook[] = []): [IndexLook, IndexLook][] {
-  return looks.flatMap((look, i): [IndexLook, IndexLook][] => {
-    const next = looks[i + 1]
-    return next === undefined ? [] : [[look, next]]
+function successive(readings: readonly IndexReading[] = []): [IndexReading, IndexReading][] {
+  return readings.flatMap((reading, i): [IndexReading, IndexReading][] => {
+    const next = readings[i + 1]
+    return next === undefined ? [] : [[reading, next]]
   })
 }
 
 /** True if both members were idle at the same applied index and revision, so they currently agree. */
-export function standTogether(a: readonly IndexLook[] = [], b: readonly IndexLook[] = []): boolean {
-  const places = new Set([...a, ...b].map((look) => `${look.appliedIndex} ${look.revision}`))
-  return a.length > 1 && b.length > 1 && places.size === 1
+export function areIdleAndEqual(a: readonly IndexReading[] = [], b: readonly IndexReading[] = []): boolean {
+  const positions = new Set([...a, ...b].map((reading) => `${reading.appliedIndex} ${reading.revision}`))
+  return a.length > 1 && b.length > 1 && positions.size === 1
 }
 
 export interface RevisionTarget {
   readonly memberId: string
   /** Null if the member does not respond or Status is denied. `scraped` is used instead. */
-  readonly status: (() => Promise<StatusAnswer>) | null
+  readonly status: (() => Promise<MemberStatus>) | null
   /** Returns the readings from metrics that have not been returned before. */
-  scraped(): readonly IndexLook[]
+  scraped(): readonly IndexReading[]
 }
 
 /** Consecutive Status requests per member. The closer together they are, the smaller the detectable difference. */
-const answersInRow = 4
+const readingsPerRound = 4
 
 /** Queries all members in lockstep, so that a nearby member does not finish before a distant one starts. */
-export async function lookAtRevisions(targets: readonly RevisionTarget[], signal: AbortSignal): Promise<IndexLooks> {
-  const looks = new Map<string, IndexLook[]>()
-  let asked = targets.filter(({ status }) => status !== null)
-  for (const target of targets) looks.set(target.memberId, target.status === null ? [...target.scraped()] : [])
-  for (let i = 0; i < answersInRow && !signal.aborted; i++) {
-    const answering = await Promise.all(
-      asked.map(async ({ memberId, status }) => {
-        const answer = await status?.().catch(() => null)
+export async function readRevisions(targets: readonly RevisionTarget[], signal: AbortSignal): Promise<IndexReadings> {
+  const readings = new Map<string, IndexReading[]>()
+  let remaining = targets.filter(({ status }) => status !== null)
+  for (const target of targets) readings.set(target.memberId, target.status === null ? [...target.scraped()] : [])
+  for (let i = 0; i < readingsPerRound && !signal.aborted; i++) {
+    const responded = await Promise.all(
+      remaining.map(async ({ memberId, status }) => {
+        const response = await status?.().catch(() => null)
         // Without a leader, a member may have loaded more than it knows to be committed. One address may serve several
         // members.
-        if (answer == null || answer.leader === null || answer.memberId !== memberId) return false
-        const { revision, raftAppliedIndex: appliedIndex, raftIndex: committedIndex } = answer
-        looks.get(memberId)?.push({ revision, appliedIndex: appliedIndex ?? 0n, committedIndex: committedIndex ?? 0n })
+        if (response == null || response.leader === null || response.memberId !== memberId) return false
+        const { revision, raftAppliedIndex: appliedIndex, raftIndex: committedIndex } = response
+        readings
+          .get(memberId)
+          ?.push({ revision, appliedIndex: appliedIndex ?? 0n, committedIndex: committedIndex ?? 0n })
         return true
       }),
     )
-    asked = asked.filter((_, at) => answering[at])
+    remaining = remaining.filter((_, at) => responded[at])
   }
-  return looks
+  return readings
 }

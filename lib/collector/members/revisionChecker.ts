@@ -2,12 +2,12 @@ import type { Clock } from '../../core/clock'
 import { sentenceOf } from '../../core/errors'
 import type { Log } from '../../core/log'
 import {
-  type IndexLooks,
-  lookAtRevisions,
+  areIdleAndEqual,
+  type IndexReadings,
   type RevisionDifference,
   type RevisionTarget,
+  readRevisions,
   revisionDifferences,
-  standTogether,
 } from './revisionCheck'
 
 /** Continuously compares the members' revisions, and remembers which pairs differ. */
@@ -18,9 +18,9 @@ const confirmMs = 2_000
 /** How long a confirmed difference is kept. Under heavy writes, a small one is detected only in some rounds. */
 const keepMs = 10 * 60_000
 /** How long a difference that was seen only once is kept. */
-const doubtMs = 60_000
+const keepUnconfirmedMs = 60_000
 
-interface Seen {
+interface SeenDifference {
   readonly difference: RevisionDifference
   readonly rounds: number
   readonly atMs: number
@@ -31,7 +31,7 @@ export class RevisionChecker {
   readonly #clock: Clock
   readonly #log: Log
   /** Keyed by the IDs of the two members. */
-  readonly #seen = new Map<string, Seen>()
+  readonly #seen = new Map<string, SeenDifference>()
   #compared: ReadonlySet<string> = new Set()
 
   constructor(targets: () => readonly RevisionTarget[], clock: Clock, log: Log) {
@@ -57,15 +57,18 @@ export class RevisionChecker {
 
   async run(signal: AbortSignal): Promise<void> {
     // A single member has nothing to be compared with.
-    const isAlone = () => this.#targets().length === 1
+    const isSingleMember = () => this.#targets().length === 1
     while (!signal.aborted) {
-      const doubted = [...this.#seen.values()].some(({ rounds }) => rounds === 1)
-      await this.#clock.sleep(doubted || (this.#compared.size === 0 && !isAlone()) ? confirmMs : roundMs, signal)
+      const hasUnconfirmed = [...this.#seen.values()].some(({ rounds }) => rounds === 1)
+      await this.#clock.sleep(
+        hasUnconfirmed || (this.#compared.size === 0 && !isSingleMember()) ? confirmMs : roundMs,
+        signal,
+      )
       if (signal.aborted) return
-      if (isAlone()) continue
+      if (isSingleMember()) continue
       try {
-        const looks = await lookAtRevisions(this.#targets(), signal)
-        if (!signal.aborted) this.take(looks)
+        const readings = await readRevisions(this.#targets(), signal)
+        if (!signal.aborted) this.applyRound(readings)
       } catch (error) {
         this.#log(`comparing revisions failed: ${sentenceOf(error)}`)
       }
@@ -73,12 +76,12 @@ export class RevisionChecker {
   }
 
   /** Applies one round. `readings` has an entry for every member, which is empty if the member did not respond. */
-  take(looks: IndexLooks): void {
+  applyRound(readings: IndexReadings): void {
     const atMs = this.#clock.nowMs()
     this.#compared = new Set(
-      [...looks].filter(([id, own]) => own.length > 1 || this.#compared.has(id)).map(([id]) => id),
+      [...readings].filter(([id, own]) => own.length > 1 || this.#compared.has(id)).map(([id]) => id),
     )
-    for (const difference of revisionDifferences(looks)) {
+    for (const difference of revisionDifferences(readings)) {
       const { ahead, behind, index, aheadRevision, behindRevision } = difference
       const pair = pairOf(ahead, behind)
       const rounds = (this.#seen.get(pair)?.rounds ?? 0) + 1
@@ -90,9 +93,9 @@ export class RevisionChecker {
     }
     for (const [pair, { difference, atMs: lastMs, rounds }] of this.#seen) {
       const { ahead, behind } = difference
-      const gone = !looks.has(ahead) || !looks.has(behind)
-      const old = atMs - lastMs > (rounds > 1 ? keepMs : doubtMs)
-      if (gone || old || standTogether(looks.get(ahead), looks.get(behind))) this.#seen.delete(pair)
+      const gone = !readings.has(ahead) || !readings.has(behind)
+      const old = atMs - lastMs > (rounds > 1 ? keepMs : keepUnconfirmedMs)
+      if (gone || old || areIdleAndEqual(readings.get(ahead), readings.get(behind))) this.#seen.delete(pair)
     }
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError, sentenceOf } from '../../core/errors'
-import { type Ask, membersBehind, type Route } from './memberRoutes'
-import type { StatusAnswer } from './memberTransport'
+import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
+import type { MemberStatus } from './memberTransport'
 
 /**
  * Sends Status requests on all routes at once, so that the responses are comparable. A poll's wait is based on the
@@ -10,16 +10,16 @@ import type { StatusAnswer } from './memberTransport'
  */
 
 /** The result of one route in one poll. */
-export interface RouteAnswer {
+export interface RouteResult {
   readonly endpoint: string
   readonly configured: boolean
   /** The member in this response, or else in the previous one. */
   readonly memberId: string | null
   /** Several members respond at this endpoint, so a missing response is no evidence about any single one. */
   readonly shared: boolean
-  readonly status: StatusAnswer | null
+  readonly status: MemberStatus | null
   /** When the request was sent. The response describes a state at or after this time. */
-  readonly askedMs: number
+  readonly requestedMs: number
   readonly latencyMs: number | null
   readonly error: string | null
   /** Status is denied to this user, so `status` contains only the fields of a response header. */
@@ -43,50 +43,53 @@ export interface Timing extends Clock {
   elapsedMs(): number
   /** Advances only while the process is running. See `StallDetector`. */
   awakeMs(): number
-  standstills(): number
-  stoodStillMs(): number
+  stallCount(): number
+  stalledMs(): number
 }
 
 /** The minimum time that a poll waits. It is far above a healthy latency, and below one second. */
-export const lookMs = 800
+export const minPollWaitMs = 800
 /** The bounds of the adaptive response timeout, which applies if none is configured. */
-export const answerBoundsMs = { min: 2_000, max: 10_000 } as const
+export const responseTimeoutBoundsMs = { min: 2_000, max: 10_000 } as const
 const secondReadMs = 150
 /** The number of recent latencies that are used to predict the next one. */
 const latenciesKept = 30
 /** How often a denied Status is retried. The role may have been granted, but etcd counts each denial. */
-const refusedAgainMs = 300_000
+const deniedRetryMs = 300_000
 /** An advertised address that has never responded is polled less often after this many failures. */
-const uselessAfter = 3
-const uselessRestMs = 30_000
+const unreachableAfterFailures = 3
+const unreachableRetryMs = 30_000
 /** A request that failed during a collector stall is retried immediately, up to this many attempts in total. */
-const triesOnceAwake = 3
+const maxAttemptsAfterStall = 3
 
-export async function askStatus(
+export async function pollStatus(
   routes: readonly Route[],
-  answerMs: number | null,
+  responseTimeoutMs: number | null,
   timing: Timing,
   clusterId: string | null,
-): Promise<{ startedMs: number; atMs: number; answers: RouteAnswer[] }> {
+): Promise<{ startedMs: number; atMs: number; results: RouteResult[] }> {
   const startedMs = timing.nowMs()
   let atMs = startedMs
-  const due = routes.filter((route) => timing.awakeMs() >= route.restsUntilMs)
+  const due = routes.filter((route) => timing.awakeMs() >= route.skipUntilMs)
   await Promise.all(
     due.map(async (route) => {
-      const ask = await askRoute(route, limitOf(route, answerMs), timing, clusterId)
+      const request = await pollRoute(route, timeoutOf(route, responseTimeoutMs), timing, clusterId)
       // Unresponsive members do not delay the timestamp of the other responses.
-      if (ask.outcome !== null && 'status' in ask.outcome) atMs = Math.max(atMs, timing.nowMs())
+      if (request.outcome !== null && 'status' in request.outcome) atMs = Math.max(atMs, timing.nowMs())
     }),
   )
   // Requests from earlier polls may have completed while this poll was waiting.
-  const answers = routes.map((route) => answerOf(route, limitOf(route, answerMs), timing))
-  return { startedMs, atMs: answers.some((a) => a.status !== null) ? atMs : timing.nowMs(), answers }
+  const results = routes.map((route) => resultOf(route, timeoutOf(route, responseTimeoutMs), timing))
+  return { startedMs, atMs: results.some((a) => a.status !== null) ? atMs : timing.nowMs(), results }
 }
 
 /** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
-function limitOf({ latenciesMs }: Route, answerMs: number | null): number {
-  if (answerMs !== null) return answerMs
-  return Math.min(answerBoundsMs.max, Math.max(answerBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)))
+function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null): number {
+  if (responseTimeoutMs !== null) return responseTimeoutMs
+  return Math.min(
+    responseTimeoutBoundsMs.max,
+    Math.max(responseTimeoutBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)),
+  )
 }
 
 /**
@@ -98,78 +101,83 @@ export function expectedLatencyMs(latenciesMs: readonly number[]): number {
   return Math.max(sorted[Math.floor((sorted.length - 1) * 0.75)] ?? 0, latenciesMs.at(-1) ?? 0)
 }
 
-async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Promise<Ask> {
-  const open = route.ask
+async function pollRoute(
+  route: Route,
+  timeoutMs: number,
+  timing: Timing,
+  clusterId: string | null,
+): Promise<StatusRequest> {
+  const open = route.request
   // A pending request does not delay this poll. Its response is used at the end of this poll, or by the next.
   if (open !== null && open.outcome === null) return open
   // A late response has arrived since the last poll.
   if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
-  const waitMs = Math.min(limitMs, Math.max(lookMs, 2 * expectedLatencyMs(route.latenciesMs)))
+  const waitMs = Math.min(timeoutMs, Math.max(minPollWaitMs, 2 * expectedLatencyMs(route.latenciesMs)))
   for (let tries = 1; ; tries++) {
-    const ask = begin(route, limitMs, timing, clusterId)
-    let standstills: number
+    const request = startRequest(route, timeoutMs, timing, clusterId)
+    let stallCount: number
     do {
-      standstills = timing.standstills()
-      await Promise.race([ask.settled, timing.sleep(waitMs, ask.done)])
-    } while (ask.outcome === null && timing.standstills() !== standstills)
-    const failed = ask.outcome !== null && 'error' in ask.outcome
-    if (!failed || tries >= triesOnceAwake || timing.standstills() === ask.standstills) return ask
+      stallCount = timing.stallCount()
+      await Promise.race([request.settled, timing.sleep(waitMs, request.done)])
+    } while (request.outcome === null && timing.stallCount() !== stallCount)
+    const failed = request.outcome !== null && 'error' in request.outcome
+    if (!failed || tries >= maxAttemptsAfterStall || timing.stallCount() === request.stallCount) return request
   }
 }
 
-function begin(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Ask {
+function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId: string | null): StatusRequest {
   const done = new AbortController()
   const fromMs = timing.elapsedMs()
   // The deadline is twice the timeout, because a late response is better than none.
-  const answered = statusThrough(route, 2 * limitMs, timing).then(
+  const completion = readStatus(route, 2 * timeoutMs, timing).then(
     (status) => {
       const latencyMs = timing.elapsedMs() - fromMs
       // A latency that includes a collector stall is not the member's.
-      if (timing.standstills() === ask.standstills) {
+      if (timing.stallCount() === request.stallCount) {
         route.latenciesMs.push(latencyMs)
         if (route.latenciesMs.length > latenciesKept) route.latenciesMs.shift()
       }
       route.isForeign = clusterId !== null && status.clusterId !== clusterId
       if (!route.isForeign) {
         route.memberId = status.memberId
-        route.answeredMs.set(status.memberId, timing.nowMs())
+        route.respondedMs.set(status.memberId, timing.nowMs())
       }
-      route.explanation = null
+      route.lastError = null
       route.failures = 0
-      ask.outcome = { status, latencyMs }
+      request.outcome = { status, latencyMs }
     },
     (error: unknown) => {
-      route.explanation = sentenceOf(error)
+      route.lastError = sentenceOf(error)
       route.failures++
-      if (!route.configured && route.memberId === null && route.failures >= uselessAfter) {
-        route.restsUntilMs = timing.awakeMs() + uselessRestMs
+      if (!route.configured && route.memberId === null && route.failures >= unreachableAfterFailures) {
+        route.skipUntilMs = timing.awakeMs() + unreachableRetryMs
       }
-      ask.outcome = { error }
+      request.outcome = { error }
     },
   )
-  const ask: Ask = {
+  const request: StatusRequest = {
     startedMs: timing.nowMs(),
     awakeMs: timing.awakeMs(),
-    standstills: timing.standstills(),
-    settled: answered.finally(() => done.abort()),
+    stallCount: timing.stallCount(),
+    settled: completion.finally(() => done.abort()),
     done: done.signal,
     outcome: null,
     isRead: false,
   }
-  route.ask = ask
-  return ask
+  route.request = request
+  return request
 }
 
 /** Calls Status. If that requires the root role, falls back to the header of a read. */
-async function statusThrough(route: Route, deadlineMs: number, timing: Timing): Promise<StatusAnswer> {
-  if (route.refusedAtMs === null || timing.awakeMs() - route.refusedAtMs >= refusedAgainMs) {
+async function readStatus(route: Route, deadlineMs: number, timing: Timing): Promise<MemberStatus> {
+  if (route.deniedAtMs === null || timing.awakeMs() - route.deniedAtMs >= deniedRetryMs) {
     try {
       const status = await route.source.status(deadlineMs)
-      route.refusedAtMs = null
+      route.deniedAtMs = null
       return status
     } catch (error) {
       if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) throw error
-      route.refusedAtMs = timing.awakeMs()
+      route.deniedAtMs = timing.awakeMs()
     }
   }
   return {
@@ -187,38 +195,38 @@ async function statusThrough(route: Route, deadlineMs: number, timing: Timing): 
   }
 }
 
-function answerOf(route: Route, limitMs: number, timing: Timing): RouteAnswer {
-  const { endpoint, configured, memberId, ask } = route
-  const outcome = ask?.outcome ?? null
+function resultOf(route: Route, timeoutMs: number, timing: Timing): RouteResult {
+  const { endpoint, configured, memberId, request } = route
+  const outcome = request?.outcome ?? null
   const common = {
     endpoint,
     configured,
     memberId,
     shared: membersBehind(route, timing.nowMs()).length > 1,
-    askedMs: ask?.startedMs ?? timing.nowMs(),
-    refused: route.refusedAtMs !== null,
+    requestedMs: request?.startedMs ?? timing.nowMs(),
+    refused: route.deniedAtMs !== null,
   }
-  if (ask !== null && outcome !== null && 'status' in outcome) {
-    ask.isRead = true
+  if (request !== null && outcome !== null && 'status' in outcome) {
+    request.isRead = true
     return { ...common, status: outcome.status, latencyMs: outcome.latencyMs, error: null, silence: null }
   }
-  const waitedMs = ask === null ? 0 : timing.awakeMs() - ask.awakeMs
-  const sentence = `${endpoint} did not respond within ${Math.max(waitedMs, lookMs) / 1000} s`
-  const sleptThrough = ask !== null && timing.standstills() !== ask.standstills
+  const waitedMs = request === null ? 0 : timing.awakeMs() - request.awakeMs
+  const timeoutMessage = `${endpoint} did not respond within ${Math.max(waitedMs, minPollWaitMs) / 1000} s`
+  const spansStall = request !== null && timing.stallCount() !== request.stallCount
   return {
     ...common,
     status: null,
     latencyMs: null,
-    error: route.explanation ?? sentence,
-    silence: outcome !== null && !sleptThrough ? 'failed' : waitedMs >= limitMs ? 'overdue' : 'awaited',
+    error: route.lastError ?? timeoutMessage,
+    silence: outcome !== null && !spansStall ? 'failed' : waitedMs >= timeoutMs ? 'overdue' : 'awaited',
   }
 }
 
 /** Checks health with a linearizable read of one key. Unlike Status, it needs a leader with a quorum. */
-export async function readThrough(route: Route, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
+export async function probeQuorum(route: Route, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
   const memberId = route.memberId ?? ''
   const from = timing.elapsedMs()
-  const standstills = timing.standstills()
+  const stallCount = timing.stallCount()
   const outcome = (ok: boolean, error: string | null) => ({ memberId, ok, latencyMs: timing.elapsedMs() - from, error })
   const done = new AbortController()
   const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort())
@@ -233,7 +241,7 @@ export async function readThrough(route: Route, deadlineMs: number, timing: Timi
     // etcd checks the permission after the read index, so a denial also proves a quorum.
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
     // The collector stalled during the read, so the quorum is unknown.
-    if (timing.standstills() !== standstills) return null
+    if (timing.stallCount() !== stallCount) return null
     return outcome(false, sentenceOf(error))
   } finally {
     read.catch(() => undefined)

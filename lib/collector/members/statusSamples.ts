@@ -12,16 +12,16 @@ import type { ReadOutcome } from './statusRound'
  */
 export function statusSamples(members: readonly KnownMember[], read: ReadOutcome | null): SampleInput[] {
   const indexes = members.flatMap((m) =>
-    m.sight === 'answered' && m.status?.raftIndex != null ? m.status.raftIndex : [],
+    m.liveness === 'answered' && m.status?.raftIndex != null ? m.status.raftIndex : [],
   )
   const head = indexes.length > 0 ? indexes.reduce(maxBigInt) : null
   return members.flatMap((member) => {
     const labels = sortedLabels({ member: member.name, member_id: member.id })
     const gauge = (metric: string, value: number): SampleInput => ({ metric, labels, kind: 'gauge', value, spanMs: 0 })
-    const { sight, status, latencyMs } = member
-    if (sight === 'silent') return member.name === '' ? [] : [gauge('up', 0)]
-    if (sight === 'busy') return [gauge('up', 1)]
-    if (sight !== 'answered' || status === null) return []
+    const { liveness, status, latencyMs } = member
+    if (liveness === 'silent') return member.name === '' ? [] : [gauge('up', 0)]
+    if (liveness === 'busy') return [gauge('up', 1)]
+    if (liveness !== 'answered' || status === null) return []
     const samples = [
       gauge('up', 1),
       gauge('etcdscope_raft_term', Number(status.raftTerm)),
@@ -41,6 +41,6 @@ export function statusSamples(members: readonly KnownMember[], read: ReadOutcome
 }
 
 /** Returns the sample for a collector stall of `durationMs` that has just ended. That interval was not observed. */
-export function standstillSample(forMs: number): SampleInput {
-  return { metric: standstillMetric, labels: {}, kind: 'gauge', value: forMs / 1000, spanMs: 0 }
+export function stallSample(durationMs: number): SampleInput {
+  return { metric: standstillMetric, labels: {}, kind: 'gauge', value: durationMs / 1000, spanMs: 0 }
 }

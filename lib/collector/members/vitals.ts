@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import type { MemberTransport, ScrapedFamily, StatusAnswer } from './memberTransport'
+import type { MemberStatus, MemberTransport, ScrapedFamily } from './memberTransport'
 
 /**
  * A member's state according to `/metrics`, which needs no authentication and responds while Status waits for a lock.
@@ -38,14 +38,14 @@ export const vitalFamilies: readonly string[] = [versionMetric, defragmentingMet
 const scrapeLimitMs = 700
 /** Older scrapes are not evidence of a peer connection. */
 const peerReportMs = 120_000
-const versionAgainMs = 300_000
+const versionRefreshMs = 300_000
 
-export class VitalSigns {
+export class VitalsTracker {
   readonly #transport: MemberTransport
   readonly #metricsUrls: readonly string[]
   readonly #clock: Clock
   readonly #known = new Map<string, Vitals>()
-  readonly #versions = new Map<string, { readonly askedMs: number; version: string | null }>()
+  readonly #versions = new Map<string, { readonly requestedMs: number; version: string | null }>()
   /** The URL at which each member's metrics were last found. */
   readonly #urls = new Map<string, string>()
 
@@ -81,24 +81,24 @@ export class VitalSigns {
       else if (endpoint !== null) urls.add(endpoint)
     }
     // Failures are ignored here. The regular scraper uses the same addresses and reports them.
-    await Promise.all([...urls].map((url) => this.#within(scrapeLimitMs, (signal) => this.scrape(url, signal))))
+    await Promise.all([...urls].map((url) => this.#withTimeout(scrapeLimitMs, (signal) => this.scrape(url, signal))))
   }
 
   /** Returns the cached result of an unauthenticated version request, for members that serve no metrics. */
   versionOf(memberId: string, endpoint: string): string | null {
     const known = this.#versions.get(memberId)
-    if (known === undefined || Math.abs(this.#clock.nowMs() - known.askedMs) >= versionAgainMs) {
-      const asked = { askedMs: this.#clock.nowMs(), version: known?.version ?? null }
-      this.#versions.set(memberId, asked)
-      void this.#within(scrapeLimitMs, async (signal) => {
-        asked.version = await this.#transport.version(endpoint, signal)
+    if (known === undefined || Math.abs(this.#clock.nowMs() - known.requestedMs) >= versionRefreshMs) {
+      const entry = { requestedMs: this.#clock.nowMs(), version: known?.version ?? null }
+      this.#versions.set(memberId, entry)
+      void this.#withTimeout(scrapeLimitMs, async (signal) => {
+        entry.version = await this.#transport.version(endpoint, signal)
       })
     }
     return this.#versions.get(memberId)?.version ?? null
   }
 
   /** Runs `work` with a timeout, and ignores its errors. */
-  async #within(limitMs: number, work: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+  async #withTimeout(limitMs: number, work: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const done = new AbortController()
     const late = new AbortController()
     void this.#clock.sleep(limitMs, done.signal).then(() => late.abort())
@@ -164,11 +164,11 @@ function labelOf(families: readonly ScrapedFamily[], name: string, label: string
 }
 
 /** Completes a header-only status with the values from the member's metrics. */
-export function completed(answer: StatusAnswer, vitals: Vitals): StatusAnswer {
+export function completeStatus(status: MemberStatus, vitals: Vitals): MemberStatus {
   return {
-    ...answer,
+    ...status,
     version: vitals.version,
-    leader: vitals.isLeader ? answer.memberId : null,
+    leader: vitals.isLeader ? status.memberId : null,
     hasLeader: vitals.hasLeader,
     isLearner: vitals.isLearner,
     raftIndex: vitals.committedIndex,

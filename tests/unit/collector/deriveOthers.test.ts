@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { deriveOthers } from '@/lib/collector/deriveOthers'
+import { deriveUnwatched } from '@/lib/collector/deriveOthers'
 import { systemClock } from '@/lib/core/clock'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => record.close())
 
 const derive = (watched: readonly string[], owner = 'collector') =>
-  deriveOthers({
+  deriveUnwatched({
     clusters: watched.map((name) => ({ name })),
     writer: record.writer,
     owner,

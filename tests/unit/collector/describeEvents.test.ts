@@ -19,7 +19,7 @@ function stamped(name: string, daysAgo: number, more: object = {}): object {
   }
 }
 
-const winter = { kind: 'Maintenance', apiVersion: 'acme.example/v1', status: { startTime: iso(-30) } }
+const plannedMaintenance = { kind: 'Maintenance', apiVersion: 'acme.example/v1', status: { startTime: iso(-30) } }
 
 it.each([
   [
@@ -38,7 +38,7 @@ it.each([
     'a planned time in a status',
     [
       stamped('day-5', 5),
-      stamped('winter', 4.5, winter),
+      stamped('winter', 4.5, plannedMaintenance),
       stamped('day-4', 4),
       stamped('day-3', 3),
       stamped('day-1', 1),

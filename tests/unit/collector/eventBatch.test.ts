@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { batchLimits, type Delivery, joined, transactionsOf } from '@/lib/collector/eventBatch'
+import { batchLimits, type Delivery, mergeDeliveries, transactionsOf } from '@/lib/collector/eventBatch'
 import type { KeyEvent } from '@/lib/etcd'
 
 const event = (revision: number, valueBytes = 1): KeyEvent => ({
@@ -50,20 +50,22 @@ describe('transactionsOf', () => {
 
 describe('mergeDeliveries', () => {
   it('merges adjacent deliveries and uses the later `through`', () => {
-    const [both] = joined([delivery([event(1)], 1), delivery([event(2)], 5)])
+    const [both] = mergeDeliveries([delivery([event(1)], 1), delivery([event(2)], 5)])
     expect(both?.events.length).toBe(2)
     expect(both?.through).toBe(5n)
   })
 
   it('does not merge backfilled with live events', () => {
-    expect([...joined([delivery([event(1)], 1, true), delivery([event(2)], 2)])]).toMatchObject([
+    expect([...mergeDeliveries([delivery([event(1)], 1, true), delivery([event(2)], 2)])]).toMatchObject([
       { through: 1n, catchingUp: true },
       { through: 2n, catchingUp: false },
     ])
   })
 
   it('merges progress into the preceding events without changing their time', () => {
-    expect([...joined([delivery([event(1)], 1, true), { ...delivery([], 4), receivedAtMs: 0 }])][0]).toMatchObject({
+    expect(
+      [...mergeDeliveries([delivery([event(1)], 1, true), { ...delivery([], 4), receivedAtMs: 0 }])][0],
+    ).toMatchObject({
       through: 4n,
       receivedAtMs: 1,
       catchingUp: true,
@@ -71,7 +73,7 @@ describe('mergeDeliveries', () => {
   })
 
   it('keeps the time at which each live revision was received', () => {
-    const [both] = joined([delivery([event(1)], 1), { ...delivery([event(2)], 2), receivedAtMs: 480 }])
+    const [both] = mergeDeliveries([delivery([event(1)], 1), { ...delivery([event(2)], 2), receivedAtMs: 480 }])
     expect([...both.revisionTimes]).toEqual([
       [1n, 1],
       [2n, 480],
@@ -80,6 +82,6 @@ describe('mergeDeliveries', () => {
 
   it('does not exceed the change limit of a transaction', () => {
     const many = Array.from({ length: batchLimits.changes }, (_, i) => event(i + 1))
-    expect([...joined([delivery(many, 1), delivery([event(9_999)], 9_999)])]).toHaveLength(2)
+    expect([...mergeDeliveries([delivery(many, 1), delivery([event(9_999)], 9_999)])]).toHaveLength(2)
   })
 })

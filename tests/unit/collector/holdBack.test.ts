@@ -1,15 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { createHoldBack } from '@/lib/collector/holdBack'
+import { createBackfillThrottle } from '@/lib/collector/holdBack'
 
 /** Runs a backfill of 100 steps. Each takes 100 ms and stores 10 revisions, while `writesPerSecond` new ones arrive. */
-async function backfill(latencyAt: (nowMs: number) => number | null, { usualMs = 2, writtenASecond = 0 } = {}) {
+async function backfill(
+  latencyAt: (nowMs: number) => number | null,
+  { usualMs = 2, writtenASecond: writesPerSecond = 0 } = {},
+) {
   const run = { nowMs: 0, pausedMs: 0, reported: [] as unknown[], log: [] as string[] }
-  const holdBack = createHoldBack({
+  const throttle = createBackfillThrottle({
     async measure() {
       const latencyMs = latencyAt(run.nowMs)
       return latencyMs === null ? null : { latencyMs, usualMs }
     },
-    tell: (latency) => run.reported.push(latency),
+    onThrottle: (latency) => run.reported.push(latency),
     clock: {
       nowMs: () => run.nowMs,
       async sleep(ms) {
@@ -22,7 +25,7 @@ async function backfill(latencyAt: (nowMs: number) => number | null, { usualMs =
   })
   for (let step = 1; step <= 100; step++) {
     run.nowMs += 100
-    await holdBack.wait(BigInt(1_000 - 10 * step + (run.nowMs * writtenASecond) / 1_000))
+    await throttle.wait(BigInt(1_000 - 10 * step + (run.nowMs * writesPerSecond) / 1_000))
   }
   return run
 }

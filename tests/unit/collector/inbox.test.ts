@@ -55,12 +55,12 @@ describe('inbox', () => {
   })
 
   it('gathers until the timeout or until enough is queued', async () => {
-    const naps: { ms: number; end: () => void }[] = []
+    const sleeps: { ms: number; end: () => void }[] = []
     const clock: Clock = {
       nowMs: () => 0,
       sleep: (ms, signal) =>
         new Promise((end) => {
-          naps.push({ ms, end })
+          sleeps.push({ ms, end })
           signal?.addEventListener('abort', () => end())
         }),
     }
@@ -70,14 +70,14 @@ describe('inbox', () => {
       gathered = true
     })
     await inbox.put(1, 4)
-    expect(naps.map(({ ms }) => ms)).toEqual([10])
+    expect(sleeps.map(({ ms }) => ms)).toEqual([10])
     expect(gathered).toBe(false)
     await inbox.put(2, 1)
     await gathering
     expect(await inbox.take()).toEqual([1, 2])
 
     const timed = inbox.gather(10, 5)
-    naps[1]?.end()
+    sleeps[1]?.end()
     await expect(timed).resolves.toBeUndefined()
   })
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import {
   deriveLeader,
+  type LeaderPoll,
   type LeaderState,
-  type Look,
   resumeLeader,
   unobservedLeaderlessMs,
 } from '@/lib/collector/members/leaderDerivation'
-import type { MemberLook } from '@/lib/collector/members/leaderView'
+import type { MemberLeaderView } from '@/lib/collector/members/leaderView'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 
 /**
@@ -17,27 +17,27 @@ import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
  * - `zzz900`: the collector stalled for 900 ms before the poll.
  * - `announced@400`: how and when the connection to the leader ended.
  */
-function look(line: string): Look {
-  const [times = '', ...words] = line.trim().split(/\s+/)
+function poll(line: string): LeaderPoll {
+  const [times = '', ...tokens] = line.trim().split(/\s+/)
   const [startedMs = 0, tookMs = 5] = times.split('+').map(Number)
-  const members = words.filter((w) => w.includes(':')).map(memberOf)
-  const unobservedMs = Number(words.find((w) => w.startsWith('zzz'))?.slice(3) ?? 0)
-  const isServed = words.includes('+read') || members.some((m) => m.leader === m.memberId)
-  const readPrompt = words.includes('!read') ? false : isServed || null
-  const [how, when] = words.find((w) => w.includes('@'))?.split('@') ?? []
+  const members = tokens.filter((w) => w.includes(':')).map(memberOf)
+  const unobservedMs = Number(tokens.find((w) => w.startsWith('zzz'))?.slice(3) ?? 0)
+  const isServed = tokens.includes('+read') || members.some((m) => m.leader === m.memberId)
+  const readPrompt = tokens.includes('!read') ? false : isServed || null
+  const [how, when] = tokens.find((w) => w.includes('@'))?.split('@') ?? []
   const kind = (['announced', 'abrupt', 'closed'] as const).find((one) => one === how)
   const disconnect = kind === undefined ? null : { kind, atMs: Number(when) }
   return { startedMs, atMs: startedMs + tookMs, members, readPrompt, revision: 100n, unobservedMs, disconnect }
 }
 
-function memberOf(word: string): MemberLook {
-  const [memberId = '', rest = ''] = word.split(':')
+function memberOf(token: string): MemberLeaderView {
+  const [memberId = '', rest = ''] = token.split(':')
   const isLearner = rest.endsWith('L')
-  const answer = rest.replace(/L$/, '')
+  const report = rest.replace(/L$/, '')
   const base = { memberId, name: `m-${memberId}`, isLearner }
   const none = { ...base, term: null, leader: null, hasLeader: false }
-  if (answer === 'x' || answer === '?') return { ...none, reachable: answer === 'x' ? false : null }
-  const [term = '0', leader = '-'] = answer.split('>')
+  if (report === 'x' || report === '?') return { ...none, reachable: report === 'x' ? false : null }
+  const [term = '0', leader = '-'] = report.split('>')
   const named = leader === '-' || leader === '*' ? null : leader
   return { ...base, reachable: true, term: BigInt(term), leader: named, hasLeader: leader !== '-' }
 }
@@ -45,7 +45,7 @@ function memberOf(word: string): MemberLook {
 function run(lines: readonly string[], start: LeaderState | null = null) {
   let state = start
   const changes: LeaderChangeInput[] = []
-  const lanes: MemberStateInput[][] = []
+  const memberStates: MemberStateInput[][] = []
   const holds: boolean[] = []
   // Repeats the last poll, because a change is reported at the second poll that sees it.
   const [, last = ''] =
@@ -55,30 +55,30 @@ function run(lines: readonly string[], start: LeaderState | null = null) {
         ?.replace('!read', '')
         .replace(/zzz\d+/, '') ?? '',
     ) ?? []
-  const settled = `${look(lines.at(-1) ?? '').atMs + 150}${last}`
+  const settled = `${poll(lines.at(-1) ?? '').atMs + 150}${last}`
   for (const line of [...lines, settled]) {
-    const next = deriveLeader(state, look(line), 10_000)
+    const next = deriveLeader(state, poll(line), 10_000)
     state = next.state
     changes.push(...next.changes)
-    lanes.push([...next.memberStates])
-    holds.push(state?.holds ?? false)
+    memberStates.push([...next.memberStates])
+    holds.push(state?.isLeading ?? false)
   }
-  return { changes, lanes, holds, state }
+  return { changes, lanes: memberStates, isLeading: holds, state }
 }
 
 /** `from>to term leaderless elections transition` */
 const printed = (c: LeaderChangeInput) =>
   `${c.fromMemberId}>${c.toMemberId} t${c.term} ${c.leaderlessMs}ms ${c.elections}e ${c.transition}`
 
-const sequences: { name: string; looks: string[]; changes: string[] }[] = [
+const sequences: { name: string; polls: string[]; changes: string[] }[] = [
   {
     name: 'an announced shutdown is a handover',
-    looks: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b announced@400'],
+    polls: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b announced@400'],
     changes: ['a>b t6 455ms 1e shutdown'],
   },
   {
     name: 'a leader that waits 7 s for other clients leads until its handover',
-    looks: [
+    polls: [
       '0 a:5>a b:5>a c:5>a',
       '450 a:x b:5>a c:5>a +read announced@400',
       '7000 a:x b:5>a c:5>a +read announced@400',
@@ -89,7 +89,7 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   },
   {
     name: 'a leader killed during its shutdown did not hand over',
-    looks: [
+    polls: [
       '0 a:5>a b:5>a c:5>a',
       '450 a:x b:5>a c:5>a !read announced@400',
       '1300 a:x b:5>a c:5>a !read announced@400',
@@ -99,147 +99,147 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   },
   {
     name: 'an unannounced disconnect is a crash',
-    looks: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b abrupt@400'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b abrupt@400'],
     changes: ['a>b t6 1605ms 1e crash'],
   },
   {
     name: 'without announcements, an immediate successor shows a handover',
-    looks: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b closed@400'],
+    polls: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b closed@400'],
     changes: ['a>b t6 455ms 1e shutdown'],
   },
   {
     name: 'without announcements, a missing successor shows a crash',
-    looks: ['0 a:5>a b:5>a c:5>a', '1200 a:x b:5>a c:5>a +read closed@400', '1400 a:x b:6>b c:6>b closed@400'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1200 a:x b:5>a c:5>a +read closed@400', '1400 a:x b:6>b c:6>b closed@400'],
     changes: ['a>b t6 1405ms 1e crash'],
   },
   {
     name: 'without announcements, a late poll is inconclusive',
-    looks: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b closed@400'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b closed@400'],
     changes: ['a>b t6 1605ms 1e inconclusive'],
   },
   {
     name: 'a frozen leader killed just before the election did not hand over',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '1900 a:x b:6>b c:6>b closed@1850'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '1900 a:x b:6>b c:6>b closed@1850'],
     changes: ['a>b t6 1905ms 1e inconclusive'],
   },
   {
     name: 'a frozen leader stalls reads',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 2005ms 1e unresponsive'],
   },
   {
     name: 'the first poll and a stable leader cause no change',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a'],
     changes: [],
   },
   {
     name: 'the leaderless time after a kill starts at the last response of the leader',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>- c:5>-', '2200 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>- c:5>-', '2200 a:x b:6>b c:6>b'],
     changes: ['a>b t6 2205ms 1e unresponsive'],
   },
   {
     name: 'an old leader that follows at the next poll shows a transfer',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a transfer is recognised if it is polled halfway',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:5>a !read', '1200 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:5>a !read', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1205ms 1e transfer'],
   },
   {
     name: 'a transfer is recognised if only the new leader reports it at first',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>b c:5>a', '1200 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>b c:5>a', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a transfer is recognised if all members report the new leader with the old term',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a transfer is recognised if only the new leader reports itself, with the old term',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>b c:5>a', '1150 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>b c:5>a', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a transfer is recognised if the successor is still campaigning',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>- c:5>a', '1150 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>- c:5>a', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1155ms 1e transfer'],
   },
   {
     name: 'two transfers between polls are one change with two elections',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>c b:6>c c:6>c', '1150 a:7>c b:7>c c:7>c'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>c b:6>c c:6>c', '1150 a:7>c b:7>c c:7>c'],
     changes: ['a>c t7 1005ms 2e inconclusive'],
   },
   {
     name: 'a transfer is classified once a late old leader has responded',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:? b:6>b c:6>b', '1300 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:? b:6>b c:6>b', '1300 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'an old leader that is late and then down is inconclusive',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'a silent old leader delays the change by only a few seconds',
-    looks: ['0 a:5>a b:5>a', '1000 a:? b:6>b', '3000 a:? b:6>b', '6100 a:? b:6>b'],
+    polls: ['0 a:5>a b:5>a', '1000 a:? b:6>b', '3000 a:? b:6>b', '6100 a:? b:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'an old leader that follows and then stops is inconclusive',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'polls without responses after a collector stall cause no change',
-    looks: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8900', '9200 a:? b:?', '9400 a:5>a b:5>a'],
+    polls: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8900', '9200 a:? b:?', '9400 a:5>a b:5>a'],
     changes: [],
   },
   {
     name: 'a collector stall does not count as leaderless time',
-    looks: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8000', '9200 a:6>b b:6>b'],
+    polls: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8000', '9200 a:6>b b:6>b'],
     changes: ['a>b t6 1205ms 1e unobserved'],
   },
   {
     name: 'followers that do not identify their leader do not contradict it',
-    looks: ['0 a:5>a b:5>* c:5>*', '1000 a:5>a b:5>* c:5>*', '2000 a:6>* b:6>b c:6>*'],
+    polls: ['0 a:5>a b:5>* c:5>*', '1000 a:5>a b:5>* c:5>*', '2000 a:6>* b:6>b c:6>*'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'an election that takes longer than a transfer is inconclusive',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:6>-', '1600 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:6>-', '1600 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1605ms 1e inconclusive'],
   },
   {
     name: 'a leader that restarted between two polls causes an election timeout',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>a c:5>a', '1200 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>a c:5>a', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1205ms 1e timeout'],
   },
   {
     name: 'a stalled read shows a timeout, even if the old leader follows immediately',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2000 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e timeout'],
   },
   {
     name: 'a read that failed long before the transfer does not count',
-    looks: ['0 a:5>a b:5>a !read', '1000 a:5>a b:5>a', '2000 a:6>b b:6>b'],
+    polls: ['0 a:5>a b:5>a !read', '1000 a:5>a b:5>a', '2000 a:6>b b:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a leader that disappears without other evidence is inconclusive',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'an old leader that still claims its term is isolated',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a', '2000 a:5>a b:6>b c:6>b', '3000 a:5>- b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a', '2000 a:5>a b:6>b c:6>b', '3000 a:5>- b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e isolated'],
   },
   {
     name: 'a partitioned member that increments its term causes no change until it rejoins',
-    looks: [
+    polls: [
       '0 a:5>a b:5>a c:5>a',
       '1000 a:5>a b:5>a c:7>-',
       '2000 a:5>a b:5>a c:9>-',
@@ -250,54 +250,54 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   },
   {
     name: 'skipped terms reveal elections between two polls',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:8>c b:8>c c:8>c'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:8>c b:8>c c:8>c'],
     changes: ['a>c t8 1005ms 3e inconclusive'],
   },
   {
     name: 'the same leader elected again is a change',
-    looks: ['0 a:5>a b:5>a', '1000 a:6>a b:6>a'],
+    polls: ['0 a:5>a b:5>a', '1000 a:6>a b:6>a'],
     changes: ['a>a t6 1005ms 1e timeout'],
   },
   {
     name: 'a full outage is one change, leaderless since the last poll with a leader',
-    looks: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:x b:x', '3000 a:6>- b:x', '4000 a:7>b b:7>b'],
+    polls: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:x b:x', '3000 a:6>- b:x', '4000 a:7>b b:7>b'],
     changes: ['a>b t7 4005ms 2e timeout'],
   },
   {
     name: 'an unreachable cluster that returns with the same leader causes no change',
-    looks: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:5>a b:5>a'],
+    polls: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:5>a b:5>a'],
     changes: [],
   },
   {
     name: 'replacing a member and promoting a learner cause no change',
-    looks: ['0 a:5>a b:5>a c:x', '1000 a:5>a b:5>a d:5>aL', '2000 a:5>a b:5>a d:5>a'],
+    polls: ['0 a:5>a b:5>a c:x', '1000 a:5>a b:5>a d:5>aL', '2000 a:5>a b:5>a d:5>a'],
     changes: [],
   },
   {
     name: 'an unreachable leader that followers report leads until one election timeout ago',
-    looks: ['0 a:5>a b:5>a c:5>a', '8000 a:x b:5>a c:5>a', '16000 a:x b:5>a c:5>a', '17000 a:x b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '8000 a:x b:5>a c:5>a', '16000 a:x b:5>a c:5>a', '17000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 11005ms 1e inconclusive'],
   },
   {
     name: 'a polling pause is unobserved, and its leaderless time is capped',
-    looks: ['0 a:5>a b:5>a c:5>a', '3600000 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '3600000 a:6>b b:6>b c:6>b'],
     changes: [`a>b t6 ${unobservedLeaderlessMs}ms 1e unobserved`],
   },
   {
     name: 'one member with an older term does not restore the old leader',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '2000 a:? b:? c:5>a', '3000 a:6>b b:6>b c:6>b'],
+    polls: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '2000 a:? b:? c:5>a', '3000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a cluster restored from a backup starts over at its lower term',
-    looks: ['0 a:9>a b:9>a c:9>a', '1000 x:2>x y:2>x z:2>x', '2000 x:3>y y:3>y z:3>y'],
+    polls: ['0 a:9>a b:9>a c:9>a', '1000 x:2>x y:2>x z:2>x', '2000 x:3>y y:3>y z:3>y'],
     changes: ['x>y t3 1005ms 1e transfer'],
   },
 ]
 
 describe('leader derivation', () => {
-  it.each(sequences)('$name', ({ looks, changes }) => {
-    expect(run(looks).changes.map(printed)).toEqual(changes)
+  it.each(sequences)('$name', ({ polls, changes }) => {
+    expect(run(polls).changes.map(printed)).toEqual(changes)
   })
 
   it('reports a change that happened during a collector restart once, timed from the last observation', () => {
@@ -310,7 +310,7 @@ describe('leader derivation', () => {
   it('reports nothing if the leader is the same after a collector restart', () => {
     const { changes, state } = run(['99000 a:5>a b:5>a'], resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 10_000 }))
     expect(changes).toEqual([])
-    expect(state).toMatchObject({ holds: true, name: 'm-a', sinceMs: null })
+    expect(state).toMatchObject({ isLeading: true, name: 'm-a', sinceMs: null })
   })
 
   it('includes the names, the revision and the response time in a change', () => {
@@ -320,7 +320,7 @@ describe('leader derivation', () => {
   })
 
   it('reports for each poll whether there is a leader', () => {
-    const { holds } = run([
+    const { isLeading: holds } = run([
       '0 a:5>a b:5>a c:5>a',
       '1000 a:x b:5>a c:5>a',
       '2000 a:x b:6>- c:5>-',
@@ -330,7 +330,7 @@ describe('leader derivation', () => {
   })
 
   it('rejects a leader whose claim no other member supports', () => {
-    expect(run(['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:6>- c:6>-']).holds.slice(0, 2)).toEqual([true, false])
+    expect(run(['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:6>- c:6>-']).isLeading.slice(0, 2)).toEqual([true, false])
   })
 })
 
@@ -346,8 +346,8 @@ describe('member states', () => {
   })
 
   it('shows a new leader once its term is reported, and never as leaderless', () => {
-    const { lanes } = run(['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'])
-    const printedLanes = lanes.map((look) => look.map((m) => `${m.memberId} ${m.state}`).join(', '))
-    expect(printedLanes.slice(1, 3)).toEqual(['a follower, c follower', 'a follower, b leader, c follower'])
+    const { lanes: memberStates } = run(['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'])
+    const printedStates = memberStates.map((poll) => poll.map((m) => `${m.memberId} ${m.state}`).join(', '))
+    expect(printedStates.slice(1, 3)).toEqual(['a follower, c follower', 'a follower, b leader, c follower'])
   })
 })

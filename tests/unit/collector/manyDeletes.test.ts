@@ -8,10 +8,10 @@ it('loads the previous values of a mass delete in chunks, and classifies every k
   const { append, writer, cluster } = await testRecord()
   const keys = Array.from({ length: 1_001 }, (_, at) => bytes(`many/${at}`))
   await append(keys.map((key, ordinal) => change({ revision: 2n, ordinal, key, leaseId: BigInt(ordinal % 2) })))
-  const asked: number[] = []
-  const newest: typeof writer.newest = (...question) => {
-    asked.push(question[2].length)
-    return writer.newest(...question)
+  const chunkSizes: number[] = []
+  const newest: typeof writer.newest = (...args) => {
+    chunkSizes.push(args[2].length)
+    return writer.newest(...args)
   }
   const gone = { value: bytes(''), modRevision: 3n, createRevision: 0n, version: 0n, leaseId: 0n }
   const changes = await describeEvents(
@@ -24,7 +24,7 @@ it('loads the previous values of a mass delete in chunks, and classifies every k
       epoch: 1,
     },
   )
-  expect(asked).toEqual([200, 200, 200, 200, 200, 1])
+  expect(chunkSizes).toEqual([200, 200, 200, 200, 200, 1])
   // After 20 leased keys, the directory counts as busy.
   expect(changes.map(({ ordinal, significance }) => [ordinal, significance])).toEqual(
     keys.map((_, at) => [at, at % 2 === 0 ? 'spec' : at < 40 ? 'metadata' : 'heartbeat']),

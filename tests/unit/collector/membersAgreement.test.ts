@@ -1,58 +1,61 @@
 import { describe, expect, it } from 'vitest'
-import { agreementOf, type Compared } from '@/lib/collector/members/agreement'
+import { agreementOf, type ComparisonResults } from '@/lib/collector/members/agreement'
 import { clusterAlarms } from '@/lib/collector/members/alarms'
 import { clusterSamples } from '@/lib/collector/members/clusterSamples'
 import type { KnownMember } from '@/lib/collector/members/knownMembers'
-import type { StatusAnswer } from '@/lib/collector/members/memberTransport'
+import type { MemberStatus } from '@/lib/collector/members/memberTransport'
 import {
-  type IndexLook,
-  lookAtRevisions,
+  type IndexReading,
   type RevisionTarget,
+  readRevisions,
   revisionDifferences,
 } from '@/lib/collector/members/revisionCheck'
 import { RevisionChecker } from '@/lib/collector/members/revisionChecker'
 import { statusOf } from '../../support/fakeMembers'
 import { seededRandom } from '../../support/seededRandom'
 
-const look = (revision: number, applied: number, committed = applied): IndexLook => {
+const reading = (revision: number, applied: number, committed = applied): IndexReading => {
   return { revision: BigInt(revision), appliedIndex: BigInt(applied), committedIndex: BigInt(committed) }
 }
-const looks = (members: Record<string, readonly IndexLook[]>) => new Map(Object.entries(members))
-const pairs = (members: Record<string, readonly IndexLook[]>) =>
-  revisionDifferences(looks(members)).map(({ ahead, behind }) => `${ahead} ahead of ${behind}`)
+const readings = (members: Record<string, readonly IndexReading[]>) => new Map(Object.entries(members))
+const pairs = (members: Record<string, readonly IndexReading[]>) =>
+  revisionDifferences(readings(members)).map(({ ahead, behind }) => `${ahead} ahead of ${behind}`)
 
 describe('revisionDifferences', () => {
-  const still = (revision: number, applied: number) => [look(revision, applied), look(revision, applied)]
+  const idle = (revision: number, applied: number) => [reading(revision, applied), reading(revision, applied)]
   it.each([
     {
       name: 'finds no difference at the same index and revision',
-      given: { a: still(38, 20), b: still(38, 20) },
+      given: { a: idle(38, 20), b: idle(38, 20) },
       found: [],
     },
     {
       name: 'finds the member that differs from both others',
-      given: { a: still(28, 20), b: still(38, 20), c: still(38, 20) },
+      given: { a: idle(28, 20), b: idle(38, 20), c: idle(38, 20) },
       found: ['b ahead of a', 'c ahead of a'],
     },
     {
       name: 'ignores a lagging member that has applied less',
-      given: { a: still(28, 10), b: still(38, 20) },
+      given: { a: idle(28, 10), b: idle(38, 20) },
       found: [],
     },
     {
       name: 'finds a difference that persists while both apply the same entries',
-      given: { a: [look(100, 50), look(101, 51), look(102, 52)], b: [look(110, 50), look(111, 51), look(112, 52)] },
+      given: {
+        a: [reading(100, 50), reading(101, 51), reading(102, 52)],
+        b: [reading(110, 50), reading(111, 51), reading(112, 52)],
+      },
       found: ['b ahead of a'],
     },
     {
       name: 'ignores a starting member whose applied index lags behind its data',
-      given: { a: [look(38, 5, 20), look(38, 9, 20)], b: still(30, 12) },
+      given: { a: [reading(38, 5, 20), reading(38, 9, 20)], b: idle(30, 12) },
       found: [],
     },
-    { name: 'needs more than one reading', given: { a: [look(28, 20)], b: [look(38, 20)] }, found: [] },
+    { name: 'needs more than one reading', given: { a: [reading(28, 20)], b: [reading(38, 20)] }, found: [] },
     {
       name: 'ignores servers before 3.4, which report no applied index',
-      given: { a: still(28, 0), b: still(38, 0) },
+      given: { a: idle(28, 0), b: idle(38, 0) },
       found: [],
     },
   ])('$name', ({ given, found }) => {
@@ -79,7 +82,7 @@ function race(seed: number, entriesPerStep: number, ahead: number) {
     committed += Math.floor(random() * entriesPerStep * 2)
     for (const id of ids) applied[id] += Math.floor(random() * (committed - applied[id] + 1))
   }
-  const found: Record<string, IndexLook[]> = { a: [], b: [], c: [] }
+  const found: Record<string, IndexReading[]> = { a: [], b: [], c: [] }
   for (let round = 0; round < 6; round++) {
     for (const id of ids) {
       const parts = { revision: 0, appliedIndex: 0, committedIndex: 0 }
@@ -89,7 +92,7 @@ function race(seed: number, entriesPerStep: number, ahead: number) {
         else parts[part] = part === 'appliedIndex' ? applied[id] : committed
         step()
       }
-      found[id]?.push(look(parts.revision, parts.appliedIndex, parts.committedIndex))
+      found[id]?.push(reading(parts.revision, parts.appliedIndex, parts.committedIndex))
     }
   }
   return pairs(found)
@@ -113,11 +116,11 @@ describe('agreementOf', () => {
     return { ahead, behind, index: 20n, aheadRevision: 38n, behindRevision: 28n }
   }
   const hash = (agrees: boolean | null) => ({ revision: '38', compactRevision: '1', value: 'ab', agrees })
-  const everybody = new Set(['a', 'b', 'c'])
-  const none: Compared = { hashes: new Map(), differences: [], revisions: everybody }
-  const agrees = (compared: Compared, of = members) => of.map(({ id }) => agreementOf(id, of, compared).agrees)
+  const allMembers = new Set(['a', 'b', 'c'])
+  const none: ComparisonResults = { hashes: new Map(), differences: [], revisions: allMembers }
+  const agrees = (compared: ComparisonResults, of = members) => of.map(({ id }) => agreementOf(id, of, compared).agrees)
 
-  it.each<{ name: string; compared: Compared; expected: (boolean | null)[] }>([
+  it.each<{ name: string; compared: ComparisonResults; expected: (boolean | null)[] }>([
     { name: 'marks no member if there is no difference', compared: none, expected: [true, true, true] },
     {
       name: 'returns null before any comparison',
@@ -178,9 +181,9 @@ describe('agreementOf', () => {
 
 describe('RevisionChecker', () => {
   const clock = { time: 0, nowMs: () => clock.time, sleep: async () => undefined }
-  const apart = () => looks({ a: [look(28, 20), look(28, 20)], b: [look(38, 20), look(38, 20)] })
-  const together = () => looks({ a: [look(38, 30), look(38, 30)], b: [look(38, 30), look(38, 30)] })
-  const moving = () => looks({ a: [look(40, 30), look(45, 35)], b: [look(41, 31), look(46, 36)] })
+  const diverged = () => readings({ a: [reading(28, 20), reading(28, 20)], b: [reading(38, 20), reading(38, 20)] })
+  const equal = () => readings({ a: [reading(38, 30), reading(38, 30)], b: [reading(38, 30), reading(38, 30)] })
+  const underWrites = () => readings({ a: [reading(40, 30), reading(45, 35)], b: [reading(41, 31), reading(46, 36)] })
 
   it('confirms a difference in a second round, keeps it while writes hide it, and drops it once fixed', () => {
     const log: string[] = []
@@ -189,14 +192,14 @@ describe('RevisionChecker', () => {
       clock,
       (message) => log.push(message),
     )
-    checker.take(apart())
+    checker.applyRound(diverged())
     expect(checker.differences).toEqual([])
-    checker.take(apart())
+    checker.applyRound(diverged())
     expect(checker.differences).toMatchObject([{ ahead: 'b', behind: 'a', aheadRevision: 38n, behindRevision: 28n }])
     expect(log).toHaveLength(1)
-    checker.take(moving())
+    checker.applyRound(underWrites())
     expect(checker.differences).toHaveLength(1)
-    checker.take(together())
+    checker.applyRound(equal())
     expect(checker.differences).toEqual([])
   })
 
@@ -206,35 +209,35 @@ describe('RevisionChecker', () => {
       clock,
       () => undefined,
     )
-    checker.take(apart())
-    checker.take(apart())
-    checker.take(looks({ b: [look(38, 20), look(38, 20)], c: [] }))
+    checker.applyRound(diverged())
+    checker.applyRound(diverged())
+    checker.applyRound(readings({ b: [reading(38, 20), reading(38, 20)], c: [] }))
     expect(checker.differences).toEqual([])
   })
 
   it('queries members in lockstep, and uses scraped readings if Status is denied', async () => {
-    const status = (memberId: string, leader: string | null = 'a'): StatusAnswer => {
+    const status = (memberId: string, leader: string | null = 'a'): MemberStatus => {
       const index = { revision: 38n, raftTerm: 2n, raftIndex: 20n, raftAppliedIndex: 20n }
       const sizes = { dbSizeBytes: 1, dbSizeInUseBytes: 1, quotaBytes: null }
       const role = { leader, hasLeader: leader !== null, isLearner: false }
       return { clusterId: 'c', memberId, version: '3.5.30', errors: [], ...role, ...index, ...sizes }
     }
-    const asked: string[] = []
-    const target = (memberId: string, answer: () => StatusAnswer): RevisionTarget => {
-      const ask = async () => {
-        asked.push(memberId)
-        return answer()
+    const queried: string[] = []
+    const target = (memberId: string, respond: () => MemberStatus): RevisionTarget => {
+      const query = async () => {
+        queried.push(memberId)
+        return respond()
       }
-      return { memberId, status: ask, scraped: () => [] }
+      return { memberId, status: query, scraped: () => [] }
     }
-    const found = await lookAtRevisions(
+    const found = await readRevisions(
       [
         target('a', () => status('a')),
         target('b', () => status('b', null)),
         target('c', () => {
           throw new Error('gone')
         }),
-        { memberId: 'd', status: null, scraped: () => [look(38, 20)] },
+        { memberId: 'd', status: null, scraped: () => [reading(38, 20)] },
       ],
       new AbortController().signal,
     )
@@ -244,18 +247,24 @@ describe('RevisionChecker', () => {
       ['c', 0],
       ['d', 1],
     ])
-    expect(asked).toEqual(['a', 'b', 'c', 'a', 'a', 'a'])
+    expect(queried).toEqual(['a', 'b', 'c', 'a', 'a', 'a'])
   })
 })
 
 describe('clusterSamples', () => {
-  const member = (status: StatusAnswer | null): KnownMember => ({
+  const member = (status: MemberStatus | null): KnownMember => ({
     ...{ id: 'a', name: 'm-a', clientUrls: [], peerUrls: [], isLearner: false, latencyMs: 1, endpoint: null },
-    ...{ sight: status === null ? 'silent' : 'answered', askedMs: null, error: null, healthy: status !== null, status },
+    ...{
+      liveness: status === null ? 'silent' : 'answered',
+      requestedMs: null,
+      error: null,
+      healthy: status !== null,
+      status,
+    },
   })
   const corrupt = [{ memberId: '0', type: 'CORRUPT' as const }]
-  const none: Compared = { hashes: new Map(), differences: [], revisions: new Set() }
-  const samples = (status: StatusAnswer | null, scraped: typeof corrupt, compared = none) =>
+  const none: ComparisonResults = { hashes: new Map(), differences: [], revisions: new Set() }
+  const samples = (status: MemberStatus | null, scraped: typeof corrupt, compared = none) =>
     clusterSamples([member(status)], compared, clusterAlarms([member(status)], scraped), []).map(
       ({ labels, value }) => `${labels.type ?? 'agrees'} ${labels.member ?? 'cluster'} ${value}`,
     )

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { alarmsOf } from '@/lib/collector/members/alarms'
-import { countMembers } from '@/lib/collector/members/knownMembers'
+import { matchMembers } from '@/lib/collector/members/knownMembers'
 import { MemberRoutes } from '@/lib/collector/members/memberRoutes'
 import type { ListedMember, MemberSource } from '@/lib/collector/members/memberTransport'
-import type { RouteAnswer } from '@/lib/collector/members/statusRound'
+import type { RouteResult } from '@/lib/collector/members/statusRound'
 import { statusOf } from '../../support/fakeMembers'
 
 const listed = (id: string, url?: string): ListedMember => ({
@@ -14,7 +14,7 @@ const listed = (id: string, url?: string): ListedMember => ({
   isLearner: false,
 })
 
-const answers = (endpoint: string, memberId: string, clusterId?: string): RouteAnswer => ({
+const responds = (endpoint: string, memberId: string, clusterId?: string): RouteResult => ({
   endpoint,
   configured: true,
   memberId,
@@ -23,11 +23,11 @@ const answers = (endpoint: string, memberId: string, clusterId?: string): RouteA
   error: null,
   refused: false,
   shared: false,
-  askedMs: 0,
+  requestedMs: 0,
   silence: null,
 })
 
-const fails = (endpoint: string, memberId: string | null = null): RouteAnswer => ({
+const fails = (endpoint: string, memberId: string | null = null): RouteResult => ({
   endpoint,
   configured: true,
   memberId,
@@ -36,56 +36,56 @@ const fails = (endpoint: string, memberId: string | null = null): RouteAnswer =>
   error: `${endpoint} refused the connection`,
   refused: false,
   shared: false,
-  askedMs: 0,
+  requestedMs: 0,
   silence: 'failed',
 })
 
 describe('matchMembers', () => {
   it('identifies a member by the ID in its response, not by its advertised address', () => {
-    const count = countMembers([answers('http://10.0.0.1:2379', 'a')], [listed('a', 'http://etcd-0.internal:2379')])
-    expect(count.members).toMatchObject([
-      { listed: { id: 'a', name: 'm-a' }, answer: { endpoint: 'http://10.0.0.1:2379' }, error: null },
+    const matches = matchMembers([responds('http://10.0.0.1:2379', 'a')], [listed('a', 'http://etcd-0.internal:2379')])
+    expect(matches.members).toMatchObject([
+      { listed: { id: 'a', name: 'm-a' }, result: { endpoint: 'http://10.0.0.1:2379' }, error: null },
     ])
-    expect(count.error).toBeNull()
+    expect(matches.error).toBeNull()
   })
 
   it('gives an unresponsive member the error of its own endpoint', () => {
-    const count = countMembers(
-      [answers('http://h:1', 'a'), fails('http://h:2', 'b')],
+    const matches = matchMembers(
+      [responds('http://h:1', 'a'), fails('http://h:2', 'b')],
       [listed('a', 'http://x:1'), listed('b', 'http://x:2')],
     )
-    expect(count.members[1]).toMatchObject({ answer: null, error: 'http://h:2 refused the connection' })
-    expect(count.error).toBeNull()
+    expect(matches.members[1]).toMatchObject({ result: null, error: 'http://h:2 refused the connection' })
+    expect(matches.error).toBeNull()
   })
 
   it('explains that a member has never started', () => {
-    const count = countMembers([answers('http://h:1', 'a')], [listed('a', 'http://x:1'), listed('d')])
-    expect(count.members[1]?.error).toMatch(/not started/)
+    const matches = matchMembers([responds('http://h:1', 'a')], [listed('a', 'http://x:1'), listed('d')])
+    expect(matches.members[1]?.error).toMatch(/not started/)
   })
 
   it('reports an endpoint that matches no member as a cluster error', () => {
-    const count = countMembers([answers('http://h:1', 'a'), fails('http://typo:1')], [listed('a', 'http://x:1')])
-    expect(count.error).toBe('http://typo:1 refused the connection')
+    const matches = matchMembers([responds('http://h:1', 'a'), fails('http://typo:1')], [listed('a', 'http://x:1')])
+    expect(matches.error).toBe('http://typo:1 refused the connection')
   })
 
   it('excludes and reports an endpoint of another cluster', () => {
-    const count = countMembers(
-      [answers('http://h:1', 'a'), answers('http://h:2', 'b'), answers('http://h:3', 'z', 'c2')],
+    const matches = matchMembers(
+      [responds('http://h:1', 'a'), responds('http://h:2', 'b'), responds('http://h:3', 'z', 'c2')],
       [listed('a', 'http://h:1'), listed('b', 'http://h:2')],
     )
-    expect(count.clusterId).toBe('c1')
-    expect(count.members.map((m) => m.listed.id)).toEqual(['a', 'b'])
-    expect(count.error).toBe('http://h:3 belongs to cluster c2, expected c1')
+    expect(matches.clusterId).toBe('c1')
+    expect(matches.members.map((m) => m.listed.id)).toEqual(['a', 'b'])
+    expect(matches.error).toBe('http://h:3 belongs to cluster c2, expected c1')
   })
 
   it('includes an unlisted member under its ID', () => {
-    expect(countMembers([answers('http://h:1', 'a')], []).members).toMatchObject([{ listed: { id: 'a', name: 'a' } }])
+    expect(matchMembers([responds('http://h:1', 'a')], []).members).toMatchObject([{ listed: { id: 'a', name: 'a' } }])
   })
 
   it('keeps every listed member with its error if none responds', () => {
-    const count = countMembers([fails('http://h:1', 'a')], [listed('a', 'http://h:1'), listed('b', 'http://h:2')])
-    expect(count.clusterId).toBeNull()
-    expect(count.members.map((m) => m.error)).toEqual([
+    const matches = matchMembers([fails('http://h:1', 'a')], [listed('a', 'http://h:1'), listed('b', 'http://h:2')])
+    expect(matches.clusterId).toBeNull()
+    expect(matches.members.map((m) => m.error)).toEqual([
       'http://h:1 refused the connection',
       'Not reachable at http://h:2',
     ])
@@ -115,9 +115,9 @@ describe('MemberRoutes', () => {
   it('polls advertised addresses only for members without a configured endpoint', () => {
     const routes = new MemberRoutes(['http://h:1/', 'http://h:1'], transport)
     const members = [listed('a', 'http://x:1'), listed('b', 'http://x:2'), listed('c', 'http://h:1')]
-    const asked = (answered: string[]) => routes.asked(members, new Set(answered)).map((r) => r.endpoint)
-    expect(asked([])).toEqual(['http://h:1', 'http://x:1', 'http://x:2'])
-    expect(asked(['a'])).toEqual(['http://h:1', 'http://x:2'])
+    const polled = (covered: string[]) => routes.toPoll(members, new Set(covered)).map((r) => r.endpoint)
+    expect(polled([])).toEqual(['http://h:1', 'http://x:1', 'http://x:2'])
+    expect(polled(['a'])).toEqual(['http://h:1', 'http://x:2'])
     expect(closed).toEqual(['http://x:1'])
     expect(opened).toEqual(['http://h:1', 'http://x:1', 'http://x:2'])
   })

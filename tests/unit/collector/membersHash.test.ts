@@ -11,30 +11,30 @@ import { ScopeError } from '@/lib/core/errors'
 import { RevisionCompactedError } from '@/lib/etcd'
 import { parseEndpoint } from '@/lib/etcd/endpoint'
 
-const answer = (memberId: string, hash: number, compactRevision = 5n, revision = 10n) => ({
+const hashOf = (memberId: string, hash: number, compactRevision = 5n, revision = 10n) => ({
   memberId,
   revision,
-  answer: { hash, compactRevision },
+  result: { hash, compactRevision },
 })
 
 describe('hash comparison', () => {
   const rows = [
-    { name: 'all equal', given: [answer('a', 1), answer('b', 1), answer('c', 1)], agrees: [true, true, true] },
+    { name: 'all equal', given: [hashOf('a', 1), hashOf('b', 1), hashOf('c', 1)], agrees: [true, true, true] },
     {
       name: 'one of three differs',
-      given: [answer('a', 1), answer('b', 2), answer('c', 1)],
+      given: [hashOf('a', 1), hashOf('b', 2), hashOf('c', 1)],
       agrees: [true, false, true],
     },
-    { name: 'two differing members both disagree', given: [answer('a', 1), answer('b', 2)], agrees: [false, false] },
-    { name: 'a single member has nothing to compare with', given: [answer('a', 1)], agrees: [null] },
+    { name: 'two differing members both disagree', given: [hashOf('a', 1), hashOf('b', 2)], agrees: [false, false] },
+    { name: 'a single member has nothing to compare with', given: [hashOf('a', 1)], agrees: [null] },
     {
       name: 'another compact revision is not comparable',
-      given: [answer('a', 1), answer('b', 1), answer('c', 9, 7n)],
+      given: [hashOf('a', 1), hashOf('b', 1), hashOf('c', 9, 7n)],
       agrees: [true, true, null],
     },
     {
       name: 'another revision is not comparable',
-      given: [answer('a', 1), answer('b', 2, 5n, 11n)],
+      given: [hashOf('a', 1), hashOf('b', 2, 5n, 11n)],
       agrees: [null, null],
     },
   ]
@@ -44,7 +44,7 @@ describe('hash comparison', () => {
   })
 
   it('prints the hash as eight hex digits with the revisions it was taken at', () => {
-    expect(compareHashes([answer('a', 0xbeef)]).get('a')).toEqual({
+    expect(compareHashes([hashOf('a', 0xbeef)]).get('a')).toEqual({
       revision: '10',
       compactRevision: '5',
       value: '0000beef',
@@ -54,7 +54,7 @@ describe('hash comparison', () => {
 })
 
 it('reports compact revision 0 instead of -1 if there was no compaction', () => {
-  expect(compareHashes([answer('a', 1, -1n)]).get('a')?.compactRevision).toBe('0')
+  expect(compareHashes([hashOf('a', 1, -1n)]).get('a')?.compactRevision).toBe('0')
 })
 
 /** Simulates a member that hashes only the revisions that it has. With `strict`, not the compact revision. */
@@ -70,7 +70,7 @@ const target = (memberId: string, revision: bigint, compacted: bigint, strict = 
 })
 const endpoint = parseEndpoint('http://10.0.0.1:2379')
 const { signal } = new AbortController()
-const asked = ({ hashes }: HashRound) => [...hashes].map(([id, { revision, agrees }]) => [id, revision, agrees])
+const summaryOf = ({ hashes }: HashRound) => [...hashes].map(([id, { revision, agrees }]) => [id, revision, agrees])
 
 describe('hashRound', () => {
   it.each<[string, bigint[], bigint, bigint | null]>([
@@ -87,7 +87,7 @@ describe('hashRound', () => {
   it('requests the same revision from all members, and tolerates one failure', async () => {
     const broken = { ...target('b', 10n, 3n), hashKv: () => Promise.reject(new Error('gone')) }
     const round = await hashRound([target('a', 12n, 3n), broken, target('c', 11n, 3n)], 0n, signal)
-    expect(asked(round)).toEqual([
+    expect(summaryOf(round)).toEqual([
       ['a', '10', true],
       ['c', '10', true],
     ])
@@ -97,7 +97,7 @@ describe('hashRound', () => {
 
   it('retries at a newer revision after an unexpected compaction', async () => {
     const round = await hashRound([target('a', 28n, 5n), target('b', 43n, 38n), target('c', 44n, 38n)], 5n, signal)
-    expect(asked(round)).toEqual([
+    expect(summaryOf(round)).toEqual([
       ['b', '43', true],
       ['c', '43', true],
     ])
@@ -146,21 +146,21 @@ describe('HashChecker', () => {
   })
 
   it('retries after the next write if the head was compacted', async () => {
-    let looks = 0
-    const asks: bigint[] = []
+    let targetCalls = 0
+    const requested: bigint[] = []
     const member = (id: string, revision: bigint): HashTarget => {
       const own = target(id, revision, 10n, true)
       const hashKv: HashTarget['hashKv'] = (at, until) => {
-        asks.push(at)
+        requested.push(at)
         return own.hashKv(at, until)
       }
       return { ...own, hashKv }
     }
     const { checker } = await run(() => {
-      looks++
-      return ['a', 'b'].map((id) => member(id, looks < 12 ? 10n : 11n))
+      targetCalls++
+      return ['a', 'b'].map((id) => member(id, targetCalls < 12 ? 10n : 11n))
     }, 170_000)
-    expect(asks).toEqual([10n, 11n, 11n])
+    expect(requested).toEqual([10n, 11n, 11n])
     expect([...checker.hashes.values()].map((hash) => hash.agrees)).toEqual([true, true])
   })
 })

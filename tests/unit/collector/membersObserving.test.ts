@@ -33,7 +33,7 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
     onView: () => undefined,
   })
   const samples = (metric: string) =>
-    writer.samples.flatMap(({ samples: own }) => own.filter((sample) => sample.metric === metric))
+    writer.samples.flatMap(({ samples: observer }) => observer.filter((sample) => sample.metric === metric))
   return {
     writer,
     logs,
@@ -50,57 +50,57 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
   }
 }
 
-const downs = ['a', 'b', 'c']
+const memberIds = ['a', 'b', 'c']
 
 describe('polling live members', () => {
   it('marks no member down and no leader change after a collector stall, and stores the stall', async () => {
     const world = threeMembers()
-    for (const id of downs) world.delaysMs.set(urlOf(id), 20)
-    const own = watchOf(world)
+    for (const id of memberIds) world.delaysMs.set(urlOf(id), 20)
+    const observer = watchOf(world)
     await world.clock.advance(10_000)
     for (const pauseMs of [1_500, 4_000, 90_000, 3_600_000]) {
       world.clock.standStill(pauseMs)
       await world.clock.advance(7_000)
     }
-    for (const id of downs) {
-      expect(own.lane(id)).toEqual([id === 'a' ? 'leader' : 'follower'])
-      expect(own.ups(id)).toEqual([1])
+    for (const id of memberIds) {
+      expect(observer.lane(id)).toEqual([id === 'a' ? 'leader' : 'follower'])
+      expect(observer.ups(id)).toEqual([1])
     }
-    expect(own.writer.changes).toEqual([])
-    expect(own.view()).toMatchObject({ healthy: true, error: null, leader: { memberId: 'a' } })
-    const seconds = own.samples('etcdscope_standstill_seconds').map((sample) => Math.round(sample.value))
+    expect(observer.writer.changes).toEqual([])
+    expect(observer.view()).toMatchObject({ healthy: true, error: null, leader: { memberId: 'a' } })
+    const seconds = observer.samples('etcdscope_standstill_seconds').map((sample) => Math.round(sample.value))
     expect(seconds).toEqual([2, 4, 90, 3_600])
-    expect(own.logs.filter((line) => line.includes('stalled'))).toHaveLength(2)
-    await own.stop()
+    expect(observer.logs.filter((line) => line.includes('stalled'))).toHaveLength(2)
+    await observer.stop()
   })
 
   it('detects a frozen member promptly after one slow response', async () => {
     const world = threeMembers()
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(10_000)
     world.delaysMs.set(urlOf('b'), 3_500)
     await world.clock.advance(1_500)
     world.delaysMs.clear()
     await world.clock.advance(6_000)
-    expect(own.member('b')?.healthy).toBe(true)
+    expect(observer.member('b')?.healthy).toBe(true)
     world.answers.set(urlOf('b'), 'hangs')
     await world.clock.advance(5_000)
-    expect(own.member('b')?.healthy).toBe(false)
-    await own.stop()
+    expect(observer.member('b')?.healthy).toBe(false)
+    await observer.stop()
   })
 
   it('marks no member down if every timer fires late on an overloaded machine', async () => {
     const world = threeMembers()
-    for (const id of downs) world.delaysMs.set(urlOf(id), 300)
-    const own = watchOf(world)
+    for (const id of memberIds) world.delaysMs.set(urlOf(id), 300)
+    const observer = watchOf(world)
     for (let i = 0; i < 120; i++) {
       world.clock.standStill(700)
       await world.clock.advance(50)
     }
-    expect(downs.flatMap(own.ups)).toEqual([1, 1, 1])
-    expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
-    expect(own.writer.changes).toEqual([])
-    await own.stop()
+    expect(memberIds.flatMap(observer.ups)).toEqual([1, 1, 1])
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
+    expect(observer.writer.changes).toEqual([])
+    await observer.stop()
   })
 
   it.each([
@@ -108,95 +108,95 @@ describe('polling live members', () => {
     { name: 'one loaded member', delaysMs: [5, 5, 1_900] },
   ])('uses the late responses of $name instead of marking it down', async ({ delaysMs }) => {
     const world = threeMembers()
-    for (const [at, id] of downs.entries()) world.delaysMs.set(urlOf(id), delaysMs[at] ?? 0)
-    const own = watchOf(world)
+    for (const [at, id] of memberIds.entries()) world.delaysMs.set(urlOf(id), delaysMs[at] ?? 0)
+    const observer = watchOf(world)
     await world.clock.advance(60_000)
-    expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
-    expect(downs.flatMap(own.ups)).toEqual([1, 1, 1])
-    expect(own.member('c')).toMatchObject({ healthy: true, latencyMs: delaysMs[2], revision: '10' })
-    await own.stop()
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
+    expect(memberIds.flatMap(observer.ups)).toEqual([1, 1, 1])
+    expect(observer.member('c')).toMatchObject({ healthy: true, latencyMs: delaysMs[2], revision: '10' })
+    await observer.stop()
   })
 
   it('marks a member down after two missed polls, backdated to the first', async () => {
     const world = threeMembers()
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(10_500)
     world.answers.delete(urlOf('c'))
     await world.clock.advance(1_000)
     world.answers.set(urlOf('c'), statusOf('c', 'a'))
     await world.clock.advance(5_000)
-    expect(own.lane('c')).toEqual(['follower'])
+    expect(observer.lane('c')).toEqual(['follower'])
 
     const goneMs = world.clock.nowMs()
     world.answers.delete(urlOf('c'))
     await world.clock.advance(5_000)
-    expect(own.lane('c')).toEqual(['follower', 'down'])
-    expect(own.ups('c')).toEqual([1, 0])
-    expect(own.member('c')).toMatchObject({ healthy: false, error: 'http://c:2379 refused the connection' })
-    const first = own.writer.looks.find((look) => look.states.some((s) => s.state === 'down'))
+    expect(observer.lane('c')).toEqual(['follower', 'down'])
+    expect(observer.ups('c')).toEqual([1, 0])
+    expect(observer.member('c')).toMatchObject({ healthy: false, error: 'http://c:2379 refused the connection' })
+    const first = observer.writer.looks.find((look) => look.states.some((s) => s.state === 'down'))
     expect(first?.atMs).toBeLessThanOrEqual(goneMs + 1_000)
-    await own.stop()
+    await observer.stop()
   })
 
   it('reports a member as busy while defragmentation blocks Status', async () => {
     const world = threeMembers()
     const has = { etcd_server_has_leader: 1, etcd_server_is_leader: 0 }
     world.metrics.set(urlOf('c'), metricsOf('c', { ...has, etcd_disk_defrag_inflight: 1 }))
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(10_000)
     world.answers.set(urlOf('c'), 'hangs')
     await world.clock.advance(60_000)
-    expect(own.lane('c')).toEqual(['follower'])
-    expect(own.ups('c')).toEqual([1])
-    expect(own.member('c')).toMatchObject({ healthy: true, error: expect.stringMatching(/defragmentation/) })
-    await own.stop()
+    expect(observer.lane('c')).toEqual(['follower'])
+    expect(observer.ups('c')).toEqual([1])
+    expect(observer.member('c')).toMatchObject({ healthy: true, error: expect.stringMatching(/defragmentation/) })
+    await observer.stop()
   })
 })
 
 it('suggests metricsUrls until the metrics can be scraped', async () => {
   const world = threeMembers()
   const hint = (id: string) => `${id}:2379 answers gRPC alone: say where, as in metricsUrls: [http://${id}:2381].`
-  for (const id of downs) {
+  for (const id of memberIds) {
     world.metrics.set(urlOf(id), new ScopeError('UNREACHABLE', hint(id), { subject: 'metricsUrls' }))
   }
-  const own = watchOf(world)
+  const observer = watchOf(world)
   await world.clock.advance(10_000)
   const what = `Metrics are not recorded: ${hint('a').replace(/\.$/, '')}. The same applies to 2 more`
-  expect(own.view()?.restrictions).toEqual([{ what, remedy: null }])
-  for (const id of downs) world.metrics.set(urlOf(id), metricsOf(id, {}))
+  expect(observer.view()?.restrictions).toEqual([{ what, remedy: null }])
+  for (const id of memberIds) world.metrics.set(urlOf(id), metricsOf(id, {}))
   await world.clock.advance(10_000)
-  expect(own.view()?.restrictions).toEqual([])
-  await own.stop()
+  expect(observer.view()?.restrictions).toEqual([])
+  await observer.stop()
 })
 
 describe('alarms', () => {
   it('keeps the alarm of a removed member, with its name, until it is disarmed', async () => {
     const world = threeMembers()
     const raised = `memberID:${0xc} alarm:NOSPACE `
-    const answer = (ids: readonly string[], errors: readonly string[]) => {
+    const setStatusErrors = (ids: readonly string[], errors: readonly string[]) => {
       for (const id of ids) world.answers.set(urlOf(id), statusOf(id, 'a', { errors }))
     }
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(5_000)
-    answer(downs, [raised])
+    setStatusErrors(memberIds, [raised])
     await world.clock.advance(20_000)
     world.list = world.list.filter(({ id }) => id !== 'c')
     world.answers.delete(urlOf('c'))
     await world.clock.advance(60_000)
-    expect(own.view()?.members.map(({ id }) => id)).toEqual(['a', 'b'])
+    expect(observer.view()?.members.map(({ id }) => id)).toEqual(['a', 'b'])
     /** Returns member c's alarm samples from the next ten seconds. */
-    const told = async () => {
-      const before = own.samples('etcdscope_alarm').length
+    const nextAlarmSamples = async () => {
+      const before = observer.samples('etcdscope_alarm').length
       await world.clock.advance(10_000)
-      const later = own.samples('etcdscope_alarm').slice(before)
+      const later = observer.samples('etcdscope_alarm').slice(before)
       return later.flatMap(({ labels, value }) =>
         labels.member_id === 'c' ? [`${labels.member} ${labels.type} ${value}`] : [],
       )
     }
-    expect(new Set(await told())).toEqual(new Set(['m-c NOSPACE 1']))
-    answer(['a', 'b'], [])
-    expect((await told()).at(-1)).toBe('m-c NOSPACE 0')
-    await own.stop()
+    expect(new Set(await nextAlarmSamples())).toEqual(new Set(['m-c NOSPACE 1']))
+    setStatusErrors(['a', 'b'], [])
+    expect((await nextAlarmSamples()).at(-1)).toBe('m-c NOSPACE 0')
+    await observer.stop()
   })
 })
 
@@ -204,61 +204,64 @@ describe('one address for several members', () => {
   it("shows each member's own values without flapping as the backend changes", async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
-    for (const id of downs) world.answers.delete(urlOf(id))
-    const own = watchOf(world, { endpoints: [balancer] })
+    for (const id of memberIds) world.answers.delete(urlOf(id))
+    const observer = watchOf(world, { endpoints: [balancer] })
     const order = 'abcabbcabacacbbacbaacccabb'
-    for (let turn = 0; turn < 90; turn++) {
-      const id = order[turn % order.length] ?? 'a'
+    for (let second = 0; second < 90; second++) {
+      const id = order[second % order.length] ?? 'a'
       world.answers.set(balancer, statusOf(id, 'a', { revision: BigInt(100 + id.charCodeAt(0)) }))
       await world.clock.advance(1_000)
     }
-    expect(downs.map((id) => own.member(id)?.revision)).toEqual(['197', '198', '199'])
-    expect(own.view()?.members.every((m) => m.healthy && m.observed)).toBe(true)
-    expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
-    expect(own.writer.changes).toEqual([])
-    expect(own.view()?.restrictions).toEqual([])
+    expect(memberIds.map((id) => observer.member(id)?.revision)).toEqual(['197', '198', '199'])
+    expect(observer.view()?.members.every((m) => m.healthy && m.observed)).toBe(true)
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
+    expect(observer.writer.changes).toEqual([])
+    expect(observer.view()?.restrictions).toEqual([])
 
     world.answers.delete(balancer)
     world.read = new ScopeError('UNREACHABLE', 'refused')
     await world.clock.advance(20_000)
-    expect(own.view()).toMatchObject({ leader: null, error: expect.stringMatching(/^No member responds: .*balancer/) })
-    expect(own.view()?.members.some((m) => m.healthy)).toBe(false)
-    expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
-    await own.stop()
+    expect(observer.view()).toMatchObject({
+      leader: null,
+      error: expect.stringMatching(/^No member responds: .*balancer/),
+    })
+    expect(observer.view()?.members.some((m) => m.healthy)).toBe(false)
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
+    await observer.stop()
   })
 
   it('marks an unreachable member as unobserved instead of down, and logs it once', async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
-    for (const id of downs) world.answers.delete(urlOf(id))
+    for (const id of memberIds) world.answers.delete(urlOf(id))
     world.answers.set(balancer, statusOf('a', 'a'))
-    const own = watchOf(world, { endpoints: [balancer] })
+    const observer = watchOf(world, { endpoints: [balancer] })
     await world.clock.advance(60_000)
-    expect(own.lane('b')).toEqual([])
-    expect(own.ups('b')).toEqual([])
-    expect(own.member('b')).toMatchObject({ observed: false, healthy: false })
-    expect(own.view()?.restrictions).toEqual([{ what: expect.stringContaining('m-b, m-c'), remedy: null }])
-    expect(own.logs.filter((line) => line.includes('Cannot poll these members'))).toHaveLength(1)
-    await own.stop()
+    expect(observer.lane('b')).toEqual([])
+    expect(observer.ups('b')).toEqual([])
+    expect(observer.member('b')).toMatchObject({ observed: false, healthy: false })
+    expect(observer.view()?.restrictions).toEqual([{ what: expect.stringContaining('m-b, m-c'), remedy: null }])
+    expect(observer.logs.filter((line) => line.includes('Cannot poll these members'))).toHaveLength(1)
+    await observer.stop()
   })
 
   it('takes the members from the responses if a gRPC proxy lists only itself', async () => {
     const world = threeMembers()
     const proxy = 'http://proxy:23790'
     world.list = [{ ...listedAs('0'), name: 'proxy-host', clientUrls: [proxy] }]
-    const own = watchOf(world, { endpoints: [proxy] })
-    for (let turn = 0; turn < 30; turn++) {
-      world.answers.set(proxy, statusOf('abc'[turn % 3] ?? 'a', 'a'))
+    const observer = watchOf(world, { endpoints: [proxy] })
+    for (let second = 0; second < 30; second++) {
+      world.answers.set(proxy, statusOf('abc'[second % 3] ?? 'a', 'a'))
       await world.clock.advance(1_000)
     }
     expect(
-      own
+      observer
         .view()
         ?.members.map((m) => m.id)
         .sort(),
-    ).toEqual(downs)
-    expect(downs.flatMap(own.ups)).toEqual([1, 1, 1])
-    await own.stop()
+    ).toEqual(memberIds)
+    expect(memberIds.flatMap(observer.ups)).toEqual([1, 1, 1])
+    await observer.stop()
   })
 })
 
@@ -267,7 +270,7 @@ describe('a read-only user', () => {
     const world = threeMembers()
     world.unprivileged = true
     const lead = (leader: string, term: bigint) => {
-      for (const id of downs) {
+      for (const id of memberIds) {
         world.answers.set(urlOf(id), statusOf(id, null, { raftTerm: term, hasLeader: null, version: null }))
         const isLeader = id === leader ? 1 : 0
         const values = {
@@ -284,19 +287,19 @@ describe('a read-only user', () => {
 
   it('sees leader, term, head, version and size, rarely retries Status, and logs the restriction once', async () => {
     const { world } = unprivileged()
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(120_000)
-    expect(own.view()).toMatchObject({ leader: { memberId: 'a' }, raftTerm: 4n, revision: 10n, version: '3.5.30' })
-    expect(own.member('b')).toMatchObject({ healthy: true, dbSizeBytes: 5, version: '3.5.30', error: null })
-    expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
+    expect(observer.view()).toMatchObject({ leader: { memberId: 'a' }, raftTerm: 4n, revision: 10n, version: '3.5.30' })
+    expect(observer.member('b')).toMatchObject({ healthy: true, dbSizeBytes: 5, version: '3.5.30', error: null })
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
     expect(world.calls.filter((call) => call.startsWith('Status'))).toHaveLength(3)
     const remedy = 'etcdctl user grant-role watcher root'
-    expect(own.view()).toMatchObject({
+    expect(observer.view()).toMatchObject({
       alarmsKnown: false,
       restrictions: [{ what: expect.stringContaining('Alarms'), remedy }],
     })
-    expect(own.logs.filter((line) => line.includes(remedy))).toHaveLength(1)
-    await own.stop()
+    expect(observer.logs.filter((line) => line.includes(remedy))).toHaveLength(1)
+    await observer.stop()
   })
 
   it.each([
@@ -305,40 +308,40 @@ describe('a read-only user', () => {
   ])('counts voters from the member list without metrics (learners: $learners)', async ({ learners, tolerated }) => {
     const { world } = unprivileged()
     world.metrics.clear()
-    world.list = downs.map((id) => listedAs(id, learners.includes(id)))
-    const own = watchOf(world)
+    world.list = memberIds.map((id) => listedAs(id, learners.includes(id)))
+    const observer = watchOf(world)
     await world.clock.advance(10_000)
-    expect(own.view()?.members.flatMap(({ id, isLearner }) => (isLearner ? [id] : []))).toEqual(learners)
-    expect(own.samples('etcdscope_failures_tolerated').at(-1)?.value).toBe(tolerated)
-    await own.stop()
+    expect(observer.view()?.members.flatMap(({ id, isLearner }) => (isLearner ? [id] : []))).toEqual(learners)
+    expect(observer.samples('etcdscope_failures_tolerated').at(-1)?.value).toBe(tolerated)
+    await observer.stop()
   })
 
   it('gets the member list although unrecognised learners reject the request', async () => {
     const { world } = unprivileged()
     world.metrics.clear()
     const learners = ['a', 'b']
-    world.list = downs.map((id) => listedAs(id, learners.includes(id)))
+    world.list = memberIds.map((id) => listedAs(id, learners.includes(id)))
     world.listless = new Set(learners.map(urlOf))
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(5_000)
-    expect(own.view()?.members.map(({ name, isLearner }) => `${name} ${isLearner}`)).toEqual([
+    expect(observer.view()?.members.map(({ name, isLearner }) => `${name} ${isLearner}`)).toEqual([
       'm-a true',
       'm-b true',
       'm-c false',
     ])
-    await own.stop()
+    await observer.stop()
   })
 
   it('sees every leader change with its term', async () => {
     const { world, lead } = unprivileged()
-    const own = watchOf(world)
+    const observer = watchOf(world)
     await world.clock.advance(10_300)
     lead('b', 5n)
     await world.clock.advance(10_000)
     lead('c', 8n)
     await world.clock.advance(10_000)
-    const printed = own.writer.changes.map((c) => `${c.fromName}>${c.toName} ${c.term} ${c.elections}`)
+    const printed = observer.writer.changes.map((c) => `${c.fromName}>${c.toName} ${c.term} ${c.elections}`)
     expect(printed).toEqual(['m-a>m-b 5 1', 'm-b>m-c 8 3'])
-    await own.stop()
+    await observer.stop()
   })
 })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { MemberRoutes } from '@/lib/collector/members/memberRoutes'
 import { StatusPoller } from '@/lib/collector/members/statusPoller'
 import { statusSamples } from '@/lib/collector/members/statusSamples'
-import { VitalSigns } from '@/lib/collector/members/vitals'
+import { VitalsTracker } from '@/lib/collector/members/vitals'
 import { ScopeError } from '@/lib/core/errors'
 import { type FakeMembers, listedAs, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
 
@@ -10,9 +10,9 @@ function pollerOf(world: FakeMembers, ...endpoints: string[]) {
   const { timing, clock } = world
   const poller = new StatusPoller({
     routes: new MemberRoutes(endpoints, world),
-    vitals: new VitalSigns(world, [], clock),
+    vitals: new VitalsTracker(world, [], clock),
     timing,
-    answerMs: null,
+    responseTimeoutMs: null,
     pausedAfterMs: 10_000,
     resumed: null,
   })
@@ -24,13 +24,13 @@ describe('StatusPoller', () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'))
     await poller.poll()
-    const { census, leader, read } = await poller.poll()
-    expect(census.members.map((m) => [m.name, m.status !== null])).toEqual([
+    const { observed, leader, read } = await poller.poll()
+    expect(observed.members.map((m) => [m.name, m.status !== null])).toEqual([
       ['m-a', true],
       ['m-b', true],
       ['m-c', true],
     ])
-    expect(leader).toMatchObject({ name: 'm-a', holds: true })
+    expect(leader).toMatchObject({ name: 'm-a', isLeading: true })
     expect(read).toMatchObject({ ok: true, memberId: 'a' })
   })
 
@@ -41,17 +41,17 @@ describe('StatusPoller', () => {
     await poller.poll()
     world.answers.set(urlOf('c'), 'hangs')
     const before = clock.nowMs()
-    const { census, leader } = await poller.poll()
+    const { observed, leader } = await poller.poll()
     expect(clock.nowMs() - before).toBe(800)
-    expect(census.members[2]).toMatchObject({ sight: 'awaited', healthy: true, error: null })
-    expect(leader?.holds).toBe(true)
+    expect(observed.members[2]).toMatchObject({ liveness: 'awaited', healthy: true, error: null })
+    expect(leader?.isLeading).toBe(true)
     await clock.advance(1_300)
     const again = clock.nowMs()
     const later = await poller.poll()
     expect(clock.nowMs() - again).toBeLessThanOrEqual(50)
     const error = 'http://c:2379 did not respond within 2.1 s'
-    expect(later.census.members[2]).toMatchObject({ sight: 'silent', healthy: false, status: null, error })
-    expect(later.lanes[0]).toMatchObject({ atMs: before, states: [{ memberId: 'c', state: 'down' }] })
+    expect(later.observed.members[2]).toMatchObject({ liveness: 'silent', healthy: false, status: null, error })
+    expect(later.stateUpdates[0]).toMatchObject({ atMs: before, states: [{ memberId: 'c', state: 'down' }] })
   })
 
   it.each([
@@ -80,11 +80,11 @@ describe('StatusPoller', () => {
     world.answers.set(urlOf('a'), statusOf('x', 'x', { raftTerm: 7n, clusterId: 'c2' }))
     world.answers.set(urlOf('b'), statusOf('y', 'x', { raftTerm: 7n, clusterId: 'c2' }))
     world.answers.delete(urlOf('c'))
-    const { census, changes, leader } = await poller.poll()
-    expect(census.clusterId).toBe('c2')
-    expect(census.members.map((m) => m.name)).toEqual(['m-x', 'm-y'])
+    const { observed, changes, leader } = await poller.poll()
+    expect(observed.clusterId).toBe('c2')
+    expect(observed.members.map((m) => m.name)).toEqual(['m-x', 'm-y'])
     expect(changes).toEqual([])
-    expect(leader).toMatchObject({ name: 'm-x', holds: true })
+    expect(leader).toMatchObject({ name: 'm-x', isLeading: true })
   })
 
   it('refreshes the member list every two seconds, and immediately for an unknown member', async () => {
@@ -94,13 +94,13 @@ describe('StatusPoller', () => {
       await poller.poll()
       await world.clock.advance(1_000)
     }
-    const listsAsked = () => world.calls.filter((call) => call.startsWith('MemberList')).length
-    expect(listsAsked()).toBe(5)
+    const listRequests = () => world.calls.filter((call) => call.startsWith('MemberList')).length
+    expect(listRequests()).toBe(5)
     world.list = ['a', 'b', 'd'].map((id) => listedAs(id))
     world.answers.set(urlOf('c'), statusOf('d', 'a'))
-    const { census } = await poller.poll()
-    expect(listsAsked()).toBe(6)
-    expect(census.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
+    const { observed } = await poller.poll()
+    expect(listRequests()).toBe(6)
+    expect(observed.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
   })
 
   it('marks the cluster unhealthy after two failed reads, and rotates the member', async () => {
@@ -110,13 +110,13 @@ describe('StatusPoller', () => {
     expect((await poller.poll()).read?.ok).toBe(true)
     world.read = new ScopeError('UNREACHABLE', 'no quorum')
     expect((await poller.poll()).read?.ok).toBe(true)
-    const asked = new Set<string | undefined>()
+    const readers = new Set<string | undefined>()
     for (let i = 0; i < 4; i++) {
       const { read } = await poller.poll()
       expect(read).toMatchObject({ ok: false, error: 'no quorum' })
-      asked.add(read?.memberId)
+      readers.add(read?.memberId)
     }
-    expect(asked.size).toBeGreaterThan(1)
+    expect(readers.size).toBeGreaterThan(1)
     world.read = new ScopeError('PERMISSION_DENIED', 'may not read')
     expect((await poller.poll()).read?.ok).toBe(true)
   })
@@ -144,8 +144,8 @@ describe('statusSamples', () => {
     await poller.poll()
     world.answers.delete(urlOf('c'))
     const printedNow = async () => {
-      const { census, read } = await poller.poll()
-      return statusSamples(census.members, read).map((s) => `${s.labels.member} ${s.metric} ${s.value}`)
+      const { observed, read } = await poller.poll()
+      return statusSamples(observed.members, read).map((s) => `${s.labels.member} ${s.metric} ${s.value}`)
     }
     // The first missed poll produces no sample.
     expect((await printedNow()).filter((line) => line.startsWith('m-c'))).toEqual([])

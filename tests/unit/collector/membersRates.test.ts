@@ -27,8 +27,8 @@ function histogram(bounds: number[], cumulative: number[], sum: number): Scraped
   }
 }
 
-const values = (previous: Scrape | null, present: Scrape) =>
-  Object.fromEntries(samplesBetween(previous, present).map((s) => [s.metric, s.value]))
+const values = (previous: Scrape | null, current: Scrape) =>
+  Object.fromEntries(samplesBetween(previous, current).map((s) => [s.metric, s.value]))
 
 const table: { name: string; before: Scrape | null; now: Scrape; expected: Record<string, number> }[] = [
   {
@@ -158,13 +158,13 @@ describe('histogram deltas', () => {
     ['the number of buckets changed', histogram([0.1, Number.POSITIVE_INFINITY], [9, 9], 3)],
     ['the sum is NaN', histogram(bounds, [3, 6, 9], Number.NaN)],
     ['the increases are inconsistent', histogram(bounds, [9, 5, 9], 3)],
-  ])('produces no sample if %s', (_, present) => {
+  ])('produces no sample if %s', (_, current) => {
     const before = scrape(0, 1, { h: histogram(bounds, [2, 4, 4], 1) })
-    expect(samplesBetween(before, scrape(5000, 1, { h: present }))).toEqual([])
+    expect(samplesBetween(before, scrape(5000, 1, { h: current }))).toEqual([])
   })
 
   it('counts a new histogram of the same process from 0', () => {
-    const present = { bounds, cumulative: [1, 2, 2], sum: 0.3 }
-    expect(histogramDelta(null, present)).toEqual({ bounds, counts: [1, 1, 0], sum: 0.3 })
+    const current = { bounds, cumulative: [1, 2, 2], sum: 0.3 }
+    expect(histogramDelta(null, current)).toEqual({ bounds, counts: [1, 1, 0], sum: 0.3 })
   })
 })

@@ -22,51 +22,56 @@ const change = (term: bigint): LeaderChangeInput => ({
 function recorder() {
   const writer = createFakeWriter()
   const logs: string[] = []
-  const made = new MemberRecorder({ id: 1, name: 'c' }, writer, 5_000, new Troubles((message) => logs.push(message)))
-  return { writer, logs, recorder: made }
+  const memberRecorder = new MemberRecorder(
+    { id: 1, name: 'c' },
+    writer,
+    5_000,
+    new Troubles((message) => logs.push(message)),
+  )
+  return { writer, logs, recorder: memberRecorder }
 }
 
 describe('MemberRecorder', () => {
   it('stores member states and leader changes in order', async () => {
-    const { writer, recorder: made } = recorder()
-    for (const atMs of [1, 2_001, 4_001]) made.take([{ states, atMs }], atMs === 2_001 ? [change(3n)] : [])
-    await made.settle()
+    const { writer, recorder: memberRecorder } = recorder()
+    for (const atMs of [1, 2_001, 4_001]) memberRecorder.enqueue([{ states, atMs }], atMs === 2_001 ? [change(3n)] : [])
+    await memberRecorder.settle()
     expect(writer.looks.map((l) => l.atMs)).toEqual([1, 2_001, 4_001])
     expect(writer.changes.map((c) => c.term)).toEqual([3n])
   })
 
   it('extends unchanged states periodically, and up to the last poll before a change or stop', async () => {
-    const { writer, recorder: made } = recorder()
-    const moved = states.map((state) => ({ ...state, term: 3n }))
-    for (let atMs = 0; atMs <= 4_500; atMs += 500) made.take([{ states, atMs }], [])
-    for (const atMs of [5_000, 5_500]) made.take([{ states: moved, atMs }], [])
-    await made.settle()
+    const { writer, recorder: memberRecorder } = recorder()
+    const nextTerm = states.map((state) => ({ ...state, term: 3n }))
+    for (let atMs = 0; atMs <= 4_500; atMs += 500) memberRecorder.enqueue([{ states, atMs }], [])
+    for (const atMs of [5_000, 5_500]) memberRecorder.enqueue([{ states: nextTerm, atMs }], [])
+    await memberRecorder.settle()
     expect(writer.looks.map((l) => l.atMs)).toEqual([0, 2_000, 4_000, 4_500, 5_000, 5_500])
   })
 
   it('keeps leader changes across a store outage, and logs it once', async () => {
-    const { writer, logs, recorder: made } = recorder()
+    const { writer, logs, recorder: memberRecorder } = recorder()
     writer.refuse = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
     for (const term of [3n, 4n]) {
-      made.take([{ states, atMs: Number(term) }], [change(term)])
-      await made.settle()
+      memberRecorder.enqueue([{ states, atMs: Number(term) }], [change(term)])
+      await memberRecorder.settle()
     }
     writer.refuse = null
-    await made.settle()
+    await memberRecorder.settle()
     expect(writer.changes.map((c) => c.term)).toEqual([3n, 4n])
     expect(writer.looks.map((l) => l.atMs)).toEqual([3, 4])
     expect(logs).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
   it('drops the oldest polls during a long outage to stay within its limit', async () => {
-    const { writer, recorder: made } = recorder()
+    const { writer, recorder: memberRecorder } = recorder()
     writer.refuse = new Error('disk full')
     for (let atMs = 0; atMs < 500; atMs++) {
-      made.take([{ states, atMs }], [])
-      await made.settle()
+      memberRecorder.enqueue([{ states, atMs }], [])
+      await memberRecorder.settle()
     }
     writer.refuse = null
-    await made.settle()
+    await memberRecorder.settle()
     expect(writer.looks.length).toBeLessThanOrEqual(120)
     expect(writer.looks.at(-1)?.atMs).toBe(499)
   })

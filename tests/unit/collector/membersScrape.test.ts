@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { samplesBetween } from '@/lib/collector/members/counterRates'
-import { memberScrape, seriesPerMemberLimit, writtenBy } from '@/lib/collector/members/memberScrape'
+import { memberScrape, scrapedMemberId, seriesPerMemberLimit } from '@/lib/collector/members/memberScrape'
 import type { ScrapedFamily, ScrapedPoint } from '@/lib/collector/members/memberTransport'
 import { MetricsScraper } from '@/lib/collector/members/metricsScraper'
 
@@ -71,26 +71,26 @@ describe('stored series of a scrape', () => {
   })
 
   it('identifies the member from etcd_server_id', () => {
-    expect(writtenBy([family('etcd_server_id', one(1, { server_id: 'b2' }))])).toBe('b2')
-    expect(writtenBy([])).toBeNull()
+    expect(scrapedMemberId([family('etcd_server_id', one(1, { server_id: 'b2' }))])).toBe('b2')
+    expect(scrapedMemberId([])).toBeNull()
   })
 })
 
 describe('other values of a scrape', () => {
-  const told = (...families: ScrapedFamily[]) => memberScrape(families, m1, names, 0)
+  const scrapeOf = (...families: ScrapedFamily[]) => memberScrape(families, m1, names, 0)
 
   it.each([
     { given: 2_147_483_648, quotaBytes: 2_147_483_648 },
     { given: -1, quotaBytes: -1 },
     { given: 0, quotaBytes: null },
   ])('maps a quota of $given to $quotaBytes', ({ given, quotaBytes }) => {
-    expect(told(family('etcd_server_quota_backend_bytes', one(given))).quotaBytes).toBe(quotaBytes)
+    expect(scrapeOf(family('etcd_server_quota_backend_bytes', one(given))).quotaBytes).toBe(quotaBytes)
   })
 
   it('reads the active alarms by member', () => {
     const alarm = (value: number, server_id: string, alarm_type: string) => one(value, { server_id, alarm_type })
     const raised = [alarm(1, 'a1', 'NOSPACE'), alarm(0, 'b2', 'NOSPACE'), alarm(1, '0', 'CORRUPT')]
-    expect(told(family('etcd_debugging_server_alarms', ...raised)).alarms).toEqual([
+    expect(scrapeOf(family('etcd_debugging_server_alarms', ...raised)).alarms).toEqual([
       { memberId: '0', type: 'CORRUPT' },
       { memberId: 'a1', type: 'NOSPACE' },
     ])
@@ -98,12 +98,12 @@ describe('other values of a scrape', () => {
 
   it('reads Raft indexes and revision once the member has a leader and has applied an entry', () => {
     const indexes = (applied: number, leader: number) =>
-      told(
+      scrapeOf(
         family('etcd_debugging_mvcc_current_revision', one(38)),
         family('etcd_server_proposals_applied_total', one(applied)),
         family('etcd_server_proposals_committed_total', one(21)),
         family('etcd_server_has_leader', one(leader)),
-      ).indexLook
+      ).indexReading
     expect(indexes(20, 1)).toEqual({ revision: 38n, appliedIndex: 20n, committedIndex: 21n })
     expect(indexes(0, 1)).toBeNull()
     expect(indexes(20, 0)).toBeNull()
@@ -130,7 +130,7 @@ describe('MetricsScraper', () => {
       (message) => logs.push(message),
     )
     const targets = [{ ...m1, endpoint: 'http://x:2379' }]
-    const round = () => scraper.round(targets, new AbortController().signal)
+    const round = () => scraper.scrapeAll(targets, new AbortController().signal)
     expect((await round()).map((s) => s.labels)).toEqual([{ member: 'm1', member_id: 'a1' }])
     await round()
     expect(logs.sort()).toEqual([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { contradictionLater, contradictionThen } from '@/lib/collector/pastEvidence'
+import { contradictionAtRevision, contradictionInSnapshot } from '@/lib/collector/pastEvidence'
 import type { KeyEvent } from '@/lib/etcd'
 import type { LastChange } from '@/lib/store'
 
@@ -35,29 +35,34 @@ function recorded(given: Partial<LastChange> = {}): LastChange {
   }
 }
 
-const held = 'revision 30 held /registry/pods/a version 3 in the record'
+const recordedText = 'revision 30 held /registry/pods/a version 3 in the record'
 const deleted = { isDelete: true, version: 0n, createRevision: 0n, value: null, valueBytes: 0 }
 
 describe('contradictionAtRevision', () => {
   it.each<[string, LastChange, KeyEvent | undefined, string | null]>([
     ['the same', recorded(), found(), null],
-    ['another version', recorded(), found({ version: 1n }), `${held} and holds version 1 now`],
-    ['missing', recorded(), undefined, `${held} and does not hold it now`],
-    ['older', recorded(), found({ modRevision: 28n }), `${held} and holds one that was written at revision 28 now`],
+    ['another version', recorded(), found({ version: 1n }), `${recordedText} and holds version 1 now`],
+    ['missing', recorded(), undefined, `${recordedText} and does not hold it now`],
+    [
+      'older',
+      recorded(),
+      found({ modRevision: 28n }),
+      `${recordedText} and holds one that was written at revision 28 now`,
+    ],
     [
       'another create revision',
       recorded(),
       found({ createRevision: 9n }),
-      `${held} and holds one that was written at revision 30 now`,
+      `${recordedText} and holds one that was written at revision 30 now`,
     ],
-    ['another value', recorded(), found({ value: text('w3') }), `${held} and holds another value now`],
+    ['another value', recorded(), found({ value: text('w3') }), `${recordedText} and holds another value now`],
     ['redacted, same length', recorded({ value: null, fingerprint: text('f') }), found({ value: text('w3') }), null],
     ['partly redacted, same length', recorded({ value: text('…'), fingerprint: text('f') }), found(), null],
     [
       'redacted, of another length',
       recorded({ value: null, fingerprint: text('f') }),
       found({ value: text('longer') }),
-      `${held} and holds another value now`,
+      `${recordedText} and holds another value now`,
     ],
     ['deleted and gone', recorded(deleted), undefined, null],
     [
@@ -67,12 +72,12 @@ describe('contradictionAtRevision', () => {
       'revision 30 deleted /registry/pods/a in the record and holds it now',
     ],
   ])('%s', (_, change, now, expected) => {
-    expect(contradictionThen(change, now)).toBe(expected)
+    expect(contradictionAtRevision(change, now)).toBe(expected)
   })
 
   it('formats a binary key as one line', () => {
     const key = new Uint8Array([0x61, 0x0a, 0x1b, 0x62])
-    expect(contradictionThen(recorded({ key }), undefined)).toContain('held a··b version')
+    expect(contradictionAtRevision(recorded({ key }), undefined)).toContain('held a··b version')
   })
 })
 
@@ -105,6 +110,6 @@ describe('contradictionInSnapshot, with history recorded up to revision 50', () 
       unlessLost(45n),
     ],
   ])('%s', (_, now, asKnown, expected) => {
-    expect(contradictionLater(found(now), asKnown, 50n)).toEqual(expected)
+    expect(contradictionInSnapshot(found(now), asKnown, 50n)).toEqual(expected)
   })
 })

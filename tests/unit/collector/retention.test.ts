@@ -32,8 +32,8 @@ async function hundredHours(): Promise<TestRecord> {
 function edit(revision: bigint, nth: number, atMs: number) {
   const random = seededRandom(nth + 1)
   const value = Uint8Array.from({ length: 40_000 }, () => Math.floor(random() * 256))
-  const life = { key: bytes('/app/config'), op: 'update' as const, version: BigInt(nth) + 1n, createRevision: 4n }
-  return change({ revision, ...life, atMs, value })
+  const identity = { key: bytes('/app/config'), op: 'update' as const, version: BigInt(nth) + 1n, createRevision: 4n }
+  return change({ revision, ...identity, atMs, value })
 }
 
 const settings = (given: Partial<ClusterSettings> = {}): ClusterSettings => ({
@@ -48,7 +48,7 @@ const settings = (given: Partial<ClusterSettings> = {}): ClusterSettings => ({
 })
 
 /** Runs the supervisor with a frozen clock until its first long sleep. */
-async function lookOnce(record: TestRecord, given: Partial<RetentionOptions> = {}): Promise<string[]> {
+async function runSupervisorOnce(record: TestRecord, given: Partial<RetentionOptions> = {}): Promise<string[]> {
   const abort = new AbortController()
   const lines: string[] = []
   const clock = {
@@ -69,12 +69,12 @@ async function lookOnce(record: TestRecord, given: Partial<RetentionOptions> = {
   return lines
 }
 
-async function setOnScreen(record: TestRecord, onScreen: RetentionPolicy): Promise<void> {
+async function setUiPolicy(record: TestRecord, uiPolicy: RetentionPolicy): Promise<void> {
   const operator = await openOperatorWriter({
     databaseUrl: record.databaseUrl,
     clock: { nowMs: () => 1, sleep: async () => {} },
   })
-  await operator.setRetentionPolicy(record.cluster, onScreen, 1)
+  await operator.setRetentionPolicy(record.cluster, uiPolicy, 1)
   await operator.close()
 }
 
@@ -91,15 +91,15 @@ const counts = async ({ reader, cluster }: TestRecord) => {
 describe('retention in the collector', () => {
   it('removes nothing without a policy', async () => {
     const record = await hundredHours()
-    expect(await lookOnce(record)).toEqual([])
+    expect(await runSupervisorOnce(record)).toEqual([])
     expect(await counts(record)).toEqual({ heartbeats: 200, configuration: 20 })
     expect(await record.reader.retentionState(record.cluster)).toBeNull()
   })
 
   it('applies the policy from Settings and stores the result', async () => {
     const record = await hundredHours()
-    await setOnScreen(record, policy({ heartbeatsMs: 24 * hourMs }))
-    await lookOnce(record)
+    await setUiPolicy(record, policy({ heartbeatsMs: 24 * hourMs }))
+    await runSupervisorOnce(record)
     const left = await counts(record)
     // Of the 77 hours up to the cutoff, only the last change remains, because it was current at the cutoff.
     expect(left).toEqual({ heartbeats: 200 - (2 * 77 - 1), configuration: 20 })
@@ -117,21 +117,23 @@ describe('retention in the collector', () => {
       const document = { hasFileRetention: true, since: new Date(atMs).toISOString() }
       return record.writer.writeSnapshot(record.cluster, { state: 'stopped', document, atMs })
     }
-    await setOnScreen(record, policy({ heartbeatsMs: 24 * hourMs }))
+    await setUiPolicy(record, policy({ heartbeatsMs: 24 * hourMs }))
     await recordedAt(2)
-    await lookOnce(record, { clusters: [settings({ name: 'former-name', retention: policy({ eventsMs: hourMs }) })] })
+    await runSupervisorOnce(record, {
+      clusters: [settings({ name: 'former-name', retention: policy({ eventsMs: hourMs }) })],
+    })
     expect((await counts(record)).heartbeats).toBe(200)
     expect((await record.reader.clusters()).map(({ name }) => name)).toEqual(['prod'])
     // Now the policy in Settings is the newer one.
     await recordedAt(0)
-    await lookOnce(record, { clusters: [] })
+    await runSupervisorOnce(record, { clusters: [] })
     expect((await counts(record)).heartbeats).toBeLessThan(200)
   })
 
   it('prefers the policy in the configuration file to the one from Settings', async () => {
     const record = await hundredHours()
-    await setOnScreen(record, policy({ configurationMs: hourMs }))
-    await lookOnce(record, { clusters: [settings({ retention: policy({ heartbeatsMs: 48 * hourMs }) })] })
+    await setUiPolicy(record, policy({ configurationMs: hourMs }))
+    await runSupervisorOnce(record, { clusters: [settings({ retention: policy({ heartbeatsMs: 48 * hourMs }) })] })
     const left = await counts(record)
     expect(left.configuration).toBe(20)
     expect(left.heartbeats).toBeLessThan(110)
@@ -141,7 +143,7 @@ describe('retention in the collector', () => {
     const record = await hundredHours()
     const { usedBytes } = await record.reader.usage()
     const limit = Math.round(usedBytes * 0.7)
-    await lookOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: limit }) })] })
+    await runSupervisorOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: limit }) })] })
     const left = await counts(record)
     // Removing heartbeats is not enough. They are removed first, followed by the oldest configuration changes.
     expect(left.heartbeats).toBeLessThan(6)
@@ -150,7 +152,7 @@ describe('retention in the collector', () => {
     expect((await record.reader.usage()).usedBytes).toBeLessThanOrEqual(limit)
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
 
-    await lookOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
+    await runSupervisorOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
       problem: expect.stringMatching(/exceeds its limit of 1 MiB/),
     })
@@ -162,7 +164,10 @@ describe('retention in the collector', () => {
     const record = await hundredHours()
     const before = await counts(record)
     const writer = { ...record.writer, usage: async () => ({ ...(await record.writer.usage()), tellsFreed: false }) }
-    await lookOnce({ ...record, writer }, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
+    await runSupervisorOnce(
+      { ...record, writer },
+      { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] },
+    )
     expect(await counts(record)).toEqual(before)
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
       problem: expect.stringMatching(/Use age-based retention/),
@@ -171,11 +176,11 @@ describe('retention in the collector', () => {
 
   it('does nothing while another collector owns the cluster', async () => {
     const record = await hundredHours()
-    await setOnScreen(record, policy({ heartbeatsMs: hourMs }))
+    await setUiPolicy(record, policy({ heartbeatsMs: hourMs }))
     await record.writer.acquire(record.cluster, 'other', 1, startMs + 10 ** 12)
     await record.writer.release(record.cluster, record.ownership)
     await record.writer.acquire(record.cluster, 'another', 10 ** 9, startMs)
-    await lookOnce(record)
+    await runSupervisorOnce(record)
     expect(await counts(record)).toEqual({ heartbeats: 200, configuration: 20 })
   })
 })

@@ -54,11 +54,11 @@ describe('boundTimes', () => {
   })
 
   it('dates a change without a timestamp by the previous change, if the keyspace has timestamps', () => {
-    const untold = changes([1, null], [2, null])
-    const bounds = { receivedAtMs: 1000, tellsTimes: true }
-    expect(boundTimes(untold, { ...bounds, lastAtMs: 250 })).toEqual([250, 250])
-    expect(boundTimes(untold, { ...bounds, lastAtMs: null })).toEqual([1000, 1000])
-    expect(boundTimes(untold, { ...bounds, lastAtMs: null, untoldMs: 250 })).toEqual([250, 250])
+    const undated = changes([1, null], [2, null])
+    const bounds = { receivedAtMs: 1000, hasTimestamps: true }
+    expect(boundTimes(undated, { ...bounds, lastAtMs: 250 })).toEqual([250, 250])
+    expect(boundTimes(undated, { ...bounds, lastAtMs: null })).toEqual([1000, 1000])
+    expect(boundTimes(undated, { ...bounds, lastAtMs: null, fallbackMs: 250 })).toEqual([250, 250])
   })
 
   it("prefers the API server's timestamps to a node's", () => {
@@ -88,11 +88,11 @@ describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wrong timest
     let nowMs = startMs
     const history = Array.from({ length: 600 }, (_, i) => {
       nowMs += 1 + Math.floor(random() ** 4 * 2 * hour)
-      const isWild = random() < 1 / 30
-      const offMs = isWild ? (random() < 0.7 ? 1 : -1) * Math.ceil((1 + random() * 500) * hour) : 0
-      const isSilent = random() < 0.3
-      const written = isSilent && !isWild ? null : { ms: nowMs + offMs, stamped: random() < 0.7 }
-      return { revision: BigInt(i + 2), trueMs: nowMs, isWild, written }
+      const isWrong = random() < 1 / 30
+      const offMs = isWrong ? (random() < 0.7 ? 1 : -1) * Math.ceil((1 + random() * 500) * hour) : 0
+      const hasNoTimestamp = random() < 0.3
+      const written = hasNoTimestamp && !isWrong ? null : { ms: nowMs + offMs, stamped: random() < 0.7 }
+      return { revision: BigInt(i + 2), trueMs: nowMs, isWild: isWrong, written }
     })
     const receivedAtMs = nowMs + hour
     // The last changes have no later ones that could correct them.
@@ -107,12 +107,12 @@ describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wrong timest
     }
 
     expect(times).toEqual([...times].sort((a, b) => a - b))
-    const told = history.flatMap((change, i) => (change.isWild || change.written === null ? [] : [{ ...change, i }]))
-    told.forEach(({ i, revision }, place) => {
-      const [before, after] = [told[place - 1]?.trueMs ?? startMs, told[place + 1]?.trueMs ?? nowMs]
+    const dated = history.flatMap((change, i) => (change.isWild || change.written === null ? [] : [{ ...change, i }]))
+    dated.forEach(({ i, revision }, index) => {
+      const [before, after] = [dated[index - 1]?.trueMs ?? startMs, dated[index + 1]?.trueMs ?? nowMs]
       expect([revision, (times[i] ?? 0) >= before, (times[i] ?? 0) <= after]).toEqual([revision, true, true])
     })
-    const exact = told.filter(({ i, trueMs }) => times[i] === trueMs)
-    expect(exact.length / told.length).toBeGreaterThan(0.97)
+    const exact = dated.filter(({ i, trueMs }) => times[i] === trueMs)
+    expect(exact.length / dated.length).toBeGreaterThan(0.97)
   })
 })

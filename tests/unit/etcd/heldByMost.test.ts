@@ -20,11 +20,11 @@ it.each([
 it('ignores lagging learners while a voter responds', () => {
   const member = (id: string, isLearner: boolean, revision: bigint): KnownMember => ({
     ...listedAs(id, isLearner),
-    sight: 'answered',
+    liveness: 'answered',
     status: statusOf(id, 'a', { revision }),
     latencyMs: 1,
     endpoint: null,
-    askedMs: 0,
+    requestedMs: 0,
     error: null,
     healthy: true,
   })
