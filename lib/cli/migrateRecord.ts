@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { resolveDatabaseUrl, shownDatabase } from '../config/databaseUrl'
+import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/databaseUrl'
 import { ScopeError } from '../core/errors'
 import { openReader, type RecordReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
@@ -32,12 +32,12 @@ export async function migrateDatabase(options: {
   if (from.databaseUrl === to.databaseUrl) {
     throw new ScopeError(
       'BAD_REQUEST',
-      `${shownDatabase(to.databaseUrl)} is both the source and the target database.`,
+      `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`,
       { subject: 'to' },
     )
   }
   try {
-    terminal.progress(`Copying to ${shownDatabase(to.databaseUrl)} …`)
+    terminal.progress(`Copying to ${displayDatabaseUrl(to.databaseUrl)} …`)
     await copyInChildProcess(from.databaseUrl, to.databaseUrl, { terminal, signal })
     terminal.progress('Verifying both databases …')
     const clusters = await compareDatabases(from.databaseUrl, to.databaseUrl, signal)

@@ -18,7 +18,7 @@ export const intervalBoundsMs = {
 } as const
 
 /** A shorter timeout marks busy members as down. A longer one delays the detection of an outage. */
-export const answerTimeoutBoundsMs = { min: 100, max: 60_000 } as const
+export const timeoutSettingBoundsMs = { min: 100, max: 60_000 } as const
 
 /** The default endpoint of etcdctl. It is used if other ETCDCTL_ variables are set, but no endpoint is. */
 export const etcdctlDefaultEndpoint = '127.0.0.1:2379'

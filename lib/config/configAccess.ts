@@ -12,37 +12,38 @@ const sessionBoundsMs = { min: 60_000, max: 365 * dayMs }
 
 export function configAccess(
   config: ReadConfig | null,
-  around: {
+  context: {
     env: Environment
     folder: string
     trustedProxies: readonly string[]
-    isReachedFromElsewhere: boolean
+    isRemotelyReachable: boolean
     insecure: boolean
   },
 ): AccessSettings {
   const access = config?.content.access ?? {}
   const where = (...path: (string | number)[]) => config?.where(['access', ...path]) ?? 'access'
-  const lasts = (name: 'idle' | 'max', otherwiseMs: number) => {
+  const sessionDurationMs = (name: 'idle' | 'max', defaultMs: number) => {
     const written = access.sessions?.[name]
     return written === undefined
-      ? otherwiseMs
+      ? defaultMs
       : boundedDurationMs(written, () => where('sessions', name), sessionBoundsMs)
   }
-  const identities = identitySettings(config, around)
-  const comeFromElsewhere = identities.oidc !== null || identities.proxyIdentity !== null
-  const asked = readFlag(around.env, 'ETCDSCOPE_SIGN_IN') || access.signIn === true || comeFromElsewhere
-  if (asked && around.insecure) {
-    const subject = comeFromElsewhere ? 'access' : access.signIn === true ? where('signIn') : 'ETCDSCOPE_SIGN_IN'
+  const identities = identitySettings(config, context)
+  const hasExternalIdentities = identities.oidc !== null || identities.proxyIdentity !== null
+  const isSignInRequested =
+    readFlag(context.env, 'ETCDSCOPE_SIGN_IN') || access.signIn === true || hasExternalIdentities
+  if (isSignInRequested && context.insecure) {
+    const subject = hasExternalIdentities ? 'access' : access.signIn === true ? where('signIn') : 'ETCDSCOPE_SIGN_IN'
     throw badSetting(
       subject,
       `${subject} requires sign-in, but ETCDSCOPE_INSECURE=1 disables authentication. Unset one of them.`,
     )
   }
   return {
-    signIn: asked || (around.isReachedFromElsewhere && !around.insecure),
+    signIn: isSignInRequested || (context.isRemotelyReachable && !context.insecure),
     openMetrics: access.openMetrics ?? false,
-    sessionIdleMs: lasts('idle', 7 * dayMs),
-    sessionMaxMs: lasts('max', 30 * dayMs),
+    sessionIdleMs: sessionDurationMs('idle', 7 * dayMs),
+    sessionMaxMs: sessionDurationMs('max', 30 * dayMs),
     ...identities,
   }
 }

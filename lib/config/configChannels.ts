@@ -1,10 +1,10 @@
 import { type ChannelInput, channelInput, channelKindNames, fieldsOf, missingField } from '../contract'
 import { badSetting } from './badSetting'
-import { type ReadConfig, refuse } from './configFile'
+import { errorFromIssue, type ReadConfig } from './configFile'
 import type { Environment } from './environment'
 import { readSecretFile } from './namedFile'
 
-interface Surroundings {
+interface ConfigContext {
   readonly env: Environment
   /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
@@ -17,16 +17,16 @@ export const secretNames = new Set([
 ])
 
 /** Validates `alerts.channels` of the configuration file and reads the secrets that it refers to. */
-export function configChannels(config: ReadConfig, around: Surroundings): ChannelInput[] {
+export function configChannels(config: ReadConfig, context: ConfigContext): ChannelInput[] {
   const names = new Set<string>()
   return (config.content.alerts?.channels ?? []).map((written, index) => {
     const where = (...path: (string | number)[]) => config.where(['alerts', 'channels', index, ...path])
     const { target, ...rest } = written
-    const parsed = channelInput.safeParse({ ...rest, target: withSecrets(target, where, around) })
+    const parsed = channelInput.safeParse({ ...rest, target: withSecrets(target, where, context) })
     if (!parsed.success) {
       const issue = parsed.error.issues[0]
       if (issue === undefined) throw badSetting(where(), `${where()} is not a valid channel.`)
-      throw refuse({ ...issue, path: ['alerts', 'channels', index, ...issue.path] }, config.where)
+      throw errorFromIssue({ ...issue, path: ['alerts', 'channels', index, ...issue.path] }, config.where)
     }
     const channel = parsed.data
     const missing = missingField(channel.target)
@@ -42,7 +42,7 @@ export function configChannels(config: ReadConfig, around: Surroundings): Channe
   })
 }
 
-function withSecrets(target: unknown, where: (...path: string[]) => string, around: Surroundings): unknown {
+function withSecrets(target: unknown, where: (...path: string[]) => string, context: ConfigContext): unknown {
   if (typeof target !== 'object' || target === null) return target
   const given = new Map<string, unknown>(Object.entries(target))
   for (const name of secretNames) {
@@ -57,8 +57,8 @@ function withSecrets(target: unknown, where: (...path: string[]) => string, arou
     given.set(
       name,
       source === `${name}File`
-        ? readSecretFile({ subject: at, path: value }, around.folder)
-        : variable(at, value, around.env),
+        ? readSecretFile({ subject: at, path: value }, context.folder)
+        : variable(at, value, context.env),
     )
   }
   return Object.fromEntries(given)

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { maxKeptMs, minKeptMs } from '../contract'
 import { readAge } from '../core/quantity'
 import { badSetting } from './badSetting'
-import { answerTimeoutBoundsMs, clusterDefaults, intervalBoundsMs, maxClusters } from './clusterDefaults'
+import { clusterDefaults, intervalBoundsMs, maxClusters, timeoutSettingBoundsMs } from './clusterDefaults'
 import type { ConfigCluster } from './clusterSchema'
 import type { ReadConfig } from './configFile'
 import { boundedDurationMs } from './durations'
@@ -17,7 +17,7 @@ import { scopeOf } from './scopeSettings'
 import type { AuditSettings, ClusterSettings, DiscoverySettings, TlsSettings } from './settings'
 import { readTls } from './tlsFiles'
 
-interface Surroundings {
+interface ConfigContext {
   /** The file is only being validated, so this process need not be in a Pod. */
   readonly runsElsewhere?: boolean
   readonly env: Environment
@@ -26,7 +26,7 @@ interface Surroundings {
 }
 
 /** Validates the clusters of the configuration file and reads the files that they refer to. */
-export function configClusters(config: ReadConfig, around: Surroundings): ClusterSettings[] {
+export function configClusters(config: ReadConfig, configContext: ConfigContext): ClusterSettings[] {
   const { clusters = [] } = config.content
   if (clusters.length > maxClusters) {
     const at = config.where(['clusters'])
@@ -39,14 +39,14 @@ export function configClusters(config: ReadConfig, around: Surroundings): Cluste
       throw badSetting(at, `${at} repeats the name "${cluster.name}". Cluster names must be unique.`)
     }
     names.add(cluster.name)
-    return configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), around)
+    return configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), configContext)
   })
 }
 
 type Where = (...path: (string | number)[]) => string
 
-function configCluster(cluster: ConfigCluster, where: Where, around: Surroundings): ClusterSettings {
-  const kubernetes = clusterKubernetes(cluster, where, around)
+function configCluster(cluster: ConfigCluster, where: Where, configContext: ConfigContext): ClusterSettings {
+  const kubernetes = clusterKubernetes(cluster, where, configContext)
   const discovery = discoveryOf(cluster, where)
   if (cluster.endpoints === undefined && discovery === null && kubernetes === null) {
     throw badSetting(where('endpoints'), `${where('endpoints')} is missing. Set endpoints, discoverySrv or kubernetes.`)
@@ -65,20 +65,20 @@ function configCluster(cluster: ConfigCluster, where: Where, around: Surrounding
     labels: cluster.labels,
     endpoints,
     discovery,
-    tls: encrypted ? clusterTls(cluster, where, around) : null,
-    auth: clusterAuth(cluster, where, around),
+    tls: encrypted ? clusterTls(cluster, where, configContext) : null,
+    auth: clusterAuth(cluster, where, configContext),
     metricsUrls: (cluster.metricsUrls ?? []).map((url, i) => normaliseMetricsUrl(where('metricsUrls', i), url)),
     statusIntervalMs: interval(cluster, where, 'status') ?? clusterDefaults.statusIntervalMs,
     metricsIntervalMs: interval(cluster, where, 'metrics') ?? clusterDefaults.metricsIntervalMs,
     hashIntervalMs: interval(cluster, where, 'hash') ?? clusterDefaults.hashIntervalMs,
     ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),
-    answerTimeoutMs: answerTimeoutMs(cluster, where),
+    responseTimeoutMs: responseTimeoutMs(cluster, where),
     kubernetesPrefixes: (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash),
     scope: scopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
     redact: redactOf(cluster, where),
     kubernetes,
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
-    audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, around),
+    audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, configContext),
     demo: false,
   }
 }
@@ -86,7 +86,7 @@ function configCluster(cluster: ConfigCluster, where: Where, around: Surrounding
 function auditOf(
   { logFile, keep, addresses = 'whole' }: NonNullable<ConfigCluster['audit']>,
   where: Where,
-  { folder }: Surroundings,
+  { folder }: ConfigContext,
 ): AuditSettings {
   const read = keep === undefined ? { value: clusterDefaults.auditKeepMs } : readAge(keep)
   const isAge = 'value' in read && read.value !== null && read.value >= minKeptMs && read.value <= maxKeptMs
@@ -113,11 +113,11 @@ function discoveryOf(cluster: ConfigCluster, where: Where): DiscoverySettings | 
   return { domain: discoverySrv.trim(), name: discoverySrvName, onlySecure: false, subject }
 }
 
-function clusterKubernetes({ kubernetes }: ConfigCluster, where: Where, around: Surroundings) {
+function clusterKubernetes({ kubernetes }: ConfigCluster, where: Where, configContext: ConfigContext) {
   if (kubernetes === undefined) return null
   const { kubeconfig = null, context = null, inCluster = false } = kubernetes
   const subject = (name: string) => where('kubernetes', name)
-  return kubernetesSource({ kubeconfig, context, inCluster, subject }, around)
+  return kubernetesSource({ kubeconfig, context, inCluster, subject }, configContext)
 }
 
 /** Normalizes the prefix, so that `/registry` and `/registry/` are not treated as different prefixes. */
@@ -125,7 +125,7 @@ function withoutSlash(prefix: string): string {
   return prefix.length > 1 ? prefix.replace(/\/+$/, '') : prefix
 }
 
-function clusterTls(cluster: ConfigCluster, where: Where, around: Surroundings): TlsSettings {
+function clusterTls(cluster: ConfigCluster, where: Where, configContext: ConfigContext): TlsSettings {
   const tls = cluster.tls ?? {}
   const file = (name: 'caFile' | 'certFile' | 'keyFile'): NamedFile | null => {
     const path = tls[name]
@@ -139,11 +139,11 @@ function clusterTls(cluster: ConfigCluster, where: Where, around: Surroundings):
       serverName: tls.serverName ?? null,
       insecureSkipVerify: tls.insecureSkipVerify ?? false,
     },
-    around.folder,
+    configContext.folder,
   )
 }
 
-function clusterAuth(cluster: ConfigCluster, where: Where, around: Surroundings): ClusterSettings['auth'] {
+function clusterAuth(cluster: ConfigCluster, where: Where, configContext: ConfigContext): ClusterSettings['auth'] {
   const auth = cluster.auth
   if (auth === undefined) return null
   const given = [auth.password, auth.passwordFile, auth.passwordEnv].filter((source) => source !== undefined)
@@ -151,7 +151,7 @@ function clusterAuth(cluster: ConfigCluster, where: Where, around: Surroundings)
     const at = where('auth')
     throw badSetting(at, `${at} needs exactly one of password, passwordFile and passwordEnv.`)
   }
-  const current = reloading(() => passwordOf(auth, where, around))
+  const current = reloading(() => passwordOf(auth, where, configContext))
   return {
     user: auth.user,
     passwordFile: auth.passwordFile,
@@ -164,13 +164,13 @@ function clusterAuth(cluster: ConfigCluster, where: Where, around: Surroundings)
   }
 }
 
-function passwordOf(auth: NonNullable<ConfigCluster['auth']>, where: Where, around: Surroundings): string {
+function passwordOf(auth: NonNullable<ConfigCluster['auth']>, where: Where, configContext: ConfigContext): string {
   if (auth.password !== undefined) return auth.password
   if (auth.passwordFile !== undefined) {
-    return readSecretFile({ subject: where('auth', 'passwordFile'), path: auth.passwordFile }, around.folder)
+    return readSecretFile({ subject: where('auth', 'passwordFile'), path: auth.passwordFile }, configContext.folder)
   }
   const name = auth.passwordEnv ?? ''
-  const password = around.env[name] ?? ''
+  const password = configContext.env[name] ?? ''
   if (password === '') {
     const at = where('auth', 'passwordEnv')
     throw badSetting(at, `${at} refers to the environment variable ${name}, which is not set.`)
@@ -178,9 +178,9 @@ function passwordOf(auth: NonNullable<ConfigCluster['auth']>, where: Where, arou
   return password
 }
 
-function answerTimeoutMs({ timeouts }: ConfigCluster, where: Where): number | undefined {
+function responseTimeoutMs({ timeouts }: ConfigCluster, where: Where): number | undefined {
   if (timeouts?.answer === undefined) return undefined
-  return boundedDurationMs(timeouts.answer, () => where('timeouts', 'answer'), answerTimeoutBoundsMs)
+  return boundedDurationMs(timeouts.answer, () => where('timeouts', 'answer'), timeoutSettingBoundsMs)
 }
 
 function interval(cluster: ConfigCluster, where: Where, name: 'status' | 'metrics' | 'hash' | 'commit'): number | null {

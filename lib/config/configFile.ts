@@ -4,7 +4,7 @@ import type { ScopeError } from '../core/errors'
 import { badSetting } from './badSetting'
 import { type ConfigFile, configFile, knownKeys } from './configSchema'
 import { nearestName } from './nearestName'
-import { lengthFault, structureFault, tooDeep, type YamlFault } from './yamlLimits'
+import { lengthError, structureError, tooDeep, type YamlError } from './yamlLimits'
 
 type Path = readonly (string | number)[]
 
@@ -25,17 +25,19 @@ export function readConfig(fileName: string, yamlText: string): ReadConfig {
     const at = `${fileName} ${fault.at}`
     throw badSetting(at, `${at} is not valid YAML: ${fault.reason}.`)
   }
-  const where = (path: Path) => place(fileName, document, lines, path)
+  const where = (path: Path) => formatLocation(fileName, document, lines, path)
   const parsed = configFile.safeParse(value)
   if (parsed.success) return { content: parsed.data, where }
   const issue = parsed.error.issues[0]
-  throw issue === undefined ? badSetting(fileName, `${fileName} is not a valid configuration.`) : refuse(issue, where)
+  throw issue === undefined
+    ? badSetting(fileName, `${fileName} is not a valid configuration.`)
+    : errorFromIssue(issue, where)
 }
 
 /** The document, its plain value, and its first error. The error has a position and a reason, but never quotes the text. */
 export function parseYaml(text: string) {
   const lines = new LineCounter()
-  const tooLong = lengthFault(text)
+  const tooLong = lengthError(text)
   // The library's check for duplicate keys takes quadratic time, so `structureError` does it.
   const options = { lineCounter: lines, prettyErrors: false, merge: true, uniqueKeys: false }
   const document = parseDocument(tooLong === null ? text : '', options)
@@ -43,9 +45,9 @@ export function parseYaml(text: string) {
   if (tooLong !== null) return failed(located(text, tooLong))
   // The parser reports a line that begins with % only as a warning, which causes an error further down.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
-  const fault = broken === undefined ? structureFault(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
+  const fault = broken === undefined ? structureError(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
   // A list that is indented with non-breaking spaces is parsed as one string without an error.
-  const copied = fault === null && !/^\u00a0/m.test(text) ? null : copiedCharacter(text)
+  const copied = fault === null && !/^\u00a0/m.test(text) ? null : findPasteArtifact(text)
   if (copied !== null) return failed(copied)
   if (fault !== null) return failed(located(text, fault))
   try {
@@ -58,7 +60,7 @@ export function parseYaml(text: string) {
   }
 }
 
-function located(text: string, { offset, reason }: YamlFault) {
+function located(text: string, { offset, reason }: YamlError) {
   const before = text.slice(0, offset)
   return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
 }
@@ -66,7 +68,7 @@ function located(text: string, { offset, reason }: YamlFault) {
 /**
  * Finds characters that come from copying YAML out of a web page or chat. The parser reports them at the wrong line.
  */
-function copiedCharacter(text: string): { at: string; reason: string } | null {
+function findPasteArtifact(text: string): { at: string; reason: string } | null {
   const index = text.split('\n').findIndex((line) => /^```|^[^#'"]*[\u00a0\u200b]/.test(line))
   if (index === -1) return null
   const reason = text.split('\n')[index]?.startsWith('```')
@@ -76,7 +78,7 @@ function copiedCharacter(text: string): { at: string; reason: string } | null {
 }
 
 /** Converts a schema issue to an error with its location. The message does not quote values. */
-export function refuse(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
+export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
     const key = issue.keys[0] ?? ''
@@ -103,7 +105,7 @@ function reasonOf(issue: z.core.$ZodIssue): string {
         ? 'is missing'
         : issue.expected === 'string' && /received (number|boolean)$/.test(issue.message)
           ? 'must be a string. Put it in quotes'
-          : `must be ${article(issue.expected)}`
+          : `must be ${describeType(issue.expected)}`
   }
   if (issue.code === 'too_small') return 'must not be empty'
   if (issue.code === 'too_big') return `must be at most ${issue.maximum}`
@@ -112,7 +114,7 @@ function reasonOf(issue: z.core.$ZodIssue): string {
   return `is not valid: ${issue.message.replaceAll('. ', ': ')}`
 }
 
-function article(expected: string): string {
+function describeType(expected: string): string {
   const names: Readonly<Record<string, string>> = {
     array: 'a list',
     object: 'a mapping',
@@ -129,7 +131,7 @@ function sectionOf(path: Path): string {
   return String(path.findLast((part) => typeof part === 'string') ?? '')
 }
 
-function place(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {
+function formatLocation(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {
   const dotted = path.reduce<string>(
     (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
     '',

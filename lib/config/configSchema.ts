@@ -3,7 +3,7 @@ import { alertRuleInput, channelInput, keyRule, profile, quietHours } from '../c
 import { healthWords } from '../core/healthRule'
 import { access, accessKeys } from './accessSchema'
 import { clusterKeys, configCluster, retention } from './clusterSchema'
-import { list, may, quantity, text } from './schemaParts'
+import { list, optionalKey, quantity, text } from './schemaParts'
 
 /**
  * The schema of the configuration file. Unknown keys are errors. `docs/reference/configuration.md` is generated from
@@ -11,44 +11,51 @@ import { list, may, quantity, text } from './schemaParts'
  * default.
  */
 const alerts = z.strictObject({
-  interval: may(
+  interval: optionalKey(
     quantity,
     'Maximum time between rule evaluations. Rules are also evaluated when their data changes.',
     '5s',
   ),
-  rules: may(z.array(alertRuleInput).max(500), 'Rules in addition to the built-in ones. They are read-only in the UI.'),
+  rules: optionalKey(
+    z.array(alertRuleInput).max(500),
+    'Rules in addition to the built-in ones. They are read-only in the UI.',
+  ),
   /** Channels are validated later, after their secrets have been read from files and variables. */
-  channels: may(
+  channels: optionalKey(
     z.array(z.record(z.string(), z.unknown())).max(100),
     'Notification channels. They are read-only in the UI.',
   ),
-  allowPrivateTargets: may(z.boolean(), 'Allows channels to send to any private address.', 'false'),
-  allowTargets: may(
+  allowPrivateTargets: optionalKey(z.boolean(), 'Allows channels to send to any private address.', 'false'),
+  allowTargets: optionalKey(
     z
       .array(z.string().regex(/^[A-Za-z0-9*._:/-]{1,253}$/, 'a host, an address or a network such as 10.0.0.0/8'))
       .max(100),
     'Non-public hosts, IP addresses and networks that channels may send to.',
   ),
-  caFile: may(text, 'Additional CA certificate used to verify notification receivers.'),
-  externalUrl: may(z.url({ protocol: /^https?$/ }).max(500), 'Base URL for links in notifications.', '`externalUrl`'),
+  caFile: optionalKey(text, 'Additional CA certificate used to verify notification receivers.'),
+  externalUrl: optionalKey(
+    z.url({ protocol: /^https?$/ }).max(500),
+    'Base URL for links in notifications.',
+    '`externalUrl`',
+  ),
 })
 
 const healthCheck = z
   .strictObject({
-    field: may(
+    field: optionalKey(
       z
         .string()
         .regex(/^\.?[\w-]+(\[\*\])?(\.[\w-]+(\[\*\])?)*$/, 'a path such as status.state or status.tasks[*].state'),
       'A path in the object, such as `status.state` or `status.tasks[*].state`.',
     ),
-    condition: may(text, 'The type of a condition. Its status is compared.'),
-    in: may(
+    condition: optionalKey(text, 'The type of a condition. Its status is compared.'),
+    in: optionalKey(
       z.array(z.union([z.string(), z.number(), z.boolean()])).min(1),
       'Values that match. Case is ignored.',
       'any value of a field, or True',
     ),
     health: z.enum(healthWords).describe('The health if this check matches.'),
-    reason: may(
+    reason: optionalKey(
       z.string().regex(/^[\w./-]{1,80}$/, 'one word of up to 80 characters'),
       'The reason to show.',
       "the value, or the condition's reason",
@@ -66,40 +73,43 @@ const healthRule = z.strictObject({
       'the API group of a custom resource without a version, such as example.com',
     )
     .describe('An API group. `*.example.com` matches its subgroups.'),
-  kinds: may(
+  kinds: optionalKey(
     z.array(z.string().regex(/^[A-Z]\w*$/, 'a kind as objects write it, such as Widget')).min(1),
     'Kinds in that group.',
     'all',
   ),
-  checks: may(z.array(healthCheck).max(100), 'The first check that matches decides. Otherwise the conventions apply.'),
-  ignoreConditions: may(list, 'Condition types that do not affect health.'),
-  omitsZeroCounts: may(z.boolean(), 'Treats missing ready and available replica counts as zero.', 'false'),
+  checks: optionalKey(
+    z.array(healthCheck).max(100),
+    'The first check that matches decides. Otherwise the conventions apply.',
+  ),
+  ignoreConditions: optionalKey(list, 'Condition types that do not affect health.'),
+  omitsZeroCounts: optionalKey(z.boolean(), 'Treats missing ready and available replica counts as zero.', 'false'),
 })
 
 export const configFile = z.strictObject({
-  clusters: may(
+  clusters: optionalKey(
     z.array(configCluster),
     'Clusters to watch. Use `[]` for none.',
     'the cluster that the environment defines',
   ),
-  alerts: may(alerts, 'Alert rules and notification channels.'),
-  health: may(z.array(healthRule).max(500), 'Health rules for custom resources.'),
-  profiles: may(
+  alerts: optionalKey(alerts, 'Alert rules and notification channels.'),
+  health: optionalKey(z.array(healthRule).max(500), 'Health rules for custom resources.'),
+  profiles: optionalKey(
     z.array(profile).max(50),
     '[Application profiles](../guides/applications.md#writing-a-profile) in addition to the built-in ones.',
   ),
-  access: may(access, 'Authentication and authorization.'),
-  externalUrl: may(
+  access: optionalKey(access, 'Authentication and authorization.'),
+  externalUrl: optionalKey(
     list,
     'URLs at which users reach the web UI, for example through a proxy. The first is used in links. Its path must be the sub-path of the build.',
     '`host` and `port`',
   ),
-  trustedProxies: may(
+  trustedProxies: optionalKey(
     list,
     'IP addresses or networks of reverse proxies. `X-Forwarded-*` headers from other clients are ignored.',
     'none',
   ),
-  tls: may(
+  tls: optionalKey(
     z.strictObject({
       certFile: text.describe(
         'Server certificate, followed by its intermediate certificates. It is reloaded when it changes.',
@@ -108,20 +118,20 @@ export const configFile = z.strictObject({
     }),
     'Serves HTTPS instead of HTTP.',
   ),
-  secretKeyFile: may(
+  secretKeyFile: optionalKey(
     text,
     'File with the encryption keys for channel secrets, one per line. The first key encrypts, and all keys decrypt.',
     'a key generated in the data directory',
   ),
-  host: may(text, 'Address to listen on.', '127.0.0.1'),
-  port: may(z.number().int().min(0).max(65_535), 'Port to listen on.', '4380'),
-  databaseUrl: may(
+  host: optionalKey(text, 'Address to listen on.', '127.0.0.1'),
+  port: optionalKey(z.number().int().min(0).max(65_535), 'Port to listen on.', '4380'),
+  databaseUrl: optionalKey(
     text,
     'Database location: `file:PATH` for SQLite, or a `postgresql://` URL.',
     'depends on the [installation](../getting-started/installation.md)',
   ),
-  role: may(z.enum(['all', 'web', 'collector']), 'Which components this instance runs.', 'all'),
-  retention: may(retention, 'Retention policy for recorded changes. If set, it is read-only in the UI.'),
+  role: optionalKey(z.enum(['all', 'web', 'collector']), 'Which components this instance runs.', 'all'),
+  retention: optionalKey(retention, 'Retention policy for recorded changes. If set, it is read-only in the UI.'),
 })
 
 export type ConfigFile = z.infer<typeof configFile>

@@ -12,7 +12,7 @@ export function resolveDatabaseUrl(
   written: string,
   { cwd, dataDir }: { readonly cwd: string; readonly dataDir: string },
 ): { databaseUrl: string; dataDir: string } {
-  if (/^postgres(ql)?:/i.test(written)) return { databaseUrl: checkServer(subject, written), dataDir }
+  if (/^postgres(ql)?:/i.test(written)) return { databaseUrl: checkPostgresUrl(subject, written), dataDir }
   if (!written.startsWith('file:')) {
     throw badSetting(subject, `${subject} must start with file: or postgresql:// and name a database.`)
   }
@@ -25,10 +25,10 @@ export function resolveDatabaseUrl(
 }
 
 /** A PostgreSQL URL can list several hosts, which `URL` cannot parse. */
-const server = /^(?<scheme>postgres(?:ql)?:\/\/)(?:[^/@]*@)?(?<hosts>[^/?#@]*)\/(?<name>[^/?#]+)(?:\?.*)?$/i
+const postgresUrlPattern = /^(?<scheme>postgres(?:ql)?:\/\/)(?:[^/@]*@)?(?<hosts>[^/?#@]*)\/(?<name>[^/?#]+)(?:\?.*)?$/i
 
-function checkServer(subject: string, written: string): string {
-  if (server.test(written)) return written
+function checkPostgresUrl(subject: string, written: string): string {
+  if (postgresUrlPattern.test(written)) return written
   throw badSetting(
     subject,
     `${subject} must have the form postgresql://USER:PASSWORD@HOST/DATABASE. In the password, write @ as %40 and / as %2F.`,
@@ -36,9 +36,9 @@ function checkServer(subject: string, written: string): string {
 }
 
 /** Returns the database location without credentials or parameters. */
-export function shownDatabase(databaseUrl: string): string {
+export function displayDatabaseUrl(databaseUrl: string): string {
   if (databaseUrl.startsWith('file:')) return databaseUrl.slice('file:'.length)
-  const { scheme = '', hosts = '', name = '' } = server.exec(databaseUrl)?.groups ?? {}
+  const { scheme = '', hosts = '', name = '' } = postgresUrlPattern.exec(databaseUrl)?.groups ?? {}
   return `${scheme}${hosts}/${name}`
 }
 

@@ -1,7 +1,7 @@
 import { posix, win32 } from 'node:path'
 import type { Environment } from './environment'
 
-export interface Place {
+export interface HostEnvironment {
   readonly cwd: string
   readonly env: Environment
   readonly platform: NodeJS.Platform
@@ -15,7 +15,7 @@ export interface Place {
  * directory and may not be able to write to its own. It uses the user's application data directory, unless `./data`
  * already has a database.
  */
-export function defaultDatabasePath({ cwd, env, platform, home, isCheckout, exists }: Place): string {
+export function defaultDatabasePath({ cwd, env, platform, home, isCheckout, exists }: HostEnvironment): string {
   const { join, isAbsolute } = platform === 'win32' ? win32 : posix
   const inWorkingFolder = join(cwd, 'data', 'etcdscope.db')
   if (isCheckout || exists(inWorkingFolder)) return inWorkingFolder

@@ -16,11 +16,11 @@ export async function withDiscoveredEndpoints<S extends Pick<Settings, 'clusters
   settings: S,
   resolveSrv: ResolveSrv,
 ): Promise<S> {
-  const clusters = await Promise.all(settings.clusters.map((cluster) => discovered(cluster, resolveSrv)))
+  const clusters = await Promise.all(settings.clusters.map((cluster) => discoverCluster(cluster, resolveSrv)))
   return { ...settings, clusters }
 }
 
-async function discovered(cluster: ClusterSettings, resolveSrv: ResolveSrv): Promise<ClusterSettings> {
+async function discoverCluster(cluster: ClusterSettings, resolveSrv: ResolveSrv): Promise<ClusterSettings> {
   const { discovery } = cluster
   if (discovery === undefined || discovery === null) return cluster
   const suffix = discovery.name === null ? '' : `-${discovery.name}`

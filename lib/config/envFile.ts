@@ -53,10 +53,10 @@ export function parseEnvText(text: string): [name: string, value: string][] {
     }
     // A quoted value, such as a certificate, can span several lines.
     let value = rest.slice(1)
-    let end = endOf(value, quote)
+    let end = closingQuoteIndex(value, quote)
     while (end === -1 && index + 1 < lines.length) {
       value += `\n${lines[++index] ?? ''}`
-      end = endOf(value, quote)
+      end = closingQuoteIndex(value, quote)
     }
     if (end === -1) throw badSetting(at, `${at} has a quote that is not closed.`)
     if (!/^\s*(#.*)?$/.test(value.slice(end + 1)))
@@ -68,7 +68,7 @@ export function parseEnvText(text: string): [name: string, value: string][] {
 }
 
 /** Returns the index of the closing quote, or -1. In double quotes, a backslash escapes the next character. */
-function endOf(value: string, quote: string): number {
+function closingQuoteIndex(value: string, quote: string): number {
   for (let at = 0; at < value.length; at++) {
     if (value[at] === '\\' && quote === '"') at++
     else if (value[at] === quote) return at

@@ -1,6 +1,6 @@
 import { readDuration } from '../core/quantity'
 import { badSetting } from './badSetting'
-import { answerTimeoutBoundsMs, clusterDefaults, etcdctlDefaultEndpoint } from './clusterDefaults'
+import { clusterDefaults, etcdctlDefaultEndpoint, timeoutSettingBoundsMs } from './clusterDefaults'
 import { normaliseEndpoints } from './endpoints'
 import { type Environment, readFlag, readText } from './environment'
 import type { NamedFile } from './namedFile'
@@ -8,7 +8,7 @@ import type { ClusterSettings, DiscoverySettings } from './settings'
 import { readTls } from './tlsFiles'
 
 /** Setting any of these defines a cluster: the one that etcdctl would connect to in the same shell. */
-const namesThatMeanACluster = [
+const clusterVariables = [
   'ETCDCTL_ENDPOINTS',
   'ETCDCTL_DISCOVERY_SRV',
   'ETCDCTL_CACERT',
@@ -20,7 +20,7 @@ const namesThatMeanACluster = [
 
 /** Returns the cluster that the `ETCDCTL_*` variables define, or null if none of them is set. */
 export function etcdctlCluster(env: Environment, name: string, cwd: string): ClusterSettings | null {
-  if (namesThatMeanACluster.every((variable) => readText(env, variable) === null)) return null
+  if (clusterVariables.every((variable) => readText(env, variable) === null)) return null
   const skipVerify = readFlag(env, 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY')
   const ca = namedFile(env, 'ETCDCTL_CACERT', 'ETCDCTL_CA_FILE')
   const cert = namedFile(env, 'ETCDCTL_CERT', 'ETCDCTL_CERT_FILE')
@@ -49,7 +49,7 @@ export function etcdctlCluster(env: Environment, name: string, cwd: string): Clu
     statusIntervalMs: clusterDefaults.statusIntervalMs,
     metricsIntervalMs: clusterDefaults.metricsIntervalMs,
     hashIntervalMs: clusterDefaults.hashIntervalMs,
-    answerTimeoutMs: commandTimeoutMs(env),
+    responseTimeoutMs: commandTimeoutMs(env),
     kubernetesPrefixes: clusterDefaults.kubernetesPrefixes,
     demo: false,
   }
@@ -63,7 +63,7 @@ function commandTimeoutMs(env: Environment): number | undefined {
   const read = readDuration(written)
   if ('fault' in read) throw badSetting(variable, `${variable} ${read.fault}.`)
   // Users also set it for long-running commands, so a value out of bounds is clamped instead of rejected.
-  return Math.round(Math.min(answerTimeoutBoundsMs.max, Math.max(answerTimeoutBoundsMs.min, read.value)))
+  return Math.round(Math.min(timeoutSettingBoundsMs.max, Math.max(timeoutSettingBoundsMs.min, read.value)))
 }
 
 /** As in etcdctl, the discovery domain takes precedence over ETCDCTL_ENDPOINTS. */

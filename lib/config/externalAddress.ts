@@ -19,9 +19,9 @@ export function externalAddress(env: Environment, config: ReadConfig | null): Ex
   const urls = entries(env, urlVariable, config, 'externalUrl')
   const proxies = entries(env, proxiesVariable, config, 'trustedProxies')
   return {
-    externalUrls: urls.map(([typed, subject]) => urlOf(typed, subject)),
-    trustedProxies: proxies.map(([typed, subject]) => {
-      if (isProxyName(typed)) return typed
+    externalUrls: urls.map(([input, subject]) => urlOf(input, subject)),
+    trustedProxies: proxies.map(([input, subject]) => {
+      if (isProxyName(input)) return input
       throw badSetting(subject, `${subject} must contain IP addresses or networks, such as 10.0.0.7 or 10.0.0.0/8.`)
     }),
   }
@@ -35,16 +35,16 @@ function entries(
   name: 'externalUrl' | 'trustedProxies',
 ): [typed: string, subject: string][] {
   const text = readText(env, variable)
-  const split = (typed: string) => typed.split(/[\s,;]+/).filter((entry) => entry !== '')
-  if (text !== null) return split(text).map((typed) => [typed, variable])
+  const split = (input: string) => input.split(/[\s,;]+/).filter((entry) => entry !== '')
+  if (text !== null) return split(text).map((input) => [input, variable])
   const written = config?.content[name] ?? []
-  return written.flatMap((typed, index) =>
-    split(typed).map((one): [string, string] => [one, config?.where([name, index]) ?? name]),
+  return written.flatMap((input, index) =>
+    split(input).map((one): [string, string] => [one, config?.where([name, index]) ?? name]),
   )
 }
 
-function urlOf(typed: string, subject: string): string {
-  const written = /^https?:\/\//i.test(typed) ? typed : `https://${typed}`
+function urlOf(input: string, subject: string): string {
+  const written = /^https?:\/\//i.test(input) ? input : `https://${input}`
   const url = URL.canParse(written) ? new URL(written) : null
   if (url === null || url.hostname === '' || url.username !== '' || url.search !== '' || url.hash !== '') {
     throw badSetting(subject, `${subject} must be a URL such as https://etcdscope.example.`)

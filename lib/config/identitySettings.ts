@@ -10,7 +10,7 @@ import type { AccessSettings, OidcSettings } from './settings'
 
 /** The settings for single sign-on and for authenticating proxies. */
 
-interface Surroundings {
+interface ConfigContext {
   readonly env: Environment
   /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
@@ -19,13 +19,13 @@ interface Surroundings {
 
 export function identitySettings(
   config: ReadConfig | null,
-  around: Surroundings,
+  context: ConfigContext,
 ): Pick<AccessSettings, 'oidc' | 'proxyIdentity' | 'groups'> {
-  const oidc = oidcOf(config, around)
+  const oidc = oidcOf(config, context)
   const proxy = config?.content.access?.proxyIdentity
-  const groups = groupGrants(config, around.env)
+  const groups = groupGrants(config, context.env)
   const proxyAt = config?.where(['access', 'proxyIdentity']) ?? ''
-  if (proxy !== undefined && around.trustedProxies.length === 0) {
+  if (proxy !== undefined && context.trustedProxies.length === 0) {
     throw badSetting(
       proxyAt,
       `${proxyAt} requires trustedProxies. Otherwise, any client could forge the identity header.`,
@@ -56,12 +56,12 @@ const defaultScopes = 'openid profile email'
 /** Without `openid`, the provider returns no ID token. */
 const scopesOf = (text: string) => [...new Set(['openid', ...text.split(/[\s,]+/).filter((scope) => scope !== '')])]
 
-function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: OidcSettings; at: string } | null {
+function oidcOf(config: ReadConfig | null, context: ConfigContext): { settings: OidcSettings; at: string } | null {
   const written = config?.content.access?.oidc
-  const issuer = readText(around.env, 'ETCDSCOPE_OIDC_ISSUER') ?? written?.issuer
+  const issuer = readText(context.env, 'ETCDSCOPE_OIDC_ISSUER') ?? written?.issuer
   if (issuer === undefined) return null
   const at = written === undefined ? 'ETCDSCOPE_OIDC_ISSUER' : (config?.where(['access', 'oidc', 'issuer']) ?? '')
-  const clientId = readText(around.env, 'ETCDSCOPE_OIDC_CLIENT_ID') ?? written?.clientId
+  const clientId = readText(context.env, 'ETCDSCOPE_OIDC_CLIENT_ID') ?? written?.clientId
   if (clientId === undefined) throw badSetting(at, `${at} requires ETCDSCOPE_OIDC_CLIENT_ID.`)
   if (!URL.canParse(issuer)) throw badSetting(at, `${at} must be a URL such as https://login.example.`)
   const url = new URL(issuer)
@@ -72,16 +72,16 @@ function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: Oi
     name: written?.name ?? url.hostname,
     issuer,
     clientId,
-    clientSecret: readText(around.env, 'ETCDSCOPE_OIDC_CLIENT_SECRET') ?? secretOf(config, around),
+    clientSecret: readText(context.env, 'ETCDSCOPE_OIDC_CLIENT_SECRET') ?? secretOf(config, context),
     clientAuthMethod:
-      readChoice(around.env, 'ETCDSCOPE_OIDC_CLIENT_AUTH_METHOD', clientAuthMethods) ?? written?.clientAuthMethod,
-    scopes: scopesOf(readText(around.env, 'ETCDSCOPE_OIDC_SCOPES') ?? written?.scopes?.join(' ') ?? defaultScopes),
-    groupsClaim: readText(around.env, 'ETCDSCOPE_OIDC_GROUPS_CLAIM') ?? written?.groupsClaim ?? 'groups',
+      readChoice(context.env, 'ETCDSCOPE_OIDC_CLIENT_AUTH_METHOD', clientAuthMethods) ?? written?.clientAuthMethod,
+    scopes: scopesOf(readText(context.env, 'ETCDSCOPE_OIDC_SCOPES') ?? written?.scopes?.join(' ') ?? defaultScopes),
+    groupsClaim: readText(context.env, 'ETCDSCOPE_OIDC_GROUPS_CLAIM') ?? written?.groupsClaim ?? 'groups',
   }
   return { settings, at }
 }
 
-function secretOf(config: ReadConfig | null, { env, folder }: Surroundings): string | null {
+function secretOf(config: ReadConfig | null, { env, folder }: ConfigContext): string | null {
   const { clientSecret, clientSecretFile, clientSecretEnv } = config?.content.access?.oidc ?? {}
   const where = (name: string) => config?.where(['access', 'oidc', name]) ?? name
   if ([clientSecret, clientSecretFile, clientSecretEnv].filter((source) => source !== undefined).length > 1) {

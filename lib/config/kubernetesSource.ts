@@ -8,7 +8,7 @@ import { nearestName } from './nearestName'
 import type { KubernetesSettings } from './settings'
 
 /** The unvalidated API server settings of a cluster. `subject` returns a setting's name or location for errors. */
-export interface WrittenKubernetes {
+export interface KubernetesInput {
   readonly kubeconfig: string | null
   readonly context: string | null
   readonly inCluster: boolean
@@ -33,8 +33,8 @@ const accountFolder = '/var/run/secrets/kubernetes.io/serviceaccount'
  * directory or in KUBECONFIG could belong to any cluster.
  */
 export function kubernetesSource(
-  written: WrittenKubernetes,
-  around: { readonly env: Environment; readonly folder: string; readonly runsElsewhere?: boolean },
+  written: KubernetesInput,
+  configContext: { readonly env: Environment; readonly folder: string; readonly runsElsewhere?: boolean },
 ): KubernetesSettings {
   const { kubeconfig, inCluster, subject } = written
   if (kubeconfig !== null && inCluster) {
@@ -44,7 +44,7 @@ export function kubernetesSource(
     )
   }
   if (kubeconfig !== null)
-    return { kubeconfig: checkedFile(written, kubeconfig, around.folder), context: written.context }
+    return { kubeconfig: checkKubeconfig(written, kubeconfig, configContext.folder), context: written.context }
   if (written.context !== null) {
     throw badSetting(subject('context'), `${subject('context')} needs ${subject('kubeconfig')}.`)
   }
@@ -54,7 +54,7 @@ export function kubernetesSource(
       `${subject('kubeconfig')} is missing, and ${subject('inCluster')} is not set.`,
     )
   }
-  if (!around.runsElsewhere) checkAccount(subject('inCluster'), around.env)
+  if (!configContext.runsElsewhere) checkAccount(subject('inCluster'), configContext.env)
   return { kubeconfig: null, context: null }
 }
 
@@ -70,7 +70,7 @@ function checkAccount(at: string, env: Environment): void {
 }
 
 /** Checks that the selected context refers to a valid server, and returns the absolute path of the kubeconfig. */
-function checkedFile(written: WrittenKubernetes, path: string, folder: string): string {
+function checkKubeconfig(written: KubernetesInput, path: string, folder: string): string {
   const { subject } = written
   const at = subject('kubeconfig')
   const text = readTextFile({ subject: at, path }, folder)
@@ -80,15 +80,15 @@ function checkedFile(written: WrittenKubernetes, path: string, folder: string): 
   }
   const parsed = kubeconfigFile.safeParse(value)
   if (!parsed.success) {
-    const place = parsed.error.issues[0]?.path.join('.') ?? ''
+    const issuePath = parsed.error.issues[0]?.path.join('.') ?? ''
     throw badSetting(
       at,
-      `${at} points to ${path}, which is not a valid kubeconfig${place === '' ? '' : ` (at ${place})`}.`,
+      `${at} points to ${path}, which is not a valid kubeconfig${issuePath === '' ? '' : ` (at ${issuePath})`}.`,
     )
   }
   const { clusters, contexts, users } = parsed.data
   const wanted = written.context ?? parsed.data['current-context']
-  const asked = written.context === null ? at : subject('context')
+  const contextSubject = written.context === null ? at : subject('context')
   if (wanted === '')
     throw badSetting(at, `${at} points to ${path}, which has no current-context. Set ${subject('context')}.`)
   const chosen = contexts.find(({ name }) => name === wanted)
@@ -96,7 +96,10 @@ function checkedFile(written: WrittenKubernetes, path: string, folder: string): 
     const names = contexts.map(({ name }) => name)
     const nearest = nearestName(wanted, names)
     const advice = nearest === null ? '' : `. Did you mean ${nearest}?`
-    throw badSetting(asked, `${asked} selects the context ${wanted}, which is not defined in ${path}${advice || '.'}`)
+    throw badSetting(
+      contextSubject,
+      `${contextSubject} selects the context ${wanted}, which is not defined in ${path}${advice || '.'}`,
+    )
   }
   const found = clusters.find(({ name }) => name === chosen.context.cluster)
   const { user = '' } = chosen.context

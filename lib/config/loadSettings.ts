@@ -66,9 +66,9 @@ export function loadSettings(
     external.externalUrls[0] ??
     `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
   // If remote access is enabled, the URL in notification links must be accepted as an external URL too.
-  const linked = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
+  const alertLinkUrl = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
   // A proxy on this machine makes even a loopback address reachable from other machines.
-  const isReachedFromElsewhere =
+  const isRemotelyReachable =
     !isLoopback(host) ||
     external.trustedProxies.length > 0 ||
     external.externalUrls.some((url) => !isLoopback(new URL(url).hostname))
@@ -80,7 +80,7 @@ export function loadSettings(
       env,
       folder: configFolder,
       trustedProxies: external.trustedProxies,
-      isReachedFromElsewhere,
+      isRemotelyReachable,
       insecure,
     }),
     host,
@@ -88,7 +88,7 @@ export function loadSettings(
     portGiven: portText !== null || content?.port !== undefined,
     insecure,
     tls,
-    externalUrls: [...external.externalUrls, ...(linked === null ? [] : [linked])],
+    externalUrls: [...external.externalUrls, ...(alertLinkUrl === null ? [] : [alertLinkUrl])],
     trustedProxies: external.trustedProxies,
     secretKeys: secretKeys(config, { env, cwd, folder: configFolder }),
     fingerprintKey: fingerprintKey(env, cwd),
@@ -100,7 +100,7 @@ export function loadSettings(
 function findClusters(
   env: Environment,
   config: ReadConfig | null,
-  { cwd, ...around }: { cwd: string; folder: string; runsElsewhere: boolean },
+  { cwd, ...context }: { cwd: string; folder: string; runsElsewhere: boolean },
 ): readonly ClusterSettings[] {
   if (config === null) return environmentClusters(env, cwd)
   const listed = config.content.clusters
@@ -119,7 +119,7 @@ function findClusters(
       'The scope variables, such as ETCDSCOPE_EXCLUDE, do not apply to clusters in ETCDSCOPE_CONFIG. Set scope in the file instead.',
     )
   }
-  const clusters = isInFile ? configClusters(config, { env, ...around }) : environmentClusters(env, cwd)
+  const clusters = isInFile ? configClusters(config, { env, ...context }) : environmentClusters(env, cwd)
   // A file that is truncated before `clusters` must not remove all clusters.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])

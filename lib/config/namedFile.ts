@@ -18,8 +18,8 @@ export interface NamedFile {
  * Resolves a path against `folder`. It handles quotes, a leading `~` or `$HOME`, and `file://` URLs, because no shell
  * expands the values in configuration files, `.env` files or containers.
  */
-export function localPath(typed: string, folder: string, home = homedir()): string {
-  const path = unquoted(typed).replace(/^(?:~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[\\/])/i, () => home)
+export function localPath(input: string, folder: string, home = homedir()): string {
+  const path = unquoted(input).replace(/^(?:~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[\\/])/i, () => home)
   if (!/^file:\/\//i.test(path)) return resolve(folder, path)
   const rest = path.slice('file://'.length)
   // In `file://certs/ca.crt`, the host is meant as a directory.
@@ -70,8 +70,8 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
   try {
     return contentsOf(localPath(file.path, folder))
   } catch (error) {
-    const named = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
-    const what = named ? `${file.path}, which cannot be read` : 'a file that cannot be read'
+    const isSafeToQuote = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
+    const what = isSafeToQuote ? `${file.path}, which cannot be read` : 'a file that cannot be read'
     throw badSetting(file.subject, `${file.subject} points to ${what}: ${reasonOf(error)}.`)
   }
 }

@@ -30,14 +30,14 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
       ...resources.map((typed, i) => ({ typed, ...resourceOf(typed, at('resources', i)), path: null })),
       ...paths.map(({ resource, keyPrefix, path }, i) => {
         if ((resource === undefined) === (keyPrefix === undefined)) {
-          const place = at('paths', i)
-          throw badSetting(place, `${place} needs exactly one of resource and keyPrefix.`)
+          const location = at('paths', i)
+          throw badSetting(location, `${location} needs exactly one of resource and keyPrefix.`)
         }
         const keys =
           resource === undefined
             ? prefixOf(keyPrefix ?? '', at('paths', i, 'keyPrefix'))
             : resourceOf(resource, at('paths', i, 'resource'))
-        const steps = understood(parseJsonPath(path), at('paths', i, 'path'), pathExample)
+        const steps = requireParsed(parseJsonPath(path), at('paths', i, 'path'), pathExample)
         return { typed: `${resource ?? keyPrefix}: ${path}`, ...keys, path: steps }
       }),
     ],
@@ -63,18 +63,18 @@ export function combinedRedaction(clusters: readonly ClusterRedaction[]): Cluste
 
 type Keys = Pick<RedactionRule, 'resource' | 'keyPrefix'>
 
-function prefixOf(typed: string, place: string): Keys {
-  return { resource: null, keyPrefix: understood(parseKeyPrefix(typed), place, prefixExample) }
+function prefixOf(typed: string, location: string): Keys {
+  return { resource: null, keyPrefix: requireParsed(parseKeyPrefix(typed), location, prefixExample) }
 }
 
 /** Input that begins with a slash and is not an API path, such as `/registry/example.io/tokens`, is a key prefix. */
-function resourceOf(typed: string, place: string): Keys {
+function resourceOf(typed: string, location: string): Keys {
   const resource = parseResource(typed)
-  if (resource === null && /^['"\s]*\//.test(typed)) return prefixOf(typed, place)
-  return { resource: understood(resource, place, resourceExample), keyPrefix: null }
+  if (resource === null && /^['"\s]*\//.test(typed)) return prefixOf(typed, location)
+  return { resource: requireParsed(resource, location, resourceExample), keyPrefix: null }
 }
 
-function understood<T>(meant: T | null, place: string, example: string): T {
-  if (meant === null) throw badSetting(place, `${place} is ${example}.`)
-  return meant
+function requireParsed<T>(parsed: T | null, location: string, example: string): T {
+  if (parsed === null) throw badSetting(location, `${location} is ${example}.`)
+  return parsed
 }

@@ -7,6 +7,10 @@ export const list = z.preprocess((written) => (typeof written === 'string' ? [wr
 export const quantity = z.preprocess((written) => (typeof written === 'number' ? String(written) : written), text)
 
 /** An optional key with its description and default for the generated reference. */
-export function may<T extends z.ZodType>(schema: T, description: string, absent?: string): z.ZodOptional<T> {
-  return schema.optional().meta({ description, ...(absent === undefined ? {} : { default: absent }) })
+export function optionalKey<T extends z.ZodType>(
+  schema: T,
+  description: string,
+  defaultText?: string,
+): z.ZodOptional<T> {
+  return schema.optional().meta({ description, ...(defaultText === undefined ? {} : { default: defaultText }) })
 }

@@ -13,9 +13,9 @@ const fingerprintVariable = 'ETCDSCOPE_FINGERPRINT_KEY'
  */
 export function secretKeys(
   config: ReadConfig | null,
-  around: { env: Environment; cwd: string; folder: string },
+  context: { env: Environment; cwd: string; folder: string },
 ): readonly Uint8Array[] {
-  const { env, cwd, folder } = around
+  const { env, cwd, folder } = context
   const given = keysIn(env, keyVariable, cwd)
   if (given !== null) return given
   const written = config?.content.secretKeyFile

@@ -70,7 +70,7 @@ export interface ClusterSettings {
   readonly hashIntervalMs: number
   readonly commitIntervalMs?: number
   /** How long a member may take to respond. By default, it is derived from recent latency. */
-  readonly answerTimeoutMs?: number | undefined
+  readonly responseTimeoutMs?: number | undefined
   /** The key prefixes under which Kubernetes stores objects, such as `/registry`. Secrets under them are redacted. */
   readonly kubernetesPrefixes: readonly string[]
   /** If absent, the entire cluster is recorded. */

@@ -61,19 +61,19 @@ export function readCertificate(file: NamedFile, folder: string): { pem: Buffer;
   const bytes = readNamedFile(file, folder)
   const text = pemTextOf(bytes)
   if (text !== null && !/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/.test(text)) {
-    if (text.includes('PRIVATE KEY-----')) throw wrong(file, 'contains a private key instead of a certificate')
+    if (text.includes('PRIVATE KEY-----')) throw invalidFile(file, 'contains a private key instead of a certificate')
     if (text.includes('CERTIFICATE REQUEST-----'))
-      throw wrong(file, 'contains a certificate signing request instead of a certificate')
+      throw invalidFile(file, 'contains a certificate signing request instead of a certificate')
   }
   // Only the first certificate of a bundle is parsed below.
   if (text?.includes('-----END') && text.match(/-----BEGIN /g)?.length !== text.match(/-----END [^-]+-----/g)?.length) {
-    throw wrong(file, 'is truncated in the middle of a PEM block')
+    throw invalidFile(file, 'is truncated in the middle of a PEM block')
   }
   try {
     const certificate = new X509Certificate(text ?? bytes)
     return { pem: Buffer.from(text ?? certificate.toString()), certificate }
   } catch {
-    throw wrong(file, isPkcs12(bytes) ? pkcs12 : 'does not contain a PEM certificate')
+    throw invalidFile(file, isPkcs12(bytes) ? pkcs12 : 'does not contain a PEM certificate')
   }
 }
 
@@ -81,17 +81,17 @@ function readPrivateKey(file: NamedFile, folder: string): { pem: Buffer; private
   const bytes = readNamedFile(file, folder)
   const text = pemTextOf(bytes)
   if (text !== null && !text.includes('PRIVATE KEY-----') && text.includes('CERTIFICATE-----')) {
-    throw wrong(file, 'contains a certificate instead of a private key')
+    throw invalidFile(file, 'contains a certificate instead of a private key')
   }
   if (text !== null && /BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text)) {
-    throw wrong(file, 'is protected by a passphrase. Remove the passphrase with openssl pkey')
+    throw invalidFile(file, 'is protected by a passphrase. Remove the passphrase with openssl pkey')
   }
-  if (text === null && isPkcs12(bytes)) throw wrong(file, pkcs12)
-  const forms: readonly (() => KeyObject)[] =
+  if (text === null && isPkcs12(bytes)) throw invalidFile(file, pkcs12)
+  const parsers: readonly (() => KeyObject)[] =
     text !== null
       ? [() => createPrivateKey(text)]
       : (['pkcs8', 'sec1', 'pkcs1'] as const).map((type) => () => createPrivateKey({ key: bytes, format: 'der', type }))
-  for (const read of forms) {
+  for (const read of parsers) {
     try {
       const privateKey = read()
       return { pem: Buffer.from(text ?? privateKey.export({ type: 'pkcs8', format: 'pem' })), privateKey }
@@ -99,7 +99,7 @@ function readPrivateKey(file: NamedFile, folder: string): { pem: Buffer; private
       // Try the next format. If none works, the error is thrown below.
     }
   }
-  throw wrong(file, 'does not contain a readable PEM private key')
+  throw invalidFile(file, 'does not contain a readable PEM private key')
 }
 
 /** Returns the PEM text of a file, or null. It also accepts base64-encoded PEM, as found in Secrets and kubeconfigs. */
@@ -117,6 +117,6 @@ function isPkcs12(bytes: Buffer): boolean {
   return bytes[0] === 0x30 && bytes.subarray(2, 8).includes(Buffer.from([2, 1, 3, 0x30]))
 }
 
-function wrong(file: NamedFile, what: string) {
+function invalidFile(file: NamedFile, what: string) {
   return badSetting(file.subject, `${file.subject} points to ${file.path}, which ${what}.`)
 }

@@ -12,13 +12,13 @@ const maxValues = 1_000_000
 
 const count = (limit: number) => limit.toLocaleString('en-US')
 
-export interface YamlFault {
+export interface YamlError {
   readonly offset: number
   readonly reason: string
 }
 
 /** Runs before the parser, and needs almost no memory. */
-export function lengthFault(text: string): YamlFault | null {
+export function lengthError(text: string): YamlError | null {
   let [tokens, offset] = [0, 0]
   for (const token of new Lexer().lex(text)) {
     // The lexer marks scalars and documents with control characters that are not in the text.
@@ -37,19 +37,19 @@ interface Extent {
 }
 
 /** Finds what would crash the conversion to plain values or make it slow. It takes linear time. */
-export function structureFault(document: Document): YamlFault | null {
+export function structureError(document: Document): YamlError | null {
   const anchors = new Map<string, Node>()
   const extents = new Map<Node, Extent>()
   let aliases = 0
-  let fault: YamlFault | null = null
+  let error: YamlError | null = null
 
   function reject(node: Node, reason: string): Extent {
-    fault ??= { offset: node.range?.[0] ?? 0, reason }
+    error ??= { offset: node.range?.[0] ?? 0, reason }
     return { values: 0, depth: 0 }
   }
 
   function measure(node: unknown, level: number): Extent {
-    if (!isNode(node) || fault !== null) return { values: 1, depth: 0 }
+    if (!isNode(node) || error !== null) return { values: 1, depth: 0 }
     if (level > maxDepth) return reject(node, tooDeep)
     if (isAlias(node)) {
       const target = anchors.get(node.source)
@@ -78,5 +78,5 @@ export function structureFault(document: Document): YamlFault | null {
   }
 
   measure(document.contents, 0)
-  return fault
+  return error
 }

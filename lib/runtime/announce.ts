@@ -1,4 +1,4 @@
-import { shownDatabase } from '../config/databaseUrl'
+import { displayDatabaseUrl } from '../config/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 
 /** The startup line for a watched cluster. Endpoints never contain credentials, so they are safe to print. */
@@ -17,7 +17,7 @@ function apiserverWords({ kubernetes }: ClusterSettings): readonly string[] {
 }
 
 export function dataLine(settings: Settings): string {
-  return `  data      ${shownDatabase(settings.databaseUrl)}`
+  return `  data      ${displayDatabaseUrl(settings.databaseUrl)}`
 }
 
 type Listener = Pick<Settings, 'host' | 'port' | 'tls'>

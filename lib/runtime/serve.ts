@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { createAccess } from '../access/access'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
-import { shownDatabase } from '../config/databaseUrl'
+import { displayDatabaseUrl } from '../config/databaseUrl'
 import { demoCluster, demoClusterName } from '../config/demoCluster'
 import type { ClusterSettings, Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
@@ -196,7 +196,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const [fingerprintKey, keys] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
   const databaseUrl = settings.databaseUrl.startsWith('file:')
     ? settings.databaseUrl
-    : shownDatabase(settings.databaseUrl)
+    : displayDatabaseUrl(settings.databaseUrl)
   // Queries cache by reader, so a new reader also drops results from before a new redaction rule.
   const reloadable = ({ clusters, alerts }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),

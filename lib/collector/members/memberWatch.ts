@@ -125,7 +125,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   let quickestReadMs = Number.POSITIVE_INFINITY
 
   async function pollLoop(): Promise<void> {
-    const responseTimeoutMs = settings.answerTimeoutMs ?? null
+    const responseTimeoutMs = settings.responseTimeoutMs ?? null
     poller = new StatusPoller({
       leaderConnection,
       routes,
@@ -197,7 +197,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   function expired(result: PollResult): PollResult {
-    return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs, settings.answerTimeoutMs ?? 0))
+    return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs, settings.responseTimeoutMs ?? 0))
   }
 
   /** A poll can wait for several seconds, so evidence also expires between polls. */

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { defaultDatabasePath } from '@/lib/config/defaultDatabase'
 
-type Place = Parameters<typeof defaultDatabasePath>[0]
+type HostEnvironment = Parameters<typeof defaultDatabasePath>[0]
 
-const linux: Place = {
+const linux: HostEnvironment = {
   cwd: '/srv/here',
   env: {},
   platform: 'linux',
@@ -11,9 +11,9 @@ const linux: Place = {
   isCheckout: false,
   exists: () => false,
 }
-const windows: Place = { ...linux, cwd: 'D:\\here', platform: 'win32', home: 'C:\\Users\\ada' }
+const windows: HostEnvironment = { ...linux, cwd: 'D:\\here', platform: 'win32', home: 'C:\\Users\\ada' }
 
-it.each<[string, Place, string]>([
+it.each<[string, HostEnvironment, string]>([
   ['a checkout', { ...linux, isCheckout: true }, '/srv/here/data/etcdscope.db'],
   [
     'an existing database in the working directory',
@@ -34,6 +34,6 @@ it.each<[string, Place, string]>([
   ],
   ['Windows', { ...windows, env: { LOCALAPPDATA: 'E:\\Local' } }, 'E:\\Local\\etcdscope\\etcdscope.db'],
   ['Windows without LOCALAPPDATA', windows, 'C:\\Users\\ada\\AppData\\Local\\etcdscope\\etcdscope.db'],
-])('chooses a writable default database path: %s', (_name, place, path) => {
-  expect(defaultDatabasePath(place)).toBe(path)
+])('chooses a writable default database path: %s', (_name, host, path) => {
+  expect(defaultDatabasePath(host)).toBe(path)
 })

@@ -28,8 +28,8 @@ describe('parseEnvText', () => {
     ['A=1\nhunter2', '.env line 2 is not NAME=value.'],
     ['A="hunter2\nB=1', '.env line 1 has a quote that is not closed.'],
     ['A="b" hunter2', '.env line 1 has unexpected text after the closing quote.'],
-  ])('rejects %j with its line number', (text, sentence) => {
-    expect(() => parseEnvText(text)).toThrow(sentence)
+  ])('rejects %j with its line number', (text, message) => {
+    expect(() => parseEnvText(text)).toThrow(message)
   })
 })
 

@@ -35,7 +35,7 @@ function loadYaml(yaml: string, env: Record<string, string> = {}) {
   return load({ ETCDSCOPE_CONFIG: 'scope.yaml', ...env })
 }
 
-function refusal(run: () => unknown): ScopeError {
+function captureError(run: () => unknown): ScopeError {
   try {
     run()
   } catch (error) {
@@ -170,7 +170,7 @@ describe('files in settings', () => {
     )
     expect(() => withTls('one.crt', 'one.crt', 'locked.key')).toThrow(/protected by a passphrase/)
     const pasted = readFileSync(join(cwd, 'one.key'), 'utf8')
-    expect(refusal(() => withTls('one.crt', 'one.crt', pasted)).message).toBe(
+    expect(captureError(() => withTls('one.crt', 'one.crt', pasted)).message).toBe(
       'ETCDCTL_KEY must be a file path, not the file contents. Save the contents to a file and use its path.',
     )
   })
@@ -191,7 +191,7 @@ describe('files in settings', () => {
     const settings = load({ ETCDSCOPE_CONFIG: '"typed.yaml"' })
     expect(settings.clusters[0]).toMatchObject({ endpoints: ['http://a:2379'], auth: { password: 'Grüße 7' } })
     write('typed.yaml', Buffer.from(yaml, 'latin1'))
-    const error = refusal(() => load({ ETCDSCOPE_CONFIG: 'typed.yaml' }))
+    const error = captureError(() => load({ ETCDSCOPE_CONFIG: 'typed.yaml' }))
     expectOneLine(error)
     expect(error.message).toMatch(/^ETCDSCOPE_CONFIG points to typed\.yaml, which is not valid UTF-8 on line 2/)
   })
@@ -261,7 +261,7 @@ describe('invalid variables', () => {
     ['ETCDSCOPE_LABELS', { ETCDCTL_ENDPOINTS: 'a', ETCDSCOPE_LABELS: 'production' }, /invalid label "production"/],
     ['ETCDSCOPE_CONFIG', { ETCDSCOPE_CONFIG: 'nowhere.yaml' }, /nowhere\.yaml, which cannot be read/],
   ])('rejects %s and names it in the message %#', (name, env, reason) => {
-    const error = refusal(() => load(env))
+    const error = captureError(() => load(env))
     expectOneLine(error)
     expect(error.message).toContain(name)
     expect(error.message).toMatch(reason)
@@ -736,14 +736,14 @@ role: collector
       /databaseUrl must have the form postgresql:/,
     ],
   ])('rejects %s and reports its location', (_name, yaml, reason) => {
-    const error = refusal(() => loadYaml(yaml))
+    const error = captureError(() => loadYaml(yaml))
     expectOneLine(error)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain(secret)
   })
 
   it('rejects clusters in both the file and ETCDCTL_ENDPOINTS', () => {
-    const error = refusal(() => loadYaml(cluster(''), { ETCDCTL_ENDPOINTS: 'a:1' }))
+    const error = captureError(() => loadYaml(cluster(''), { ETCDCTL_ENDPOINTS: 'a:1' }))
     expectOneLine(error)
     expect(error.message).toContain('both define clusters')
   })
@@ -856,27 +856,27 @@ describe('API server settings', () => {
     file('undecided', kubeconfig({ 'current-context': undefined }))
     file('plain', kubeconfig({ clusters: [{ name: 'one', cluster: { server: 'http://10.0.0.1:8001' } }] }))
     file('scope.yaml', 'clusters:\n  - name: a\n    endpoints: [b]\n')
-    const error = refusal(() => load(env as Record<string, string>))
+    const error = captureError(() => load(env as Record<string, string>))
     expectOneLine(error)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain('c4n4ry')
   })
 
   it('rejects a cluster without endpoints or an API server', () => {
-    const error = refusal(() => loadYaml('clusters:\n  - name: a\n'))
+    const error = captureError(() => loadYaml('clusters:\n  - name: a\n'))
     expectOneLine(error)
     expect(error.message).toMatch(/endpoints is missing\. Set endpoints, discoverySrv or kubernetes/)
   })
 })
 
 describe('the member response timeout', () => {
-  const ofFile = (written: string) => {
+  const loadWithTimeout = (written: string) => {
     return loadYaml(`clusters:\n  - { name: a, endpoints: ["http://a:2379"], timeouts: { answer: ${written} } }\n`)
   }
 
   it('has no fixed value unless it is configured', () => {
-    expect(load({ ETCDCTL_ENDPOINTS: 'a:2379' }).clusters[0]?.answerTimeoutMs).toBeUndefined()
-    expect(ofFile('3s').clusters[0]?.answerTimeoutMs).toBe(3_000)
+    expect(load({ ETCDCTL_ENDPOINTS: 'a:2379' }).clusters[0]?.responseTimeoutMs).toBeUndefined()
+    expect(loadWithTimeout('3s').clusters[0]?.responseTimeoutMs).toBe(3_000)
   })
 
   it.each([
@@ -886,13 +886,15 @@ describe('the member response timeout', () => {
     ['10m', 60_000],
   ])('uses ETCDCTL_COMMAND_TIMEOUT=%s', (written, answerTimeoutMs) => {
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_COMMAND_TIMEOUT: written }
-    expect(load(env).clusters[0]?.answerTimeoutMs).toBe(answerTimeoutMs)
+    expect(load(env).clusters[0]?.responseTimeoutMs).toBe(answerTimeoutMs)
   })
 
   it('rejects invalid values', () => {
-    expectOneLine(refusal(() => ofFile('10ms')))
-    expect(refusal(() => ofFile('10ms')).message).toMatch(/timeouts\.answer must be between 100ms and 60000ms/)
+    expectOneLine(captureError(() => loadWithTimeout('10ms')))
+    expect(captureError(() => loadWithTimeout('10ms')).message).toMatch(
+      /timeouts\.answer must be between 100ms and 60000ms/,
+    )
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_COMMAND_TIMEOUT: 'soon' }
-    expect(refusal(() => load(env)).message).toMatch(/^ETCDCTL_COMMAND_TIMEOUT must be a duration such as /)
+    expect(captureError(() => load(env)).message).toMatch(/^ETCDCTL_COMMAND_TIMEOUT must be a duration such as /)
   })
 })

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { shownDatabase } from '@/lib/config/databaseUrl'
+import { displayDatabaseUrl } from '@/lib/config/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from './database'
 import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'
@@ -43,7 +43,7 @@ export const engineOf = (path: string): Database['engine'] => (isPostgres(path) 
 export const databaseExists = (path: string): boolean => isPostgres(path) || existsSync(path)
 
 /** The location for use in messages, without the user name and password. */
-export const shownLocation = (path: string): string => (isPostgres(path) ? shownDatabase(path) : path)
+export const shownLocation = (path: string): string => (isPostgres(path) ? displayDatabaseUrl(path) : path)
 
 /** Opens the database for writing, and creates its folder and file. Commits are durable (synchronous=FULL). */
 export function openForWriting(path: string, fileSystemType?: FileSystemType): Database {

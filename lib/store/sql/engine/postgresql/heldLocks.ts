@@ -1,4 +1,4 @@
-import { shownDatabase } from '@/lib/config/databaseUrl'
+import { displayDatabaseUrl } from '@/lib/config/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from '../database'
 
@@ -18,7 +18,7 @@ export function refuseWithoutLocks(url: string, open: () => Database): void {
     first.exec('ROLLBACK')
     if (taken === 0) return
     const why = 'the server does not enforce advisory locks, so concurrent collectors would corrupt the history'
-    throw new ScopeError('BAD_SETTING', `DATABASE_URL: ${shownDatabase(url)} is not supported: ${why}.`, {
+    throw new ScopeError('BAD_SETTING', `DATABASE_URL: ${displayDatabaseUrl(url)} is not supported: ${why}.`, {
       subject: 'DATABASE_URL',
     })
   } finally {
