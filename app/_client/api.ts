@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { type AnswerOf, type EndpointName, type endpoints, type Route, routes } from '@/lib/contract/plain'
+import { type EndpointName, type endpoints, type ResponseOf, type Route, routes } from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/exactJson'
 import { problemOf, unreachable } from './apiProblem'
@@ -56,7 +56,7 @@ export async function ask<N extends EndpointName>(
   name: N,
   input: Input<N>,
   signal?: AbortSignal,
-): Promise<AnswerOf<N>> {
+): Promise<ResponseOf<N>> {
   const { body, ...params } = input as Input<N> & { readonly body?: unknown }
   const route: Route = routes[name]
   const response = await fetch(endpointHref(name, params as Omit<Input<N>, 'body'>), {
@@ -78,5 +78,5 @@ export async function ask<N extends EndpointName>(
   }
   contact.heard()
   // Server tests check responses against the contract. Validating here would add all schemas to the bundle.
-  return parseExactJson(await response.text()) as AnswerOf<N>
+  return parseExactJson(await response.text()) as ResponseOf<N>
 }

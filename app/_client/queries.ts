@@ -2,7 +2,7 @@
 
 import { keepPreviousData, queryOptions, skipToken, useQuery } from '@tanstack/react-query'
 import { useCallback } from 'react'
-import type { AnswerOf, BacktestInput, Cluster, KeyName, RetentionPolicy } from '@/lib/contract'
+import type { BacktestInput, Cluster, KeyName, ResponseOf, RetentionPolicy } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
 import { ask, type Query, type RangeParams } from './api'
 import { keepAnswer } from './keepAnswer'
@@ -259,7 +259,7 @@ export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true
   )
 
 /** Without a limit, this reads every page. */
-async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise<AnswerOf<'alerts'>> {
+async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise<ResponseOf<'alerts'>> {
   let answer = await ask('alerts', { limit: 1000, ...params }, signal)
   while (params.limit === undefined && answer.nextCursor !== null) {
     const next = await ask('alerts', { ...params, limit: 1000, cursor: answer.nextCursor }, signal)
@@ -287,7 +287,7 @@ export const useAlertEvents = (params: Query<'alertHistory'>) =>
 /** The firing alerts of one cluster, or of all if `cluster` is null. All callers share one query. */
 export const useFiringAlerts = (cluster: string | null) => {
   const select = useCallback(
-    (answer: AnswerOf<'alerts'>) =>
+    (answer: ResponseOf<'alerts'>) =>
       cluster === null ? answer : { ...answer, items: answer.items.filter((alert) => alert.cluster === cluster) },
     [cluster],
   )

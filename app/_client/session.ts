@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { type EndpointName, refusalOf, routes } from '@/lib/contract/plain'
+import { type EndpointName, endpointDenialReason, routes } from '@/lib/contract/plain'
 import { ask } from './api'
 
 /** The current user's session. It is fetched once, because signing in or out reloads the page. */
@@ -15,5 +15,5 @@ export const useSession = () =>
 /** Returns why the current user may not call an endpoint. It is null if they may, or if the user is not known yet. */
 export function useRefusal(endpoint: EndpointName): string | null {
   const user = useSession().data?.user
-  return user === undefined || user === null ? null : refusalOf(routes[endpoint], user)
+  return user === undefined || user === null ? null : endpointDenialReason(routes[endpoint], user)
 }

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
-import type { WorkloadItem, WorkloadName, WorkloadsAnswer } from '@/lib/contract'
+import type { WorkloadItem, WorkloadName, WorkloadsResponse } from '@/lib/contract'
 import { ask, type Query, type RangeParams } from './api'
 import { keepAnswer } from './keepAnswer'
 import { useCluster } from './queries'
@@ -18,7 +18,7 @@ const MANY = 1000
 const PAGE = 1000
 const MOST_PAGES = 10
 
-export interface WorkloadList extends Omit<WorkloadsAnswer, 'nextCursor'> {
+export interface WorkloadList extends Omit<WorkloadsResponse, 'nextCursor'> {
   /** True if more workloads match than the 10,000 that were read. */
   readonly more: boolean
 }

@@ -1,6 +1,6 @@
 import { Status } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
-import { v2InUse } from '@/lib/contract/plain'
+import { v2InUseMessage } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/recordingScope'
 
 /** Explains why some or all keys of a cluster are missing from its history. */
@@ -9,7 +9,7 @@ export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {
   const { scope, restrictions, storedRevision, state } = cluster
   const notes = [
     scope && { tone: 'info' as const, text: `Only part of this cluster is recorded: ${scopeText(scope)}.` },
-    restrictions.some(({ what }) => what === v2InUse) && { tone: 'warn' as const, text: `${v2InUse}.` },
+    restrictions.some(({ what }) => what === v2InUseMessage) && { tone: 'warn' as const, text: `${v2InUseMessage}.` },
     state === 'live' &&
       storedRevision === '1' && { tone: 'info' as const, text: 'Connected. This etcd has no keys yet.' },
   ].filter((note) => note !== undefined && note !== false)

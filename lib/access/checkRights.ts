@@ -1,4 +1,4 @@
-import { type Rights, refusalOf } from '../contract'
+import { endpointDenialReason, type RequiredPermissions } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { Caller } from './caller'
 
@@ -6,12 +6,12 @@ import type { Caller } from './caller'
  * Throws if the caller may not use this endpoint. Access to individual clusters and namespaces is enforced by
  * `limitedReader`, so that a forbidden cluster is indistinguishable from one that does not exist.
  */
-export function checkPermissions(endpoint: Rights & { readonly path: string }, caller: Caller): void {
+export function checkPermissions(endpoint: RequiredPermissions & { readonly path: string }, caller: Caller): void {
   if (endpoint.needs === 'anyone') return
   if (caller.via === 'nobody') {
     const signInHint = 'Sign in, or send an API token as "Authorization: Bearer TOKEN".'
     throw new ScopeError('UNAUTHENTICATED', caller.authError ?? signInHint)
   }
-  const reason = refusalOf(endpoint, caller)
+  const reason = endpointDenialReason(endpoint, caller)
   if (reason !== null) throw new ScopeError('PERMISSION_DENIED', reason)
 }

@@ -1,4 +1,4 @@
-import { type Grant, ofAllClusters } from '../contract'
+import { type Grant, needsAllClustersMessage } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { OperatorWriter, RecordReader, SilenceRow } from '../store'
 import { canAccessCluster, isLimited } from './caller'
@@ -9,7 +9,7 @@ import { canAccessCluster, isLimited } from './caller'
  */
 export function limitedOperator(operator: OperatorWriter, reader: RecordReader, grant: Grant): OperatorWriter {
   if (!isLimited(grant)) return operator
-  const deny = () => Promise.reject(permissionDenied(ofAllClusters))
+  const deny = () => Promise.reject(permissionDenied(needsAllClustersMessage))
 
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
@@ -38,7 +38,7 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
     as: (name) => limitedOperator(operator.as(name), reader, grant),
     close: operator.close,
     async saveAlertRule(rule) {
-      if (rule.source === 'builtin') throw permissionDenied(ofAllClusters)
+      if (rule.source === 'builtin') throw permissionDenied(needsAllClustersMessage)
       await checkRule(rule.id, rule.document)
       await operator.saveAlertRule(rule)
     },
@@ -65,7 +65,8 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
       return isAllowed && operator.acknowledgeAlert(alertId, acknowledged)
     },
     async setRetentionPolicy(cluster, policy, nowMs) {
-      if (grant.namespaces !== null || !canAccessCluster(grant, cluster.name)) throw permissionDenied(ofAllClusters)
+      if (grant.namespaces !== null || !canAccessCluster(grant, cluster.name))
+        throw permissionDenied(needsAllClustersMessage)
       await operator.setRetentionPolicy(cluster, policy, nowMs)
     },
     saveChannel: deny,

@@ -1,4 +1,4 @@
-import { type Grant, ofAllClusters, ofAllNamespaces } from '../contract'
+import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { AlertRow, ClusterRef, KeyPage, RecordReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
@@ -42,7 +42,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   const requireAllNamespaces = <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     namespaces === null
       ? requireCluster(read)
-      : () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllNamespaces))
+      : () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllNamespacesMessage))
   const within = { ...(clusters === null ? {} : { clusters }), ...(namespaces === null ? {} : { namespaces }) }
 
   const inNamespaces = namespaces === null ? {} : { namespaces }
@@ -206,8 +206,8 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
         return document === null ? [] : [{ ...row, document }]
       }),
     alertEngine: reader.alertEngine,
-    operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllClusters)),
-    verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllClusters)),
+    operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
+    verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
 
     // Showing which silence matches an alert, and which channels were notified, needs all silences and channels. The
     // silence list filters its own results, and the channel list is only available to unrestricted callers.

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { maxKeptMs, minKeptMs } from '../contract'
+import { maxRetentionMs, minRetentionMs } from '../contract'
 import { readAge } from '../core/quantity'
 import { badSetting } from './badSetting'
 import { clusterDefaults, intervalBoundsMs, maxClusters, timeoutSettingBoundsMs } from './clusterDefaults'
@@ -89,7 +89,7 @@ function auditOf(
   { folder }: ConfigContext,
 ): AuditSettings {
   const read = keep === undefined ? { value: clusterDefaults.auditKeepMs } : readAge(keep)
-  const isAge = 'value' in read && read.value !== null && read.value >= minKeptMs && read.value <= maxKeptMs
+  const isAge = 'value' in read && read.value !== null && read.value >= minRetentionMs && read.value <= maxRetentionMs
   if (!isAge)
     throw badSetting(
       where('audit', 'keep'),

@@ -1,4 +1,4 @@
-import { maxKeptMs, minDatabaseBytes, minKeptMs } from '../contract'
+import { maxRetentionMs, minDatabaseBytes, minRetentionMs } from '../contract'
 import { readAge, readSize } from '../core/quantity'
 import { badSetting } from './badSetting'
 import type { ConfigRetention } from './clusterSchema'
@@ -16,7 +16,7 @@ export function retentionOf(
     const read = readAge(written[name] ?? 'forever')
     if ('fault' in read) throw badSetting(where(name), `${where(name)} ${read.fault}, or forever.`)
     if (read.value === null) return null
-    if (read.value >= minKeptMs && read.value <= maxKeptMs) return Math.round(read.value)
+    if (read.value >= minRetentionMs && read.value <= maxRetentionMs) return Math.round(read.value)
     throw badSetting(
       where(name),
       `${where(name)} must be a duration from 1h to 100y, such as 12h, 7d, 4w or 2y, or forever.`,

@@ -24,7 +24,7 @@ export const grant = z.object({
 export type Grant = z.infer<typeof grant>
 
 /** `null` and `never` mean no expiry. Any other value is a duration from now or an expiry time. */
-const tokenLife = z
+const tokenLifetime = z
   .string()
   .max(100)
   .nullable()
@@ -36,7 +36,7 @@ export const tokenInput = z.strictObject({
   role,
   clusters: grant.shape.clusters.default(null),
   namespaces: grant.shape.namespaces.default(null),
-  expiresAt: tokenLife,
+  expiresAt: tokenLifetime,
 })
 export type TokenInput = z.input<typeof tokenInput>
 
@@ -63,7 +63,7 @@ const userName = z
 /** Only the length is checked, as NIST recommends: https://pages.nist.gov/800-63-4/sp800-63b.html */
 const newPassword = z.string().min(12, 'must have at least 12 characters').max(200)
 
-export const sessionAnswer = z.object({
+export const sessionResponse = z.object({
   signIn: z.object({
     needed: z.boolean().describe('False if authentication is disabled and every client has full access.'),
     provider: z.string().nullable().describe('Display name of the identity provider.'),
@@ -80,7 +80,7 @@ export const sessionAnswer = z.object({
     .nullable()
     .describe('The current user. Null if the caller must sign in.'),
 })
-export type SessionAnswer = z.infer<typeof sessionAnswer>
+export type SessionResponse = z.infer<typeof sessionResponse>
 
 export const providerQuery = z.object({
   to: z.string().max(2_000).default('/').describe('The etcdscope page to return to after sign-in.'),

@@ -130,7 +130,7 @@ export const firing = z.object({
   activeFrom: time.describe('When the condition became true.'),
 })
 
-export const backtestAnswer = z.object({
+export const backtestResponse = z.object({
   firings: z.array(firing),
   from: time,
   to: time,
@@ -147,7 +147,7 @@ export const backtestAnswer = z.object({
   tookMs: z.number(),
 })
 export type Firing = z.infer<typeof firing>
-export type BacktestAnswer = z.infer<typeof backtestAnswer>
+export type BacktestResponse = z.infer<typeof backtestResponse>
 
 const names = z.array(z.string())
 export const ruleCodeInput = z.strictObject({
@@ -155,4 +155,4 @@ export const ruleCodeInput = z.strictObject({
   check: z.boolean().default(false).describe('Dry run: reports the changes without applying them.'),
   replace: z.boolean().default(false).describe('Also deletes rules created in the UI or API that are not in the YAML.'),
 })
-export const ruleCodeAnswer = z.object({ created: names, changed: names, unchanged: names, removed: names })
+export const ruleCodeResponse = z.object({ created: names, changed: names, unchanged: names, removed: names })

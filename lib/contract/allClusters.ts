@@ -3,7 +3,7 @@ import { change, changesQuery } from './change'
 import { clusterName, durationParam, instantParam, pageOf } from './common'
 import { leaderChange } from './member'
 import { retentionHorizon } from './retention'
-import { searchAnswer, searchQuery } from './search'
+import { searchQuery, searchResponse } from './search'
 import { point } from './series'
 import { healthCounts, statusCounts, workloadItem } from './workload'
 
@@ -16,7 +16,7 @@ const names = z
   .optional()
 
 /** Selects clusters by name or label. If both are omitted, all clusters are selected. */
-const someClusters = {
+const clusterSelector = {
   cluster: names.describe('Comma-separated cluster names.'),
   label: names.describe(
     'Cluster labels as name=value. Every name must match. If a name is repeated, any of its values matches.',
@@ -24,7 +24,7 @@ const someClusters = {
 }
 
 export const overviewQuery = z.object({
-  ...someClusters,
+  ...clusterSelector,
   from: instantParam.default('-6h'),
   to: instantParam.default('now'),
   step: durationParam.optional(),
@@ -53,10 +53,10 @@ export const overviewItem = z.object({
 })
 export type OverviewItem = z.infer<typeof overviewItem>
 
-export const overviewAnswer = pageOf(overviewItem)
+export const overviewResponse = pageOf(overviewItem)
 
-export const recordCostsQuery = z.object({
-  ...someClusters,
+export const storageCostsQuery = z.object({
+  ...clusterSelector,
   from: instantParam.default('-24h').describe('Start of the range to measure.'),
   to: instantParam.default('now'),
   limit: z.coerce.number().int().min(1).max(1000).default(20).describe('Maximum number of resources per cluster.'),
@@ -68,7 +68,7 @@ const perDay = {
 }
 
 /** The database growth caused by one cluster's history. */
-export const recordCost = z.object({
+export const storageCost = z.object({
   cluster: clusterName,
   overMs: z.number().int().describe('Length of the recorded part of the range. Daily values are extrapolated from it.'),
   ...perDay,
@@ -77,12 +77,12 @@ export const recordCost = z.object({
     .describe('Largest first.'),
   total: z.number().int().describe('Total number of resources.'),
 })
-export type RecordCost = z.infer<typeof recordCost>
+export type StorageCost = z.infer<typeof storageCost>
 
 export const allChangesQuery = changesQuery
   .omit({ epoch: true, fromRevision: true, toRevision: true, order: true })
   .extend({
-    ...someClusters,
+    ...clusterSelector,
     cursor: z
       .string()
       .max(12_000)
@@ -93,7 +93,7 @@ export const allChangesQuery = changesQuery
 export const clusterChange = change.extend({ cluster: clusterName })
 export type ClusterChange = z.infer<typeof clusterChange>
 
-export const allChangesAnswer = pageOf(clusterChange).extend({
+export const allChangesResponse = pageOf(clusterChange).extend({
   thinned: z
     .array(retentionHorizon.extend({ cluster: clusterName }))
     .describe(
@@ -101,10 +101,10 @@ export const allChangesAnswer = pageOf(clusterChange).extend({
     ),
 })
 
-export const searchClustersQuery = searchQuery.extend(someClusters)
-export const searchClustersAnswer = z.object({
+export const searchClustersQuery = searchQuery.extend(clusterSelector)
+export const searchClustersResponse = z.object({
   items: z
-    .array(searchAnswer.extend({ cluster: clusterName, workloads: z.array(workloadItem) }))
+    .array(searchResponse.extend({ cluster: clusterName, workloads: z.array(workloadItem) }))
     .describe('Clusters with matches. Clusters that are still watched come first.'),
 })
-export type FoundInCluster = z.infer<typeof searchClustersAnswer>['items'][number]
+export type ClusterSearchResult = z.infer<typeof searchClustersResponse>['items'][number]

@@ -57,9 +57,9 @@ export const application = z.object({
 })
 export type Application = z.infer<typeof application>
 
-export const applicationsAnswer = z.object({
+export const applicationsResponse = z.object({
   items: z.array(application),
   truncated: z.boolean().describe('True if there can be more applications.'),
   thinned,
 })
-export type ApplicationsAnswer = z.infer<typeof applicationsAnswer>
+export type ApplicationsResponse = z.infer<typeof applicationsResponse>

@@ -36,7 +36,7 @@ export const authorQuery = z.object({
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
-export const authorAnswer = z.object({
+export const authorResponse = z.object({
   known: z.boolean().describe('Whether any audit events have been ingested for this cluster.'),
   request: auditRequest.nullable().describe('Null if no audit event matches this change.'),
   certainty: certainty.nullable(),
@@ -63,10 +63,10 @@ export const requestsQuery = z.object({
   to: instantParam.default('now'),
   ...pageParams,
 })
-export const requestsAnswer = pageOf(auditRequest)
+export const requestsResponse = pageOf(auditRequest)
 
 export const clientsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
-export const clientsAnswer = z.object({
+export const clientsResponse = z.object({
   items: z.array(
     z.object({
       user: z.string(),
@@ -103,7 +103,7 @@ export const auditEventsQuery = z.object({
 })
 
 /** The request body has no schema here, because lib/audit parses it. */
-export const auditEventsAnswer = z.object({
+export const auditEventsResponse = z.object({
   stored: z.number().int(),
   doubles: z.number().int().describe('Number of events that were already stored.'),
 })

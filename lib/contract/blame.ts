@@ -20,7 +20,7 @@ const origin = {
     .describe('True if the previous version was not recorded. The change may have been made in a missing version.'),
 }
 
-export const blameAnswer = z.object({
+export const blameResponse = z.object({
   meant,
   ...keyFields,
   revision: int64,
@@ -37,4 +37,4 @@ export const blameAnswer = z.object({
     .array(z.object({ path: z.string(), value: z.unknown(), ...origin }))
     .describe('The leaf fields of the object, at most 5,000.'),
 })
-export type BlameAnswer = z.infer<typeof blameAnswer>
+export type BlameResponse = z.infer<typeof blameResponse>

@@ -9,9 +9,9 @@ import {
   meant,
   pageOf,
   pageParams,
+  parsableString,
   revisionParam,
   time,
-  typed,
 } from './common'
 import { presetNames } from './presets'
 import { removedChanges, thinned } from './retention'
@@ -71,8 +71,8 @@ export const change = z.object({
 })
 export type Change = z.infer<typeof change>
 
-export const changesAnswer = pageOf(change).extend({ thinned, meant })
-export const historyAnswer = pageOf(change).extend({
+export const changesResponse = pageOf(change).extend({ thinned, meant })
+export const historyResponse = pageOf(change).extend({
   meant,
   removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
 })
@@ -140,7 +140,7 @@ export const keyItem = z.union([
   }),
 ])
 export type KeyItem = z.infer<typeof keyItem>
-export const keysAnswer = pageOf(keyItem).extend({ thinned, meant })
+export const keysResponse = pageOf(keyItem).extend({ thinned, meant })
 
 /** `key` as text, or `keyBase64` for a key that is not UTF-8. */
 const oneKey = { key: z.string().min(1).max(2000).optional(), keyBase64: z.string().min(1).max(3000).optional() }
@@ -152,7 +152,7 @@ export const valueQuery = z.object({
   raw: z.enum(['true', 'false']).optional().describe('Also returns the stored bytes as base64.'),
 })
 
-export const valueAnswer = z.object({
+export const valueResponse = z.object({
   meant,
   ...keyFields,
   modRevision: int64,
@@ -192,7 +192,7 @@ export const diffQuery = z.object({
   epoch: epochParam,
 })
 
-export const diffAnswer = z.object({
+export const diffResponse = z.object({
   meant,
   from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
@@ -210,19 +210,19 @@ export const diffAnswer = z.object({
     }),
   ),
 })
-export type DiffAnswer = z.infer<typeof diffAnswer>
+export type DiffResponse = z.infer<typeof diffResponse>
 
 export const chainHash = z.string().regex(/^[0-9a-f]{64}$/, '64 hex digits')
 
 export const verifyQuery = z.object({
   head: chainHash.optional().describe('A previously saved head hash to look for in the hash chain.'),
-  from: typed((text) => (text === 'start' ? { value: text } : readTime(text, { nowMs: 0, zone: 'utc' })))
+  from: parsableString((text) => (text === 'start' ? { value: text } : readTime(text, { nowMs: 0, zone: 'utc' })))
     .optional()
     .describe('Also checks for missing changes from this time on. Use "start" for the entire history.'),
   to: instantParam.default('now').describe('End of the range to check. Used with `from`.'),
 })
 
-export const verifyAnswer = z.object({
+export const verifyResponse = z.object({
   ok: z.boolean(),
   checkedChanges: z.number().int(),
   checkedValues: z.number().int(),
@@ -274,7 +274,7 @@ export const verifyAnswer = z.object({
   checkedAt: time,
   tookMs: z.number(),
 })
-export type VerifyAnswer = z.infer<typeof verifyAnswer>
+export type VerifyResponse = z.infer<typeof verifyResponse>
 
 export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
   format: z.enum(['csv', 'ndjson']).default('csv'),

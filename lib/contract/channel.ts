@@ -41,8 +41,9 @@ const secret = z.string().min(1).max(4_000)
 /** Secrets are always optional, because a PUT without one keeps the stored value. */
 function schemaOf({ type, hint, description = hint, optional, secret: isSecret }: ChannelField): z.ZodType {
   const schema = isSecret !== undefined && type === 'text' ? secret : fieldSchemas[type]
-  const whole = (optional === true && type !== 'port' && type !== 'encryption') || isSecret ? schema.optional() : schema
-  return description === undefined ? whole : whole.describe(description)
+  const fieldSchema =
+    (optional === true && type !== 'port' && type !== 'encryption') || isSecret ? schema.optional() : schema
+  return description === undefined ? fieldSchema : fieldSchema.describe(description)
 }
 
 const kindSchemas = channelKindNames.map((kind) =>
@@ -168,7 +169,7 @@ export function settingsChannelName(id: string): string {
   return id.replace(/^settings-/, '')
 }
 
-export const channelTestAnswer = z.object({
+export const channelTestResponse = z.object({
   ok: z.boolean(),
   status: z.number().int().nullable().describe('HTTP status or SMTP code returned by the receiver.'),
   detail: z.string(),

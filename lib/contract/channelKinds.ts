@@ -34,7 +34,7 @@ interface FieldTypes {
 interface Kind {
   readonly label: string
   /** The name of the field that is displayed as the channel's destination. */
-  readonly place: string | null
+  readonly destinationField: string | null
   readonly fields: readonly ChannelField[]
 }
 
@@ -43,7 +43,7 @@ const incomingWebhook = { name: 'url', label: 'Incoming webhook', type: 'url', s
 export const channelKinds = {
   webhook: {
     label: 'Webhook',
-    place: 'url',
+    destinationField: 'url',
     fields: [
       {
         name: 'url',
@@ -64,7 +64,7 @@ export const channelKinds = {
   },
   alertmanager: {
     label: 'Alertmanager',
-    place: 'url',
+    destinationField: 'url',
     fields: [
       {
         name: 'url',
@@ -94,7 +94,7 @@ export const channelKinds = {
   },
   slack: {
     label: 'Slack',
-    place: 'channel',
+    destinationField: 'channel',
     fields: [
       incomingWebhook,
       {
@@ -108,17 +108,17 @@ export const channelKinds = {
   },
   teams: {
     label: 'Microsoft Teams',
-    place: null,
+    destinationField: null,
     fields: [{ ...incomingWebhook, hint: 'URL of a workflow that is triggered by a webhook request.' }],
   },
   discord: {
     label: 'Discord',
-    place: null,
+    destinationField: null,
     fields: [{ ...incomingWebhook, hint: 'Webhook URL from the integration settings of the channel.' }],
   },
   telegram: {
     label: 'Telegram',
-    place: 'chat',
+    destinationField: 'chat',
     fields: [
       { name: 'botToken', label: 'Token of the bot', type: 'text', hint: 'Bot token from @BotFather.', secret: 'sent' },
       { name: 'chat', label: 'Chat', type: 'id', hint: 'Chat ID, or the @name of a channel.' },
@@ -140,7 +140,7 @@ export const channelKinds = {
   },
   ntfy: {
     label: 'ntfy',
-    place: 'topic',
+    destinationField: 'topic',
     fields: [
       { name: 'topic', label: 'Topic', type: 'text', description: 'Topic to publish to.' },
       { name: 'url', label: 'Server', type: 'url', hint: 'Defaults to ntfy.sh.', optional: true },
@@ -156,7 +156,7 @@ export const channelKinds = {
   },
   pagerduty: {
     label: 'PagerDuty',
-    place: 'url',
+    destinationField: 'url',
     fields: [
       {
         name: 'routingKey',
@@ -176,7 +176,7 @@ export const channelKinds = {
   },
   opsgenie: {
     label: 'Opsgenie',
-    place: 'url',
+    destinationField: 'url',
     fields: [
       { name: 'apiKey', label: 'API key', type: 'text', hint: 'Key of an API integration.', secret: 'sent' },
       {
@@ -190,7 +190,7 @@ export const channelKinds = {
   },
   email: {
     label: 'E-mail',
-    place: 'to',
+    destinationField: 'to',
     fields: [
       { name: 'host', label: 'Mail server', type: 'host', description: 'SMTP server host name.' },
       { name: 'port', label: 'Port', type: 'port', optional: true, description: 'SMTP server port.' },
@@ -227,13 +227,18 @@ export const channelKindNames = Object.keys(channelKinds) as ChannelKind[]
 
 type FieldOf<K extends ChannelKind> = (typeof channelKinds)[K]['fields'][number]
 /** These fields have defaults, so they are always present. */
-type AlwaysThere = { readonly type: 'port' | 'encryption' }
-type MayLack<F> = F extends AlwaysThere ? never : F extends { optional: true } | { secret: string } ? F : never
-type Has<F> = Exclude<F, MayLack<F>>
+type FieldWithDefault = { readonly type: 'port' | 'encryption' }
+type OptionalField<F> = F extends FieldWithDefault
+  ? never
+  : F extends { optional: true } | { secret: string }
+    ? F
+    : never
+type RequiredField<F> = Exclude<F, OptionalField<F>>
 type ValuesOf<F extends ChannelField> = { readonly [One in F as One['name']]: FieldTypes[One['type']] }
 
 export type ChannelTarget = {
-  [K in ChannelKind]: { readonly kind: K } & ValuesOf<Has<FieldOf<K>>> & Partial<ValuesOf<MayLack<FieldOf<K>>>>
+  [K in ChannelKind]: { readonly kind: K } & ValuesOf<RequiredField<FieldOf<K>>> &
+    Partial<ValuesOf<OptionalField<FieldOf<K>>>>
 }[ChannelKind]
 
 export const fieldsOf = (kind: ChannelKind): readonly ChannelField[] => channelKinds[kind].fields

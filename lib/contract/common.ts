@@ -30,7 +30,7 @@ export const clusterName = z
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/, 'letters, digits, ".", "_" and "-", at most 63')
 
 /** Builds a schema for strings that `read` can parse. The validation error contains the parser's reason. */
-export function typed(read: (text: string) => Typed<unknown>) {
+export function parsableString(read: (text: string) => Typed<unknown>) {
   return z
     .string()
     .max(100)
@@ -41,14 +41,14 @@ export function typed(read: (text: string) => Typed<unknown>) {
 }
 
 /** A time entered by a user or script. lib/query/common/instant.ts converts it to milliseconds. */
-export const instantParam = typed((text) => readTime(text, { nowMs: 0, zone: 'utc' })).describe(
+export const instantParam = parsableString((text) => readTime(text, { nowMs: 0, zone: 'utc' })).describe(
   'An RFC 3339 time, a date, Unix seconds or milliseconds, "now", or a relative time such as "-1h". The ' +
     'default time zone is UTC.',
 )
 
-export const durationParam = typed((text) => (/^\d{1,12}$/.test(text) ? { value: text } : readDuration(text))).describe(
-  'Milliseconds, or a duration such as "30s".',
-)
+export const durationParam = parsableString((text) =>
+  /^\d{1,12}$/.test(text) ? { value: text } : readDuration(text),
+).describe('Milliseconds, or a duration such as "30s".')
 
 /** A revision in a request. Thousands separators are removed, so that copied numbers are accepted. */
 export const revisionParam = z

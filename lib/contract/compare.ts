@@ -13,13 +13,14 @@ const epochParam = z.coerce
   .describe('The epoch that revisions refer to. Defaults to the newest. Times do not need an epoch.')
 
 const namespaceParam = z.string().min(1).max(253).optional()
-const appWords = 'Selects objects that Helm, Argo CD, Flux or labels assign to this application. Requires namespace.'
+const appDescription =
+  'Selects objects that Helm, Argo CD, Flux or labels assign to this application. Requires namespace.'
 
 export const compareQuery = z.object({
   prefix: z.string().max(2000).default(''),
   prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
   namespace: namespaceParam.describe('Selects objects in this Kubernetes namespace.'),
-  app: namespaceParam.describe(appWords),
+  app: namespaceParam.describe(appDescription),
   from: atParam.describe('A revision, a time, or "now".'),
   to: atParam
     .default('now')
@@ -51,12 +52,12 @@ export const compareItem = z.object({
 })
 export type CompareItem = z.infer<typeof compareItem>
 
-const comparedMoment = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
+const comparedPoint = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
 
-export const compareAnswer = z.object({
+export const compareResponse = z.object({
   meant,
-  from: comparedMoment,
-  to: comparedMoment,
+  from: comparedPoint,
+  to: comparedPoint,
   items: z
     .array(compareItem)
     .describe('Sorted by key. A page with fewer items than the limit is not necessarily the last page.'),
@@ -72,7 +73,7 @@ export const exportQuery = z.object({
   namespace: namespaceParam.describe(
     'Exports a Kubernetes namespace, its objects, and the volumes bound to its claims.',
   ),
-  app: namespaceParam.describe(`${appWords} Objects referenced by its Pods are included.`),
+  app: namespaceParam.describe(`${appDescription} Objects referenced by its Pods are included.`),
   owned: z
     .enum(['true', 'false'])
     .default('false')

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { time } from './common'
 
 /** An object whose deletion was requested but has not completed. */
-export const hangingDeletion = z.object({
+export const pendingDeletion = z.object({
   key: z.string(),
   resource: z.string(),
   kind: z.string(),
@@ -16,4 +16,4 @@ export const hangingDeletion = z.object({
     .array(z.string())
     .describe('Status messages from the object, such as the objects that remain in a namespace.'),
 })
-export type HangingDeletion = z.infer<typeof hangingDeletion>
+export type PendingDeletion = z.infer<typeof pendingDeletion>

@@ -31,7 +31,7 @@ export const releaseRevision = z.object({
 })
 export type ReleaseRevision = z.infer<typeof releaseRevision>
 
-export const releasesAnswer = z.object({
+export const releasesResponse = z.object({
   items: z.array(releaseRevision).describe('Newest first.'),
   truncated: z.boolean().describe('True if only the newest 5,000 writes to release Secrets were examined.'),
 })
@@ -43,7 +43,7 @@ export const releaseQuery = z.object({
   revision: int64.optional().describe('The fromRevision of the operation, if a reinstall has reused its version.'),
 })
 
-export const releaseAnswer = releaseRevision.extend({
+export const releaseResponse = releaseRevision.extend({
   changes: z
     .array(change)
     .describe('Changes to the objects and hooks of the release during the operation, oldest first.'),
@@ -60,7 +60,7 @@ export const releaseAnswer = releaseRevision.extend({
     .nullable()
     .describe('Time from the start until all rollouts had converged. Null if one did not, or if there was none.'),
 })
-export type ReleaseAnswer = z.infer<typeof releaseAnswer>
+export type ReleaseResponse = z.infer<typeof releaseResponse>
 
 export const gitopsQuery = z.object({
   revision: int64,
@@ -68,7 +68,7 @@ export const gitopsQuery = z.object({
   key: z.string().max(2000).optional().describe('Needed only if the revision changed several keys.'),
 })
 
-export const gitopsAnswer = z.object({
+export const gitopsResponse = z.object({
   source: z
     .object({
       tool: z.enum(['Argo CD', 'Flux']),
@@ -87,4 +87,4 @@ export const gitopsAnswer = z.object({
     .nullable()
     .describe('Set if another field manager changed the object.'),
 })
-export type GitopsAnswer = z.infer<typeof gitopsAnswer>
+export type GitopsResponse = z.infer<typeof gitopsResponse>

@@ -19,7 +19,7 @@ export const encryptionUse = z.object({
 })
 export type EncryptionUse = z.infer<typeof encryptionUse>
 
-export const encryptionAnswer = z.object({
+export const encryptionResponse = z.object({
   items: z.array(encryptionUse),
   complete: z.boolean().describe('False if not all objects were examined.'),
 })

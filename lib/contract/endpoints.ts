@@ -6,7 +6,7 @@ import {
   linkInput,
   passwordInput,
   providerQuery,
-  sessionAnswer,
+  sessionResponse,
   signInInput,
   tokenInput,
   user,
@@ -18,87 +18,87 @@ import {
   alertRule,
   alertRuleInput,
   alertRulesQuery,
-  backtestAnswer,
   backtestInput,
-  ruleCodeAnswer,
+  backtestResponse,
   ruleCodeInput,
+  ruleCodeResponse,
 } from './alertRule'
 import {
-  allChangesAnswer,
   allChangesQuery,
-  overviewAnswer,
+  allChangesResponse,
   overviewQuery,
-  recordCost,
-  recordCostsQuery,
-  searchClustersAnswer,
+  overviewResponse,
   searchClustersQuery,
+  searchClustersResponse,
+  storageCost,
+  storageCostsQuery,
 } from './allClusters'
-import { applicationsAnswer } from './application'
+import { applicationsResponse } from './application'
 import {
-  auditEventsAnswer,
   auditEventsQuery,
-  authorAnswer,
+  auditEventsResponse,
   authorQuery,
-  clientsAnswer,
+  authorResponse,
   clientsQuery,
-  requestsAnswer,
+  clientsResponse,
   requestsQuery,
+  requestsResponse,
 } from './audit'
-import { blameAnswer, blameQuery } from './blame'
+import { blameQuery, blameResponse } from './blame'
 import {
-  changesAnswer,
   changesQuery,
-  diffAnswer,
+  changesResponse,
   diffQuery,
+  diffResponse,
   exportChangesQuery,
-  historyAnswer,
   historyQuery,
-  keysAnswer,
+  historyResponse,
   keysQuery,
-  valueAnswer,
+  keysResponse,
   valueQuery,
-  verifyAnswer,
+  valueResponse,
   verifyQuery,
+  verifyResponse,
 } from './change'
-import { channel, channelInput, channelTestAnswer } from './channel'
+import { channel, channelInput, channelTestResponse } from './channel'
 import { cluster, health } from './cluster'
 import { clusterName, instantParam, pageOf } from './common'
-import { compareAnswer, compareQuery, exportQuery } from './compare'
-import { hangingDeletion } from './deletion'
-import { gitopsAnswer, gitopsQuery, releaseAnswer, releaseQuery, releasesAnswer } from './delivery'
-import { encryptionAnswer } from './encryption'
-import { connectionAnswer, connectionInput, etcdUsersAnswer, leasesAnswer } from './etcdNow'
-import { fightsAnswer, fightsQuery } from './fight'
+import { compareQuery, compareResponse, exportQuery } from './compare'
+import { pendingDeletion } from './deletion'
+import { gitopsQuery, gitopsResponse, releaseQuery, releaseResponse, releasesResponse } from './delivery'
+import { encryptionResponse } from './encryption'
+import { connectionInput, connectionResponse, etcdLeasesResponse, etcdUsersResponse } from './etcdNow'
+import { managerConflictsQuery, managerConflictsResponse } from './fight'
 import { kindItem } from './kind'
-import { leaseHoldersAnswer } from './leaseHolder'
+import { leaseHoldersResponse } from './leaseHolder'
 import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from './lifecycle'
 import { leaderChange, member, memberState } from './member'
-import { operatorLogAnswer, operatorLogQuery } from './operatorLog'
-import { podConfigAnswer, podConfigQuery } from './podConfig'
-import { probableCredentialsAnswer, redactionAnswer } from './redaction'
-import { aboutAnswer, retentionAnswer, retentionPolicy, retentionPreview } from './retention'
+import { operatorLogQuery, operatorLogResponse } from './operatorLog'
+import { podConfigQuery, podConfigResponse } from './podConfig'
+import { probableCredentialsResponse, redactionResponse } from './redaction'
+import { aboutResponse, retentionPolicy, retentionPreview, retentionResponse } from './retention'
 import { type Route, routes } from './routes'
-import { searchAnswer, searchQuery } from './search'
+import { searchQuery, searchResponse } from './search'
 import {
   activityQuery,
-  growthAnswer,
   growthQuery,
-  ledgerQuery,
+  growthResponse,
   ledgerRow,
   metric,
-  seriesAnswer,
   seriesQuery,
+  seriesResponse,
+  topWritersQuery,
 } from './series'
 import { silence, silenceInput, silencesQuery } from './silence'
 import { streamQuery } from './stream'
 import {
-  workloadAnswer,
   workloadParams,
   workloadQuery,
-  workloadSummaryAnswer,
+  workloadResponse,
   workloadSummaryQuery,
-  workloadsAnswer,
+  workloadSummaryResponse,
   workloadsQuery,
+  workloadsResponse,
 } from './workload'
 
 /**
@@ -117,45 +117,49 @@ export interface Endpoint<
   /** The JSON request body of a POST or PUT. */
   readonly body?: B
   /** The schema of the JSON response. Null if the response is not JSON. */
-  readonly answer: A
+  readonly response: A
   /** The media type of the response. */
   readonly produces: string
   /** The pool of limited slots that a long-running request occupies. See lib/http/limits.ts. */
-  readonly place?: 'costly' | 'stream'
+  readonly slotPool?: 'costly' | 'stream'
 }
 
 const none = z.object({})
-const ofCluster = z.object({ cluster: clusterName })
+const clusterParams = z.object({ cluster: clusterName })
 const range = { from: instantParam.default('-24h'), to: instantParam.default('now') }
 
-function at<Q extends z.ZodObject, A extends z.ZodType>(
+function jsonEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   route: Route,
   summary: string,
   query: Q,
-  answer: A,
+  response: A,
 ): Endpoint<typeof none, Q, A> {
-  return { ...route, summary, params: none, query, answer, produces: 'application/json' }
+  return { ...route, summary, params: none, query, response, produces: 'application/json' }
 }
 
-function atCluster<Q extends z.ZodObject, A extends z.ZodType>(
+function clusterEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   route: Route,
   summary: string,
   query: Q,
-  answer: A,
-): Endpoint<typeof ofCluster, Q, A> {
-  return { ...route, summary, params: ofCluster, query, answer, produces: 'application/json' }
+  response: A,
+): Endpoint<typeof clusterParams, Q, A> {
+  return { ...route, summary, params: clusterParams, query, response, produces: 'application/json' }
 }
 
-function plain(route: Route, summary: string, produces = 'text/plain'): Endpoint<typeof none, typeof none, null> {
-  return { ...route, summary, params: none, query: none, answer: null, produces }
+function textEndpoint(
+  route: Route,
+  summary: string,
+  produces = 'text/plain',
+): Endpoint<typeof none, typeof none, null> {
+  return { ...route, summary, params: none, query: none, response: null, produces }
 }
 
-const ofAlert = z.object({ id: z.string().min(1).max(200) })
-const ofRule = z.object({ id: z.string().min(1).max(200).describe('Rule ID or name.') })
-const ofSilence = z.object({ id: z.string().min(1).max(100) })
-const ofUser = z.object({ id: z.string().min(1).max(100) })
-const ofToken = z.object({ id: z.string().min(1).max(100) })
-const ofChannel = z.object({ id: z.string().min(1).max(200) })
+const alertParams = z.object({ id: z.string().min(1).max(200) })
+const ruleParams = z.object({ id: z.string().min(1).max(200).describe('Rule ID or name.') })
+const silenceParams = z.object({ id: z.string().min(1).max(100) })
+const userParams = z.object({ id: z.string().min(1).max(100) })
+const tokenParams = z.object({ id: z.string().min(1).max(100) })
+const channelParams = z.object({ id: z.string().min(1).max(200) })
 const done = z.object({ done: z.literal(true) })
 /** Defaults for JSON endpoints without query parameters. */
 const json = { query: none, produces: 'application/json' } as const
@@ -164,19 +168,19 @@ export const leaderChangesQuery = z.object(range)
 export const memberStatesQuery = z.object(range)
 
 export const endpoints = {
-  livez: plain(routes.livez, 'Check that the process is alive'),
-  readyz: plain(routes.readyz, 'Check that the database is open and migrated'),
-  exposition: plain(
+  livez: textEndpoint(routes.livez, 'Check that the process is alive'),
+  readyz: textEndpoint(routes.readyz, 'Check that the database is open and migrated'),
+  exposition: textEndpoint(
     routes.exposition,
     'Get cluster and etcdscope metrics in the Prometheus format',
 
     'text/plain; version=0.0.4',
   ),
-  openapi: at(routes.openapi, 'Get the OpenAPI document', none, z.record(z.string(), z.unknown())),
-  health: at(routes.health, 'Get the state of the database and all collectors', none, health),
+  openapi: jsonEndpoint(routes.openapi, 'Get the OpenAPI document', none, z.record(z.string(), z.unknown())),
+  health: jsonEndpoint(routes.health, 'Get the state of the database and all collectors', none, health),
   stream: {
     ...routes.stream,
-    place: 'stream',
+    slotPool: 'stream',
     summary: 'Stream change notifications as server-sent events',
     params: none,
     query: streamQuery.extend({
@@ -186,161 +190,191 @@ export const endpoints = {
         .optional()
         .describe('Alternative to the Last-Event-ID header, for clients that cannot set it.'),
     }),
-    answer: null,
+    response: null,
     produces: 'text/event-stream',
   },
-  clusters: at(routes.clusters, 'List clusters', none, pageOf(cluster)),
-  overview: at(
+  clusters: jsonEndpoint(routes.clusters, 'List clusters', none, pageOf(cluster)),
+  overview: jsonEndpoint(
     routes.overview,
     'Summarize leader changes, workloads and write rates across clusters',
     overviewQuery,
-    overviewAnswer,
+    overviewResponse,
   ),
   recordCosts: {
-    ...at(
+    ...jsonEndpoint(
       routes.recordCosts,
       'Estimate daily database growth by cluster and resource',
-      recordCostsQuery,
-      pageOf(recordCost),
+      storageCostsQuery,
+      pageOf(storageCost),
     ),
-    place: 'costly',
+    slotPool: 'costly',
   },
-  allChanges: at(routes.allChanges, 'List changes across clusters, newest first', allChangesQuery, allChangesAnswer),
-  searchClusters: at(
+  allChanges: jsonEndpoint(
+    routes.allChanges,
+    'List changes across clusters, newest first',
+    allChangesQuery,
+    allChangesResponse,
+  ),
+  searchClusters: jsonEndpoint(
     routes.searchClusters,
     'Search objects, workloads, revisions and leader changes across clusters',
     searchClustersQuery,
-    searchClustersAnswer,
+    searchClustersResponse,
   ),
-  cluster: atCluster(routes.cluster, 'Get a cluster', none, cluster),
+  cluster: clusterEndpoint(routes.cluster, 'Get a cluster', none, cluster),
   renameCluster: {
     ...routes.renameCluster,
-    ...atCluster(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
+    ...clusterEndpoint(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
     body: renameClusterInput,
   },
   archiveCluster: {
     ...routes.archiveCluster,
-    ...atCluster(routes.archiveCluster, 'Archive a cluster that is no longer configured', none, clusterChanged),
+    ...clusterEndpoint(routes.archiveCluster, 'Archive a cluster that is no longer configured', none, clusterChanged),
   },
   deleteCluster: {
     ...routes.deleteCluster,
-    ...atCluster(routes.deleteCluster, 'Delete a cluster and its history', deleteClusterQuery, clusterChanged),
+    ...clusterEndpoint(routes.deleteCluster, 'Delete a cluster and its history', deleteClusterQuery, clusterChanged),
   },
-  members: atCluster(routes.members, 'List cluster members', none, pageOf(member)),
-  memberStates: atCluster(
+  members: clusterEndpoint(routes.members, 'List cluster members', none, pageOf(member)),
+  memberStates: clusterEndpoint(
     routes.memberStates,
     'Get the state history of each member',
     memberStatesQuery,
     pageOf(memberState),
   ),
-  leaderChanges: atCluster(
+  leaderChanges: clusterEndpoint(
     routes.leaderChanges,
     'List leader changes, newest first',
     leaderChangesQuery,
     pageOf(leaderChange),
   ),
   leases: {
-    ...atCluster(routes.leases, 'List current etcd leases and their keys', none, leasesAnswer),
-    place: 'costly',
+    ...clusterEndpoint(routes.leases, 'List current etcd leases and their keys', none, etcdLeasesResponse),
+    slotPool: 'costly',
   },
   leaseHolders: {
-    ...atCluster(
+    ...clusterEndpoint(
       routes.leaseHolders,
       'List leader election Leases and their holder changes',
       z.object(range),
-      leaseHoldersAnswer,
+      leaseHoldersResponse,
     ),
-    place: 'costly',
+    slotPool: 'costly',
   },
   applications: {
-    ...atCluster(
+    ...clusterEndpoint(
       routes.applications,
       'List applications with their leaders, locks, instances and desired state',
       z.object({ ...range, prefix: z.string().max(2000).optional().describe('Only applications under this prefix.') }),
-      applicationsAnswer,
+      applicationsResponse,
     ),
-    place: 'costly',
+    slotPool: 'costly',
   },
   etcdUsers: {
-    ...atCluster(
+    ...clusterEndpoint(
       routes.etcdUsers,
       'List etcd users and roles (each call adds entries to the Raft log)',
       none,
-      etcdUsersAnswer,
+      etcdUsersResponse,
     ),
-    place: 'costly',
+    slotPool: 'costly',
   },
-  kinds: atCluster(routes.kinds, 'List kinds known from API discovery', none, pageOf(kindItem)),
-  metrics: atCluster(routes.metrics, 'List collected metrics', none, pageOf(metric)),
-  series: atCluster(routes.series, 'Get one time series per member for a metric', seriesQuery, seriesAnswer),
-  activity: atCluster(routes.activity, 'Get write activity over time, grouped by label', activityQuery, seriesAnswer),
+  kinds: clusterEndpoint(routes.kinds, 'List kinds known from API discovery', none, pageOf(kindItem)),
+  metrics: clusterEndpoint(routes.metrics, 'List collected metrics', none, pageOf(metric)),
+  series: clusterEndpoint(routes.series, 'Get one time series per member for a metric', seriesQuery, seriesResponse),
+  activity: clusterEndpoint(
+    routes.activity,
+    'Get write activity over time, grouped by label',
+    activityQuery,
+    seriesResponse,
+  ),
   growth: {
-    ...atCluster(routes.growth, 'Get etcd data size and growth by resource or namespace', growthQuery, growthAnswer),
-    place: 'costly',
+    ...clusterEndpoint(
+      routes.growth,
+      'Get etcd data size and growth by resource or namespace',
+      growthQuery,
+      growthResponse,
+    ),
+    slotPool: 'costly',
   },
-  ledger: atCluster(routes.ledger, 'List top writers', ledgerQuery, pageOf(ledgerRow)),
-  search: atCluster(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchAnswer),
-  changes: atCluster(routes.changes, 'List changes', changesQuery, changesAnswer),
-  keys: atCluster(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysAnswer),
-  value: atCluster(routes.value, 'Get the value of a key at a point in time', valueQuery, valueAnswer),
-  history: atCluster(routes.history, 'List the versions of a key, newest first', historyQuery, historyAnswer),
-  diff: atCluster(routes.diff, 'Compare the value of a key at two points in time', diffQuery, diffAnswer),
-  blame: atCluster(routes.blame, 'Show who last changed each line of a value', blameQuery, blameAnswer),
-  compare: atCluster(
+  ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, pageOf(ledgerRow)),
+  search: clusterEndpoint(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchResponse),
+  changes: clusterEndpoint(routes.changes, 'List changes', changesQuery, changesResponse),
+  keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),
+  value: clusterEndpoint(routes.value, 'Get the value of a key at a point in time', valueQuery, valueResponse),
+  history: clusterEndpoint(routes.history, 'List the versions of a key, newest first', historyQuery, historyResponse),
+  diff: clusterEndpoint(routes.diff, 'Compare the value of a key at two points in time', diffQuery, diffResponse),
+  blame: clusterEndpoint(routes.blame, 'Show who last changed each line of a value', blameQuery, blameResponse),
+  compare: clusterEndpoint(
     routes.compare,
     'Compare the keys under a prefix at two points in time',
     compareQuery,
-    compareAnswer,
+    compareResponse,
   ),
   export: {
     ...routes.export,
-    place: 'costly',
+    slotPool: 'costly',
     summary: 'Export the keys under a prefix at a point in time',
-    params: ofCluster,
+    params: clusterParams,
     query: exportQuery,
-    answer: null,
+    response: null,
     produces: 'application/yaml',
   },
   exportChanges: {
     ...routes.exportChanges,
-    place: 'costly',
+    slotPool: 'costly',
     summary: 'Export every matching change with its author and its old and new values',
-    params: ofCluster,
+    params: clusterParams,
     query: exportChangesQuery,
-    answer: null,
+    response: null,
     produces: 'text/csv',
   },
-  deletions: atCluster(routes.deletions, 'List pending deletions, oldest first', none, pageOf(hangingDeletion)),
-  fights: atCluster(routes.fights, 'List fields that keep returning to an earlier value', fightsQuery, fightsAnswer),
+  deletions: clusterEndpoint(routes.deletions, 'List pending deletions, oldest first', none, pageOf(pendingDeletion)),
+  fights: clusterEndpoint(
+    routes.fights,
+    'List fields that keep returning to an earlier value',
+    managerConflictsQuery,
+    managerConflictsResponse,
+  ),
   encryption: {
-    ...atCluster(routes.encryption, 'List the keys used for encryption at rest', none, encryptionAnswer),
-    place: 'costly',
+    ...clusterEndpoint(routes.encryption, 'List the keys used for encryption at rest', none, encryptionResponse),
+    slotPool: 'costly',
   },
-  podConfig: atCluster(
+  podConfig: clusterEndpoint(
     routes.podConfig,
     'List the ConfigMaps and Secrets that running containers use, and whether they are stale',
     podConfigQuery,
-    podConfigAnswer,
+    podConfigResponse,
   ),
-  author: atCluster(routes.author, 'Get the audit request behind a change, and its cause', authorQuery, authorAnswer),
-  requests: atCluster(
+  author: clusterEndpoint(
+    routes.author,
+    'Get the audit request behind a change, and its cause',
+    authorQuery,
+    authorResponse,
+  ),
+  requests: clusterEndpoint(
     routes.requests,
     'List API server requests that were denied, opened a shell or tunnel, or read Secrets',
     requestsQuery,
-    requestsAnswer,
+    requestsResponse,
   ),
-  clients: atCluster(routes.clients, 'List API server clients and their request counts', clientsQuery, clientsAnswer),
+  clients: clusterEndpoint(
+    routes.clients,
+    'List API server clients and their request counts',
+    clientsQuery,
+    clientsResponse,
+  ),
   sendAuditEvents: {
     ...routes.sendAuditEvents,
     ...json,
     summary: 'Receive events from the API server audit webhook',
-    params: ofCluster,
+    params: clusterParams,
     query: auditEventsQuery,
-    answer: auditEventsAnswer,
+    response: auditEventsResponse,
   },
-  alerts: at(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),
-  alert: { ...routes.alert, ...json, summary: 'Get an active or resolved alert', params: ofAlert, answer: alert },
-  alertHistory: at(
+  alerts: jsonEndpoint(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),
+  alert: { ...routes.alert, ...json, summary: 'Get an active or resolved alert', params: alertParams, response: alert },
+  alertHistory: jsonEndpoint(
     routes.alertHistory,
     'List alert state transitions, newest first',
     alertHistoryQuery,
@@ -350,35 +384,35 @@ export const endpoints = {
     ...routes.acknowledgeAlert,
     ...json,
     summary: 'Acknowledge an alert',
-    params: ofAlert,
+    params: alertParams,
     body: acknowledgeInput,
-    answer: alert,
+    response: alert,
   },
-  alertRules: at(routes.alertRules, 'List alert rules by name', alertRulesQuery, pageOf(alertRule)),
+  alertRules: jsonEndpoint(routes.alertRules, 'List alert rules by name', alertRulesQuery, pageOf(alertRule)),
   createAlertRule: {
     ...routes.createAlertRule,
     ...json,
     summary: 'Create an alert rule',
     params: none,
     body: alertRuleInput,
-    answer: alertRule,
+    response: alertRule,
   },
   backtestAlertRule: {
     ...routes.backtestAlertRule,
     ...json,
-    place: 'costly',
+    slotPool: 'costly',
     summary: 'Backtest a saved or draft rule against recorded data',
     params: none,
     body: backtestInput,
-    answer: backtestAnswer,
+    response: backtestResponse,
   },
-  alertRuleFile: plain(
+  alertRuleFile: textEndpoint(
     routes.alertRuleFile,
     'Export compatible rules as a Prometheus rule file',
 
     'application/yaml',
   ),
-  alertRuleCode: plain(
+  alertRuleCode: textEndpoint(
     routes.alertRuleCode,
     'Export custom and edited rules in the configuration file format',
     'application/yaml',
@@ -389,44 +423,44 @@ export const endpoints = {
     summary: 'Import rules atomically from the configuration file format',
     params: none,
     body: ruleCodeInput,
-    answer: ruleCodeAnswer,
+    response: ruleCodeResponse,
   },
-  grafanaDashboard: plain(routes.grafanaDashboard, 'Get a Grafana dashboard for /metrics', 'application/json'),
+  grafanaDashboard: textEndpoint(routes.grafanaDashboard, 'Get a Grafana dashboard for /metrics', 'application/json'),
   alertRule: {
     ...routes.alertRule,
     ...json,
     summary: 'Get an alert rule',
-    params: ofRule,
-    answer: alertRule,
+    params: ruleParams,
+    response: alertRule,
   },
   changeAlertRule: {
     ...routes.changeAlertRule,
     ...json,
     summary: 'Update an alert rule (built-in rules cannot be renamed)',
-    params: ofRule,
+    params: ruleParams,
     body: alertRuleInput,
-    answer: alertRule,
+    response: alertRule,
   },
   deleteAlertRule: {
     ...routes.deleteAlertRule,
     ...json,
     summary: 'Delete a custom rule, or reset a built-in rule and return it',
-    params: ofRule,
-    answer: z.object({ rule: alertRule.nullable() }),
+    params: ruleParams,
+    response: z.object({ rule: alertRule.nullable() }),
   },
-  releases: atCluster(routes.releases, 'List the revisions of Helm releases', none, releasesAnswer),
-  release: atCluster(
+  releases: clusterEndpoint(routes.releases, 'List the revisions of Helm releases', none, releasesResponse),
+  release: clusterEndpoint(
     routes.release,
     'Get what a Helm install, upgrade or rollback changed',
     releaseQuery,
-    releaseAnswer,
+    releaseResponse,
   ),
-  gitops: atCluster(routes.gitops, 'Get the Argo CD or Flux sync behind a change', gitopsQuery, gitopsAnswer),
-  workloads: atCluster(
+  gitops: clusterEndpoint(routes.gitops, 'Get the Argo CD or Flux sync behind a change', gitopsQuery, gitopsResponse),
+  workloads: clusterEndpoint(
     routes.workloads,
     'List the desired and actual state of workloads at a point in time',
     workloadsQuery,
-    workloadsAnswer,
+    workloadsResponse,
   ),
   workload: {
     ...routes.workload,
@@ -434,98 +468,98 @@ export const endpoints = {
     summary: 'Get the timeline, rollouts, Pods, events, configuration and ownership of a workload',
     params: workloadParams,
     query: workloadQuery,
-    answer: workloadAnswer,
+    response: workloadResponse,
   },
-  workloadSummary: atCluster(
+  workloadSummary: clusterEndpoint(
     routes.workloadSummary,
     'Summarize workload status and rollout durations by namespace or kind',
     workloadSummaryQuery,
-    workloadSummaryAnswer,
+    workloadSummaryResponse,
   ),
-  silences: at(routes.silences, 'List silences, latest end time first', silencesQuery, pageOf(silence)),
+  silences: jsonEndpoint(routes.silences, 'List silences, latest end time first', silencesQuery, pageOf(silence)),
   createSilence: {
     ...routes.createSilence,
     ...json,
     summary: 'Create a silence',
     params: none,
     body: silenceInput,
-    answer: silence,
+    response: silence,
   },
   silence: {
     ...routes.silence,
     ...json,
     summary: 'Get a silence',
-    params: ofSilence,
-    answer: silence,
+    params: silenceParams,
+    response: silence,
   },
   changeSilence: {
     ...routes.changeSilence,
     ...json,
     summary: 'Update a silence',
-    params: ofSilence,
+    params: silenceParams,
     body: silenceInput,
-    answer: silence,
+    response: silence,
   },
   deleteSilence: {
     ...routes.deleteSilence,
     ...json,
     summary: 'Expire and return an active silence, or delete a pending or expired one',
-    params: ofSilence,
-    answer: z.object({ silence: silence.nullable() }),
+    params: silenceParams,
+    response: z.object({ silence: silence.nullable() }),
   },
-  channels: at(routes.channels, 'List channels and their delivery status by name', none, pageOf(channel)),
+  channels: jsonEndpoint(routes.channels, 'List channels and their delivery status by name', none, pageOf(channel)),
   createChannel: {
     ...routes.createChannel,
     ...json,
     summary: 'Create a channel (secrets are encrypted and never returned)',
     params: none,
     body: channelInput,
-    answer: channel,
+    response: channel,
   },
   channel: {
     ...routes.channel,
     ...json,
     summary: 'Get a channel',
-    params: ofChannel,
-    answer: channel,
+    params: channelParams,
+    response: channel,
   },
   changeChannel: {
     ...routes.changeChannel,
     ...json,
     summary: 'Update a channel (omitted secrets are kept)',
-    params: ofChannel,
+    params: channelParams,
     body: channelInput,
-    answer: channel,
+    response: channel,
   },
   deleteChannel: {
     ...routes.deleteChannel,
     ...json,
     summary: 'Delete a channel and its queued notifications',
-    params: ofChannel,
-    answer: z.object({ deleted: z.literal(true) }),
+    params: channelParams,
+    response: z.object({ deleted: z.literal(true) }),
   },
   testChannel: {
     ...routes.testChannel,
     ...json,
     summary: 'Send a test notification and return the result',
-    params: ofChannel,
-    answer: channelTestAnswer,
+    params: channelParams,
+    response: channelTestResponse,
   },
   verify: {
     ...routes.verify,
-    ...atCluster(routes.verify, 'Verify the integrity of the recorded history', verifyQuery, verifyAnswer),
-    place: 'costly',
+    ...clusterEndpoint(routes.verify, 'Verify the integrity of the recorded history', verifyQuery, verifyResponse),
+    slotPool: 'costly',
   },
-  retention: atCluster(routes.retention, 'Get the retention policy and storage usage', none, retentionAnswer),
+  retention: clusterEndpoint(routes.retention, 'Get the retention policy and storage usage', none, retentionResponse),
   setRetention: {
     ...routes.setRetention,
-    ...atCluster(routes.setRetention, 'Set the retention policy', none, retentionAnswer),
+    ...clusterEndpoint(routes.setRetention, 'Set the retention policy', none, retentionResponse),
     body: retentionPolicy,
   },
   previewRetention: {
     ...routes.previewRetention,
-    place: 'costly',
-    ...atCluster(
+    slotPool: 'costly',
+    ...clusterEndpoint(
       routes.previewRetention,
       'Estimate the space that a retention policy would free',
       none,
@@ -533,34 +567,39 @@ export const endpoints = {
     ),
     body: retentionPolicy,
   },
-  redaction: atCluster(routes.redaction, 'List redaction rules and what they currently match', none, redactionAnswer),
-  probableCredentials: atCluster(
+  redaction: clusterEndpoint(
+    routes.redaction,
+    'List redaction rules and what they currently match',
+    none,
+    redactionResponse,
+  ),
+  probableCredentials: clusterEndpoint(
     routes.probableCredentials,
     'Find probable credentials that no rule redacts',
     none,
-    probableCredentialsAnswer,
+    probableCredentialsResponse,
   ),
-  operatorLog: at(
+  operatorLog: jsonEndpoint(
     routes.operatorLog,
     'List changes that users made in etcdscope, newest first',
     operatorLogQuery,
-    operatorLogAnswer,
+    operatorLogResponse,
   ),
-  session: at(routes.session, 'Get the current user and the sign-in methods', none, sessionAnswer),
+  session: jsonEndpoint(routes.session, 'Get the current user and the sign-in methods', none, sessionResponse),
   signIn: {
     ...routes.signIn,
     ...json,
     summary: 'Sign in as a local user and set a session cookie',
     params: none,
     body: signInInput,
-    answer: done,
+    response: done,
   },
   signOut: {
     ...routes.signOut,
     ...json,
     summary: 'Sign out of the current session',
     params: none,
-    answer: done,
+    response: done,
   },
   signInWithLink: {
     ...routes.signInWithLink,
@@ -568,14 +607,14 @@ export const endpoints = {
     summary: 'Set a password with a one-time link and sign in',
     params: none,
     body: linkInput,
-    answer: done,
+    response: done,
   },
   beginSignIn: {
     ...routes.beginSignIn,
     summary: 'Redirect to the identity provider',
     params: none,
     query: providerQuery,
-    answer: null,
+    response: null,
     produces: 'text/plain',
   },
   finishSignIn: {
@@ -583,7 +622,7 @@ export const endpoints = {
     summary: 'Handle the callback from the identity provider',
     params: none,
     query: z.looseObject({}),
-    answer: null,
+    response: null,
     produces: 'text/plain',
   },
   changePassword: {
@@ -592,61 +631,61 @@ export const endpoints = {
     summary: 'Change your password and end your other sessions',
     params: none,
     body: passwordInput,
-    answer: done,
+    response: done,
   },
-  users: at(routes.users, 'List users by name', none, pageOf(user)),
+  users: jsonEndpoint(routes.users, 'List users by name', none, pageOf(user)),
   createUser: {
     ...routes.createUser,
     ...json,
     summary: 'Create a local user and return a link for setting the password',
     params: none,
     body: userInput,
-    answer: createdUser,
+    response: createdUser,
   },
   changeUser: {
     ...routes.changeUser,
     ...json,
     summary: 'Update the name and permissions of a local user and end their sessions',
-    params: ofUser,
+    params: userParams,
     body: userInput,
-    answer: user,
+    response: user,
   },
   deleteUser: {
     ...routes.deleteUser,
     ...json,
     summary: 'Delete a user and end their sessions',
-    params: ofUser,
-    answer: z.object({ deleted: z.literal(true) }),
+    params: userParams,
+    response: z.object({ deleted: z.literal(true) }),
   },
   createUserLink: {
     ...routes.createUserLink,
     ...json,
     summary: 'Create a password reset link and invalidate the previous one',
-    params: ofUser,
-    answer: userLink,
+    params: userParams,
+    response: userLink,
   },
   endUserSessions: {
     ...routes.endUserSessions,
     ...json,
     summary: 'End all sessions of a user',
-    params: ofUser,
-    answer: z.object({ ended: z.number().int() }),
+    params: userParams,
+    response: z.object({ ended: z.number().int() }),
   },
-  tokens: at(routes.tokens, 'List API tokens by name', none, pageOf(apiToken)),
+  tokens: jsonEndpoint(routes.tokens, 'List API tokens by name', none, pageOf(apiToken)),
   createToken: {
     ...routes.createToken,
     ...json,
     summary: 'Create an API token (returned only once)',
     params: none,
     body: tokenInput,
-    answer: createdToken,
+    response: createdToken,
   },
   deleteToken: {
     ...routes.deleteToken,
     ...json,
     summary: 'Revoke an API token',
-    params: ofToken,
-    answer: z.object({ deleted: z.literal(true) }),
+    params: tokenParams,
+    response: z.object({ deleted: z.literal(true) }),
   },
   checkConnection: {
     ...routes.checkConnection,
@@ -654,11 +693,16 @@ export const endpoints = {
     summary: 'Test an etcd connection: DNS, TCP, TLS, authentication, permissions and version',
     params: none,
     body: connectionInput,
-    answer: connectionAnswer,
-    place: 'costly',
+    response: connectionResponse,
+    slotPool: 'costly',
   },
-  configuration: at(routes.configuration, 'Get the result of the last configuration reload', none, configurationStatus),
-  about: at(routes.about, 'Get the etcdscope version and database location', none, aboutAnswer),
+  configuration: jsonEndpoint(
+    routes.configuration,
+    'Get the result of the last configuration reload',
+    none,
+    configurationStatus,
+  ),
+  about: jsonEndpoint(routes.about, 'Get the etcdscope version and database location', none, aboutResponse),
 } as const satisfies Record<string, Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
 
 export type EndpointName = keyof typeof endpoints
@@ -667,6 +711,6 @@ export type InputOf<N extends EndpointName> = z.output<(typeof endpoints)[N]['pa
   z.output<(typeof endpoints)[N]['query']> &
   BodyOf<(typeof endpoints)[N]>
 type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.output<B> } : unknown
-export type AnswerOf<N extends EndpointName> = (typeof endpoints)[N]['answer'] extends z.ZodType
-  ? z.output<(typeof endpoints)[N]['answer']>
+export type ResponseOf<N extends EndpointName> = (typeof endpoints)[N]['response'] extends z.ZodType
+  ? z.output<(typeof endpoints)[N]['response']>
   : never

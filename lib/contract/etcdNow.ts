@@ -4,7 +4,7 @@ import { connectionSteps } from './words'
 
 /** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
 
-const asked = {
+const liveReadFields = {
   at: time,
   problem: z.string().nullable().describe('Why etcd could not be queried. If set, the other fields contain no data.'),
 }
@@ -22,12 +22,12 @@ export const lease = z.object({
 })
 export type Lease = z.infer<typeof lease>
 
-export const leasesAnswer = z.object({
-  ...asked,
+export const etcdLeasesResponse = z.object({
+  ...liveReadFields,
   total: z.number().int().nullable().describe('Total number of leases, which can exceed the number listed.'),
   items: z.array(lease).describe('Earliest expiry first.'),
 })
-export type LeasesAnswer = z.infer<typeof leasesAnswer>
+export type EtcdLeasesResponse = z.infer<typeof etcdLeasesResponse>
 
 const permission = z.object({
   type: z.enum(['read', 'write', 'readwrite']),
@@ -37,13 +37,13 @@ const permission = z.object({
 })
 export type EtcdPermission = z.infer<typeof permission>
 
-export const etcdUsersAnswer = z.object({
-  ...asked,
+export const etcdUsersResponse = z.object({
+  ...liveReadFields,
   enabled: z.boolean().nullable().describe('Whether etcd authentication is enabled. Null if unknown.'),
   users: z.array(z.object({ name: z.string(), roles: z.array(z.string()) })),
   roles: z.array(z.object({ name: z.string(), permissions: z.array(permission) })),
 })
-export type EtcdUsersAnswer = z.infer<typeof etcdUsersAnswer>
+export type EtcdUsersResponse = z.infer<typeof etcdUsersResponse>
 
 /** The fields correspond to etcdctl's settings, so that tested values can be copied to the configuration unchanged. */
 export const connectionInput = z.object({
@@ -61,7 +61,7 @@ export const connectionInput = z.object({
 })
 export type ConnectionInput = z.infer<typeof connectionInput>
 
-export const connectionAnswer = z.object({
+export const connectionResponse = z.object({
   endpoints: z.array(
     z.object({
       endpoint: z.string(),
@@ -79,4 +79,4 @@ export const connectionAnswer = z.object({
     .array(z.string())
     .describe('The advertised client URLs of the members that no tested endpoint belongs to.'),
 })
-export type ConnectionAnswer = z.infer<typeof connectionAnswer>
+export type ConnectionResponse = z.infer<typeof connectionResponse>

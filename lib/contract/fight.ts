@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { instantParam, pageOf, time } from './common'
 
-export const fightsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
+export const managerConflictsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
 
 /** A field that keeps returning to an earlier value, usually because two field managers overwrite each other. */
-export const fight = z.object({
+export const managerConflict = z.object({
   key: z.string(),
   resource: z.string(),
   namespace: z.string().nullable(),
@@ -23,9 +23,9 @@ export const fight = z.object({
   turns: z.number().int().describe('Number of times that the field returned to an earlier value.'),
   lastAt: time,
 })
-export type Fight = z.infer<typeof fight>
+export type ManagerConflict = z.infer<typeof managerConflict>
 
-export const fightsAnswer = pageOf(fight).extend({
+export const managerConflictsResponse = pageOf(managerConflict).extend({
   truncated: z
     .boolean()
     .describe('True if only the newest 20,000 changes in the range, or 100 changes of a listed object, were examined.'),

@@ -10,12 +10,12 @@ interface Gap {
 export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
 
 /** Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count. */
-export function gapsWithin<G extends Gap>(record: {
+export function gapsWithin<G extends Gap>(history: {
   readonly gaps: readonly G[]
   readonly epochs: readonly { readonly epoch: number }[]
 }): readonly G[] {
-  const first = record.epochs[0]?.epoch
-  return record.gaps.filter(
+  const first = history.epochs[0]?.epoch
+  return history.gaps.filter(
     ({ epoch, fromRevision, reason }) => reason !== earlierScope && (epoch !== first || BigInt(fromRevision) > 1n),
   )
 }

@@ -13,7 +13,7 @@ export const leaseHolder = z.object({
 })
 export type LeaseHolder = z.infer<typeof leaseHolder>
 
-export const leaseHoldersAnswer = z.object({
+export const leaseHoldersResponse = z.object({
   items: z.array(leaseHolder),
   changes: z
     .array(
@@ -30,4 +30,4 @@ export const leaseHoldersAnswer = z.object({
     .describe('Holder changes in the range, newest first.'),
   thinned,
 })
-export type LeaseHoldersAnswer = z.infer<typeof leaseHoldersAnswer>
+export type LeaseHoldersResponse = z.infer<typeof leaseHoldersResponse>

@@ -1,5 +1,5 @@
 import type { Metric } from './series'
-import { activeStreamsMetric, revisionsMetric, standstillMetric } from './words'
+import { activeStreamsMetric, revisionsMetric, stallMetric } from './words'
 
 /**
  * The unit, kind and help text of the known metrics of etcd 3.4 to 3.7. The unit is that of the default aggregation,
@@ -28,7 +28,7 @@ const rows: readonly Row[] = [
     'Latency of a linearizable read through this member. The read needs a leader and a quorum.',
   ],
   [
-    standstillMetric,
+    stallMetric,
     'seconds',
     'gauge',
     'How long etcdscope was stalled before this sample. Members were not observed during that time.',

@@ -35,25 +35,25 @@ export function openapiDocument(version: string): Record<string, unknown> {
     silence,
   }
   const registry = z.registry<{ id: string }>()
-  for (const [name, schema] of Object.entries(named)) registry.add(schema, { id: capital(name) })
+  for (const [name, schema] of Object.entries(named)) registry.add(schema, { id: capitalize(name) })
   for (const [name, endpoint] of Object.entries(endpoints)) {
-    if (endpoint.answer && !registry.has(endpoint.answer))
-      registry.add(endpoint.answer, { id: `${capital(name)}Answer` })
+    if (endpoint.response && !registry.has(endpoint.response))
+      registry.add(endpoint.response, { id: `${capitalize(name)}Answer` })
   }
   // Request bodies are described before defaults are applied. A recursive schema needs an ID to refer to itself.
   const bodies = z.registry<{ id: string }>()
   bodies.add(alertExpression, { id: 'AlertExpressionInput' })
-  for (const [name, { body }] of Object.entries<Documented>(endpoints)) {
-    if (body && !bodies.has(body)) bodies.add(body, { id: `${capital(name)}Input` })
+  for (const [name, { body }] of Object.entries<AnyEndpoint>(endpoints)) {
+    if (body && !bodies.has(body)) bodies.add(body, { id: `${capitalize(name)}Input` })
   }
   const schemas = {
     ...z.toJSONSchema(registry, { uri: refTo }).schemas,
     ...z.toJSONSchema(bodies, { uri: refTo, ...inputOptions }).schemas,
   }
   const paths: Record<string, Record<string, unknown>> = {}
-  for (const [name, endpoint] of Object.entries<Documented>(endpoints)) {
+  for (const [name, endpoint] of Object.entries<AnyEndpoint>(endpoints)) {
     const ids = {
-      answer: endpoint.answer ? registry.get(endpoint.answer)?.id : undefined,
+      answer: endpoint.response ? registry.get(endpoint.response)?.id : undefined,
       body: endpoint.body ? bodies.get(endpoint.body)?.id : undefined,
     }
     const method = (endpoint.method ?? 'GET').toLowerCase()
@@ -66,18 +66,18 @@ export function openapiDocument(version: string): Record<string, unknown> {
     paths,
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'An API token' } },
-      schemas: Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, bare(schema)])),
+      schemas: Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, withoutSchemaIds(schema)])),
     },
   }
 }
 
 const refTo = (id: string) => `#/components/schemas/${id}`
 
-type Documented = Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>
+type AnyEndpoint = Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>
 
 function operation(
   name: string,
-  endpoint: Documented,
+  endpoint: AnyEndpoint,
   ids: { answer: string | undefined; body: string | undefined },
 ): Record<string, unknown> {
   const schema = ids.answer ? { $ref: refTo(ids.answer) } : { type: 'string' }
@@ -105,23 +105,23 @@ function operation(
 /** Describes the input of a schema, because clients send values before the server's transforms are applied. */
 const inputOptions = { io: 'input', unrepresentable: 'any' } as const
 
-function parametersOf(schema: z.ZodObject, place: 'path' | 'query') {
+function parametersOf(schema: z.ZodObject, location: 'path' | 'query') {
   const json = z.toJSONSchema(schema, inputOptions)
   const required = new Set(json.required ?? [])
   return Object.entries(json.properties ?? {}).map(([name, property]) => ({
     name,
-    in: place,
-    required: place === 'path' || required.has(name),
+    in: location,
+    required: location === 'path' || required.has(name),
     schema: property,
   }))
 }
 
 /** Removes `$schema` and `$id`, which would change how `$ref` resolves inside the enclosing document. */
-function bare(schema: Record<string, unknown>): Record<string, unknown> {
+function withoutSchemaIds(schema: Record<string, unknown>): Record<string, unknown> {
   const { $schema: _dialect, $id: _id, ...rest } = schema
   return rest
 }
 
-function capital(name: string): string {
+function capitalize(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1)
 }

@@ -24,7 +24,7 @@ export const operatorLogQuery = z.object({
   ...pageParams,
 })
 
-export const operatorLogAnswer = z.object({
+export const operatorLogResponse = z.object({
   items: z.array(operatorLogEntry),
   nextCursor: z.string().nullable(),
   proof: z
@@ -42,4 +42,4 @@ export const operatorLogAnswer = z.object({
     .nullable()
     .describe('Integrity check result. Returned on the first page only.'),
 })
-export type OperatorLogAnswer = z.infer<typeof operatorLogAnswer>
+export type OperatorLogResponse = z.infer<typeof operatorLogResponse>

@@ -55,11 +55,11 @@ export interface WorkloadName {
 }
 
 /** The kinds in these API groups are unambiguous, so URLs omit the group. */
-const ownGroups = ['', 'apps', 'batch']
+const builtInGroups = ['', 'apps', 'batch']
 
 /** Returns the name of a workload in URLs. Custom resources use `Kind.group`, because two groups can share a kind. */
 export function workloadName(item: WorkloadName & { readonly group: string }): WorkloadName {
-  const kind = ownGroups.includes(item.group) ? item.kind : `${item.kind}.${item.group}`
+  const kind = builtInGroups.includes(item.group) ? item.kind : `${item.kind}.${item.group}`
   return { kind, namespace: item.namespace, name: item.name }
 }
 
@@ -108,29 +108,29 @@ export function silenceHref(cluster: string, labels: Readonly<Record<string, str
 /** An empty `prefix` compares the entire keyspace. `from` defaults to the start of the page's time range. */
 export function compareHref(
   cluster: string,
-  given: { readonly prefix?: string; readonly from?: string; readonly to?: string },
+  params: { readonly prefix?: string; readonly from?: string; readonly to?: string },
   shared = '',
 ): string {
-  return screenHref(cluster, 'compare', given, shared)
+  return screenHref(cluster, 'compare', params, shared)
 }
 
 /** Returns a link to the page that is likely to show an alert's cause, or null if its labels suggest none. */
 export function causeHref(
   cluster: string,
   alert: Pick<Alert, 'labels'>,
-): { readonly href: string; readonly words: string } | null {
+): { readonly href: string; readonly label: string } | null {
   const { kind, namespace, name, prefix, resource, member, application } = alert.labels
-  if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), words: 'Leaders' }
+  if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), label: 'Leaders' }
   if (kind !== undefined && name !== undefined) {
     return {
       href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })),
-      words: kind,
+      label: kind,
     }
   }
   if (resource !== undefined) {
-    return { href: screenHref(cluster, 'history', { resource, namespace, name }), words: 'Changes' }
+    return { href: screenHref(cluster, 'history', { resource, namespace, name }), label: 'Changes' }
   }
-  if (prefix !== undefined) return { href: screenHref(cluster, 'revisions'), words: 'Growth' }
-  if (member !== undefined) return { href: screenHref(cluster, 'members'), words: 'Members' }
+  if (prefix !== undefined) return { href: screenHref(cluster, 'revisions'), label: 'Growth' }
+  if (member !== undefined) return { href: screenHref(cluster, 'members'), label: 'Members' }
   return null
 }

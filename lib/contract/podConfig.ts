@@ -32,7 +32,7 @@ export const podConfigItem = z.object({
 })
 export type PodConfigItem = z.infer<typeof podConfigItem>
 
-export const podConfigAnswer = z.object({
+export const podConfigResponse = z.object({
   revision: int64,
   items: z.array(podConfigItem),
   pods: z.number().int().describe('Number of Pods examined.'),

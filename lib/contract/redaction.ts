@@ -19,14 +19,14 @@ export const redactionRule = z.object({
 })
 export type RedactionRuleItem = z.infer<typeof redactionRule>
 
-export const redactionAnswer = z.object({
+export const redactionResponse = z.object({
   disabledDefaults: z.array(z.string()).describe('Built-in rules that the configuration turns off.'),
   credentialConfigMaps: z.boolean().describe('Whether ConfigMaps that appear to contain credentials are redacted.'),
   rules: z.array(redactionRule).describe('Additional rules. Secrets are always redacted.'),
 })
-export type RedactionAnswer = z.infer<typeof redactionAnswer>
+export type RedactionResponse = z.infer<typeof redactionResponse>
 
-export const probableCredentialsAnswer = z.object({
+export const probableCredentialsResponse = z.object({
   items: z.array(
     z.object({
       resource: z.string().nullable().describe('The resource for the suggested rule. Null for a keyPrefix rule.'),
@@ -39,4 +39,4 @@ export const probableCredentialsAnswer = z.object({
   checked: z.number().int().describe('Number of values that were checked.'),
   truncated: z.boolean().describe('True if the scan stopped at its limit.'),
 })
-export type ProbableCredential = z.infer<typeof probableCredentialsAnswer>['items'][number]
+export type ProbableCredential = z.infer<typeof probableCredentialsResponse>['items'][number]

@@ -12,25 +12,25 @@ export type RetentionClass = z.infer<typeof retentionClass>
 
 const hourMs = 3_600_000
 /** A shorter period would remove changes that users are still viewing. */
-export const minKeptMs = hourMs
-export const maxKeptMs = 100 * 366 * 24 * hourMs
+export const minRetentionMs = hourMs
+export const maxRetentionMs = 100 * 366 * 24 * hourMs
 /** With a lower limit, only the newest versions of any real cluster would remain. */
 export const minDatabaseBytes = 16 * 1024 * 1024
 
-const kept = z
+const retentionPeriod = z
   .number()
   .int()
-  .min(minKeptMs, 'must be at least an hour')
-  .max(maxKeptMs, 'must be at most 100 years')
+  .min(minRetentionMs, 'must be at least an hour')
+  .max(maxRetentionMs, 'must be at most 100 years')
   .nullable()
   .describe('Retention period in milliseconds. Null means forever.')
 
 /** The retention period of each class. The newest version of an existing key is never removed. */
 export const retentionPolicy = z.strictObject({
-  heartbeatsMs: kept,
-  eventsMs: kept,
-  statusMs: kept,
-  configurationMs: kept,
+  heartbeatsMs: retentionPeriod,
+  eventsMs: retentionPeriod,
+  statusMs: retentionPeriod,
+  configurationMs: retentionPeriod,
   maxDatabaseBytes: z
     .number()
     .int()
@@ -51,7 +51,7 @@ export const keepAll: RetentionPolicy = {
   maxDatabaseBytes: null,
 }
 
-const classFigures = z.object({
+const classUsage = z.object({
   class: retentionClass,
   changes: z.number().int(),
   bytes: z.number().describe('Estimated from a sample of changes. Includes indexes.'),
@@ -96,7 +96,7 @@ export const retentionRun = z.object({
 
 const tellsFreed = z.boolean().optional().describe('False if the database cannot estimate its free space.')
 
-export const retentionAnswer = z.object({
+export const retentionResponse = z.object({
   policy: retentionPolicy,
   source: z
     .enum(['file', 'screen', 'default'])
@@ -105,18 +105,18 @@ export const retentionAnswer = z.object({
   archived: z
     .boolean()
     .describe('True for a cluster imported from snapshots. Only a policy set for it in the UI applies.'),
-  classes: z.array(classFigures.extend({ oldest: time.nullable() })).describe('Least important class first.'),
+  classes: z.array(classUsage.extend({ oldest: time.nullable() })).describe('Least important class first.'),
   horizons: z.array(retentionHorizon),
   databaseBytes: z.number().describe('Size of the database, including all clusters.'),
   usedBytes: z.number().describe('Space in use. The remainder is reused for new data.'),
   tellsFreed,
   lastRun: retentionRun.nullable(),
 })
-export type RetentionAnswer = z.infer<typeof retentionAnswer>
+export type RetentionResponse = z.infer<typeof retentionResponse>
 
 export const retentionPreview = z.object({
   classes: z.array(
-    classFigures.extend({
+    classUsage.extend({
       oldestKept: time.nullable().describe('All changes in this class are kept from this time on.'),
     }),
   ),
@@ -127,7 +127,7 @@ export const retentionPreview = z.object({
 export type RetentionPreview = z.infer<typeof retentionPreview>
 
 /** The version of the running server, its database and its clusters. */
-export const aboutAnswer = z.object({
+export const aboutResponse = z.object({
   version: z.string(),
   node: z.string(),
   startedAt: time,

@@ -5,7 +5,7 @@ export const tokenRoles = [...roles, 'sender'] as const
 export type Role = (typeof tokenRoles)[number]
 
 /** Who can call an endpoint. The route wrapper in app/api/_http checks this before the handler runs. */
-export interface Rights {
+export interface RequiredPermissions {
   readonly needs: 'anyone' | Role
   /**
    * What a caller receives who is limited to some clusters or namespaces:
@@ -17,35 +17,44 @@ export interface Rights {
   readonly limited: 'filtered' | 'byCluster' | 'refused' | 'never'
 }
 
-const whoMay = {
+const allowedCallers = {
   viewer: 'signed-in users',
   editor: 'editors and admins',
   admin: 'admins',
   sender: 'sender tokens and admins',
 } as const
-const whatIs = { viewer: 'a viewer', editor: 'an editor', admin: 'an admin', sender: 'using a sender token' } as const
-export const ofAllNamespaces = 'This shows the whole cluster, and you are limited to some namespaces.'
-export const ofAllClusters = 'This concerns all clusters, and you are limited to some.'
+const callerDescriptions = {
+  viewer: 'a viewer',
+  editor: 'an editor',
+  admin: 'an admin',
+  sender: 'using a sender token',
+} as const
+export const needsAllNamespacesMessage = 'This shows the whole cluster, and you are limited to some namespaces.'
+export const needsAllClustersMessage = 'This concerns all clusters, and you are limited to some.'
 
 /** A caller's role and scope. Null means all clusters or all namespaces. */
-interface Given {
+interface CallerGrant {
   readonly role: Role
   readonly clusters: readonly string[] | null
   readonly namespaces: readonly string[] | null
 }
 
-function reaches(role: Role, needs: Role): boolean {
+function satisfiesRole(role: Role, needs: Role): boolean {
   if (role === 'sender' || needs === 'sender') return needs === 'sender' && role !== 'viewer' && role !== 'editor'
   return roles.indexOf(role) >= roles.indexOf(needs)
 }
 
 /** Returns why the caller is denied access to an endpoint, or null if it is allowed. The server and UI both use it. */
-export function refusalOf({ needs, limited, path }: Rights & { readonly path: string }, of: Given): string | null {
+export function endpointDenialReason(
+  { needs, limited, path }: RequiredPermissions & { readonly path: string },
+  grant: CallerGrant,
+): string | null {
   if (needs === 'anyone') return null
-  if (!reaches(of.role, needs)) return `Only ${whoMay[needs]} may do this, and you are ${whatIs[of.role]}.`
+  if (!satisfiesRole(grant.role, needs))
+    return `Only ${allowedCallers[needs]} may do this, and you are ${callerDescriptions[grant.role]}.`
   if (limited === 'filtered') return null
-  if (of.namespaces !== null) return ofAllNamespaces
-  if (limited === 'never' && of.clusters !== null) return 'Only an admin of all clusters may do this.'
+  if (grant.namespaces !== null) return needsAllNamespacesMessage
+  if (limited === 'never' && grant.clusters !== null) return 'Only an admin of all clusters may do this.'
   const isByCluster = limited === 'byCluster' || path.includes('{cluster}')
-  return of.clusters !== null && !isByCluster ? ofAllClusters : null
+  return grant.clusters !== null && !isByCluster ? needsAllClustersMessage : null
 }

@@ -1,10 +1,10 @@
-import type { Rights } from './rights'
+import type { RequiredPermissions } from './rights'
 
 /**
  * The path and required permissions of an endpoint. Routes are separate from {@link endpoints}, which adds the request
  * and response schemas, so that the browser can use them without loading zod.
  */
-export interface Route extends Rights {
+export interface Route extends RequiredPermissions {
   /** Defaults to GET. Several endpoints can share a path. */
   readonly method?: 'POST' | 'PUT' | 'DELETE'
   /** An OpenAPI path template, such as `/api/v1/clusters/{cluster}`. */

@@ -14,7 +14,7 @@ export const searchQuery = z.object({
   limit: z.coerce.number().int().min(1).max(100).default(20),
 })
 
-export const searchAnswer = z.object({
+export const searchResponse = z.object({
   objects: z
     .array(
       z.object({
@@ -41,4 +41,4 @@ export const searchAnswer = z.object({
     )
     .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
 })
-export type SearchAnswer = z.infer<typeof searchAnswer>
+export type SearchResponse = z.infer<typeof searchResponse>

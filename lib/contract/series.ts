@@ -14,14 +14,14 @@ export type Metric = z.infer<typeof metric>
 /** `[epoch ms, value]`. The value is null if nothing was measured. */
 export const point = z.tuple([z.number(), z.number().nullable()])
 
-export const seriesAnswer = z.object({
+export const seriesResponse = z.object({
   metric: z.string(),
   unit: z.string(),
   stepMs: z.number().int(),
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
   total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
 })
-export type SeriesAnswer = z.infer<typeof seriesAnswer>
+export type SeriesResponse = z.infer<typeof seriesResponse>
 
 const rangeParams = { from: instantParam.default('-1h'), to: instantParam.default('now') }
 /** The server increases the step if the response would exceed 2,000 points. */
@@ -56,7 +56,7 @@ export const activityQuery = z.object({
   top: z.coerce.number().int().min(1).max(25).default(8),
 })
 
-export const ledgerQuery = z.object({
+export const topWritersQuery = z.object({
   by: z.enum(['resource', 'namespace', 'manager', 'key']).default('resource'),
   ...rangeParams,
   limit: z.coerce.number().int().min(1).max(1000).default(100),
@@ -79,11 +79,11 @@ export const growthQuery = z.object({
   limit: z.coerce.number().int().min(1).max(1000).default(100),
 })
 
-const growthMoment = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
+const growthPoint = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
 
-export const growthAnswer = z.object({
-  from: growthMoment.describe('Later than requested if the earlier state is unknown.'),
-  to: growthMoment,
+export const growthResponse = z.object({
+  from: growthPoint.describe('Later than requested if the earlier state is unknown.'),
+  to: growthPoint,
   items: z
     .array(
       z.object({
@@ -98,4 +98,4 @@ export const growthAnswer = z.object({
     .describe('Largest growth first.'),
   total: z.number().int().describe('Total number of labels.'),
 })
-export type GrowthAnswer = z.infer<typeof growthAnswer>
+export type GrowthResponse = z.infer<typeof growthResponse>

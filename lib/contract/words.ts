@@ -52,10 +52,10 @@ export const alertStates = [
 ] as const
 
 /** The member ID of a cluster-wide alarm. etcd uses it if it cannot determine which member has diverged. */
-export const wholeCluster = '0'
+export const clusterWideMemberId = '0'
 
 /** How long etcdscope itself was stalled. Members were not observed during that time. */
-export const standstillMetric = 'etcdscope_standstill_seconds'
+export const stallMetric = 'etcdscope_standstill_seconds'
 
 /** Derived from each scrape: the revision as a counter, and gRPC streams that have started and not ended. */
 export const revisionsMetric = 'etcdscope_revisions_total'
@@ -80,5 +80,5 @@ export const recommendedRetention = {
 }
 
 /** A restriction that the overview also shows, because it limits what the history contains. */
-export const v2InUse =
+export const v2InUseMessage =
   'Clients write through the v2 API, whose keys are not recorded. For Patroni, use etcd3 instead of etcd'

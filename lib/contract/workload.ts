@@ -66,7 +66,7 @@ export type Insight = z.infer<typeof insight>
 
 const replicas = z.number().int().nullable().describe('Null if the kind has no such count or it cannot be read.')
 /** Pod counts from the object. For a Job, desired is completions, current is active and available is succeeded. */
-const figures = { desired: replicas, current: replicas, updated: replicas, ready: replicas, available: replicas }
+const replicaCounts = { desired: replicas, current: replicas, updated: replicas, ready: replicas, available: replicas }
 
 /** Identifies an object. Use `key` to look up its history and values. */
 const identity = {
@@ -120,7 +120,7 @@ export const workloadStep = z.object({
 
 export const workloadItem = z.object({
   ...identity,
-  ...figures,
+  ...replicaCounts,
   generation: int64.nullable(),
   observedGeneration: int64.nullable(),
   status: workloadStatus,
@@ -188,7 +188,7 @@ const derivedThrough = int64.describe(
 )
 
 /** Items are sorted by health (worst first), then by whether they have an insight, then by namespace and name. */
-export const workloadsAnswer = z.object({
+export const workloadsResponse = z.object({
   revision: int64,
   at: time,
   counts: statusCounts.describe('Counts after applying the kind, namespace and q filters.'),
@@ -198,7 +198,7 @@ export const workloadsAnswer = z.object({
   items: z.array(workloadItem),
   nextCursor: z.string().nullable(),
 })
-export type WorkloadsAnswer = z.infer<typeof workloadsAnswer>
+export type WorkloadsResponse = z.infer<typeof workloadsResponse>
 
 export const workloadParams = z.object({
   cluster: clusterName,
@@ -221,7 +221,7 @@ export const workloadQuery = z.object({
 export const timelineStep = z.object({
   revision: int64,
   at: time,
-  ...figures,
+  ...replicaCounts,
   status: workloadStatus,
   health: workloadHealth,
   reason: z.string().nullable(),
@@ -412,7 +412,7 @@ export const workloadCause = z.object({
 })
 export type WorkloadCause = z.infer<typeof workloadCause>
 
-export const workloadAnswer = z.object({
+export const workloadResponse = z.object({
   ...identity,
   epoch: z.number().int(),
   revision: int64.describe('The revision at the end of the range.'),
@@ -442,7 +442,7 @@ export const workloadAnswer = z.object({
   autoscaler: workloadAutoscaler.nullable(),
   volumes: z.array(workloadVolume),
 })
-export type WorkloadAnswer = z.infer<typeof workloadAnswer>
+export type WorkloadResponse = z.infer<typeof workloadResponse>
 
 /** Aggregates over time: the number of workloads that are not Current, and rollout durations. */
 export const workloadSummaryQuery = z.object({
@@ -470,7 +470,7 @@ export const workloadGroup = z.object({
 })
 export type WorkloadGroup = z.infer<typeof workloadGroup>
 
-export const workloadSummaryAnswer = z.object({
+export const workloadSummaryResponse = z.object({
   revision: int64,
   at: time,
   derivedThrough,

@@ -7,7 +7,7 @@ import { countWithin } from './tooMany'
 /** Rate and concurrency limits for authenticated callers. */
 export class Admission {
   readonly #rate: RateLimiterMemory
-  readonly #places: Readonly<Record<NonNullable<Endpoint['place']>, Places>>
+  readonly #places: Readonly<Record<NonNullable<Endpoint['slotPool']>, Places>>
 
   constructor(limits: Limits = ordinaryLimits) {
     this.#rate = new RateLimiterMemory({ points: limits.requestsOfPerson, duration: 10 })
@@ -23,7 +23,7 @@ export class Admission {
   }
 
   /** Takes a slot and returns a function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
-  enter(place: NonNullable<Endpoint['place']>, caller: string): () => void {
+  enter(place: NonNullable<Endpoint['slotPool']>, caller: string): () => void {
     return this.#places[place].enter(caller)
   }
 }

@@ -1,7 +1,7 @@
 import { Membership } from '../collector/etcd/membership'
 import { etcdctlCluster } from '../config/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
-import type { ConnectionInput, EtcdUsersAnswer, LeasesAnswer } from '../contract'
+import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
 import { type ErrorCode, ScopeError, sentenceOf } from '../core/errors'
 import {
@@ -77,7 +77,7 @@ export function createEtcdNow(
     async leases(name, signal) {
       const call = { deadlineMs, limit: leasesLimit, ...(signal && { signal }) }
       const { found, problem } = await ask(name, (connection) => surveyLeases(connection, call))
-      const items = (found?.leases ?? []).map((lease): LeasesAnswer['items'][number] => ({
+      const items = (found?.leases ?? []).map((lease): EtcdLeasesResponse['items'][number] => ({
         leaseId: String(BigInt.asUintN(64, lease.id)),
         ttlSeconds: lease.ttlSeconds,
         grantedTtlSeconds: lease.grantedTtlSeconds,
@@ -125,7 +125,7 @@ async function verifyClusterId(connection: MemberConnection, clusterId: string):
   if (header.clusterId !== clusterId) throw foreignCluster(connection.endpoint, header.clusterId, clusterId)
 }
 
-function accessOf(found: Access | null): Pick<EtcdUsersAnswer, 'enabled' | 'users' | 'roles'> {
+function accessOf(found: Access | null): Pick<EtcdUsersResponse, 'enabled' | 'users' | 'roles'> {
   if (found === null) return { enabled: null, users: [], roles: [] }
   return {
     enabled: found.enabled,

@@ -1,4 +1,4 @@
-import type { Cluster, HealthCounts, WorkloadsAnswer } from '../contract'
+import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
 import { hasFreeSpace, timeToQuota } from './clusterHealth'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
@@ -74,7 +74,7 @@ export const notConverged = ({ Degraded, Progressing }: HealthCounts): number =>
 export function workloadWords({
   healthCounts: counts,
   withInsight = 0,
-}: Pick<WorkloadsAnswer, 'healthCounts'> & Partial<Pick<WorkloadsAnswer, 'withInsight'>>): WorkloadWords {
+}: Pick<WorkloadsResponse, 'healthCounts'> & Partial<Pick<WorkloadsResponse, 'withInsight'>>): WorkloadWords {
   if (counts.total === 0) return { tone: null, words: 'none', detail: '' }
   const bad = notConverged(counts)
   const insights = withInsight === 0 ? '' : `${withInsight} with findings`

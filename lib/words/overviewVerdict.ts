@@ -1,4 +1,4 @@
-import type { Alert, Cluster, LeaderChange, WorkloadsAnswer } from '../contract'
+import type { Alert, Cluster, LeaderChange, WorkloadsResponse } from '../contract'
 import { clusterHealth, clusterProblems, healthSentence } from './clusterHealth'
 import { formatClockShort, plural } from './format'
 import { gravest } from './severity'
@@ -15,7 +15,7 @@ export interface OverviewVerdict {
 /** Additional data about a cluster. A field is undefined while it loads, and null if it is unavailable to the user. */
 export interface ClusterFacts {
   readonly leaderChanges: readonly Omit<LeaderChange, 'causes'>[] | null | undefined
-  readonly workloads: Pick<WorkloadsAnswer, 'healthCounts'> | null | undefined
+  readonly workloads: Pick<WorkloadsResponse, 'healthCounts'> | null | undefined
   /** The firing alerts that are neither silenced nor inhibited. */
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
 }

@@ -3,7 +3,7 @@ import { apiLimits } from '../../lib/apiserver'
 import { createDescriber } from '../../lib/applications'
 import { recordSession } from '../../lib/collector/recorder'
 import { type KeyspacePage, resync } from '../../lib/collector/resync'
-import { type AnswerOf, endpoints } from '../../lib/contract'
+import { endpoints, type ResponseOf } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
 import type { KeyEvent, WatchItem } from '../../lib/etcd'
 import { workload } from '../../lib/query/workloads/detail'
@@ -125,9 +125,9 @@ afterAll(async () => {
 const nowMs = Date.now()
 const scope = () => ({ reader: recording.reader, nowMs, version: 'test' })
 
-async function listAt(cluster: string, at: string): Promise<AnswerOf<'workloads'>> {
+async function listAt(cluster: string, at: string): Promise<ResponseOf<'workloads'>> {
   const input = { cluster, ...endpoints.workloads.query.parse({ at, limit: '1000' }) }
-  return endpoints.workloads.answer.parse(await workloads(scope(), input))
+  return endpoints.workloads.response.parse(await workloads(scope(), input))
 }
 
 async function detailOf(cluster: string, item: { kind: string; namespace: string | null; name: string }) {
@@ -139,7 +139,7 @@ async function detailOf(cluster: string, item: { kind: string; namespace: string
     name,
     ...endpoints.workload.query.parse({}),
   }
-  const { eventsCluster, ...detail } = endpoints.workload.answer.parse(await workload(scope(), input))
+  const { eventsCluster, ...detail } = endpoints.workload.response.parse(await workload(scope(), input))
   if (detail.events.length > 0) expect(eventsCluster).toBe(cluster)
   // The causing change is selected by estimated times, and its size is that of the source's encoding.
   return { ...detail, cause: detail.cause && { node: detail.cause.node } }
@@ -176,7 +176,7 @@ describe('workloads from the API server source and the etcd source', () => {
   })
 
   it('shows the same timeline, rollouts and Pods for each workload, including deleted ones', async () => {
-    const seen = new Map<string, AnswerOf<'workloads'>['items'][number]>()
+    const seen = new Map<string, ResponseOf<'workloads'>['items'][number]>()
     for (const at of moments) for (const item of (await listAt(etcdName, at)).items) seen.set(item.key, item)
     const outcomes = new Set<string>()
     for (const item of seen.values()) {

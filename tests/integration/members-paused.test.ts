@@ -7,7 +7,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
-import { standstillMetric } from '@/lib/contract'
+import { stallMetric } from '@/lib/contract'
 import { openReader, type RecordReader } from '@/lib/store'
 import { bundleCollector } from '../support/collectorBundle'
 import { testClusterName } from '../support/collectorHarness'
@@ -76,7 +76,7 @@ it('records a pause as unobserved time, without a member failure, leader change 
   const samples = async (metric: string) =>
     (await record.samples(row, { metrics: [metric], afterMs: fromMs, toMs })).flatMap((one) => one.samples)
   expect([...new Set((await samples('up')).map(({ value }) => value))]).toEqual([1])
-  const standstills = await samples(standstillMetric)
+  const standstills = await samples(stallMetric)
   expect(standstills.filter(({ value }) => value * 1_000 >= pauseMs - 1_000)).toHaveLength(2)
 
   for (const name of rules) {

@@ -32,7 +32,7 @@ export function AlertActions({ alert, wholeRule = false }: { alert: Alert; whole
         {alert.leaderChangeTerm !== null && (
           <LinkButton href={incidentHref(cluster, alert.leaderChangeTerm)}>Latest incident</LinkButton>
         )}
-        {cause !== null && !wholeRule && <LinkButton href={cause.href}>{cause.words}</LinkButton>}
+        {cause !== null && !wholeRule && <LinkButton href={cause.href}>{cause.label}</LinkButton>}
         <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>
         {alert.runbookUrl !== null && (
           <a className="btn" href={alert.runbookUrl} rel="noreferrer" target="_blank">

@@ -1,6 +1,6 @@
 import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
-import type { Alert, BacktestAnswer, BacktestInput } from '@/lib/contract'
+import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
 
 /** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
 
@@ -31,7 +31,7 @@ export function chartQuestion(alert: Alert, span: Span): BacktestInput {
 }
 
 /** Selects the backtest series whose labels match the alert. */
-export function alertSeries(alert: Alert, answer: BacktestAnswer | undefined): readonly ChartSeries[] {
+export function alertSeries(alert: Alert, answer: BacktestResponse | undefined): readonly ChartSeries[] {
   const own = (answer?.series ?? []).filter(({ labels }) =>
     Object.entries(labels).every(([name, value]) => alert.labels[name] === value),
   )

@@ -1,5 +1,5 @@
 import { formatClock, formatMetric } from '@/app/_client/format'
-import type { HolderChange, LeaderChange, SeriesAnswer } from '@/lib/contract'
+import type { HolderChange, LeaderChange, SeriesResponse } from '@/lib/contract'
 import type { StatusTone } from '@/lib/words/statusTone'
 
 /** Long enough to include the cause: a lease can expire up to a minute after the problem that prevented its renewal. */
@@ -26,7 +26,7 @@ export interface Finding {
  */
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],
-  disks: readonly (readonly [name: string, p99: SeriesAnswer])[],
+  disks: readonly (readonly [name: string, p99: SeriesResponse])[],
 ): Finding[] {
   const peaks = disks.map(([name, { series }]) => {
     const values = series.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []))

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { plural } from '@/app/_client/format'
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 import { parseUnified } from './object/prepareLines'
 import { prepareEntries } from './prepareEntries'
 import { prepareFields, redactedWords } from './prepareFields'
@@ -14,14 +14,14 @@ const MOST_LINES = 30
 const MOST_LINE_CHARS = 600
 
 /** Lists the changed fields with their old and new values. For a value without fields, lists the changed lines. */
-export function FieldList({ answer, moreHref }: { answer: DiffAnswer; moreHref: string }) {
+export function FieldList({ answer, moreHref }: { answer: DiffResponse; moreHref: string }) {
   if (answer.language === 'redacted') return <Redacted answer={answer} />
   if (!answer.from.exists || !answer.to.exists) return <Life answer={answer} />
   if (answer.changes.length > 0) return <Fields changes={answer.changes} moreHref={moreHref} />
   return <Lines answer={answer} moreHref={moreHref} />
 }
 
-function Fields({ changes, moreHref }: { changes: DiffAnswer['changes']; moreHref: string }) {
+function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreHref: string }) {
   const { fields, unimportant, more } = useMemo(() => prepareFields(changes), [changes])
   return (
     <section aria-label="Fields changed">
@@ -67,7 +67,7 @@ const Added = ({ parts }: { parts: readonly WordPart[] }) => (
 )
 
 /** Shows the changed lines of plain text, or of JSON that has no fields. */
-function Lines({ answer, moreHref }: { answer: DiffAnswer; moreHref: string }) {
+function Lines({ answer, moreHref }: { answer: DiffResponse; moreHref: string }) {
   const pairs = useMemo(() => changedPairs(answer), [answer])
   if (pairs.length === 0) return <h3>The value is the same as before</h3>
   return (
@@ -95,7 +95,7 @@ function Lines({ answer, moreHref }: { answer: DiffAnswer; moreHref: string }) {
   )
 }
 
-function changedPairs(answer: DiffAnswer): readonly { before: string | null; after: string | null }[] {
+function changedPairs(answer: DiffResponse): readonly { before: string | null; after: string | null }[] {
   return parseUnified(answer).flatMap(({ left, right }) => {
     if (left !== null && right !== null && !left.changed) return []
     return [{ before: left?.text ?? null, after: right?.text ?? null }]
@@ -109,7 +109,7 @@ function alone(text: string): readonly WordPart[] {
 const MOST_SHOWN_CHARS = 4000
 
 /** Shows the whole value of a key that was created or deleted. */
-function Life({ answer }: { answer: DiffAnswer }) {
+function Life({ answer }: { answer: DiffResponse }) {
   const created = answer.to.exists
   const text = created ? answer.after : answer.before
   const shown = text.slice(0, MOST_SHOWN_CHARS)
@@ -137,7 +137,7 @@ function Life({ answer }: { answer: DiffAnswer }) {
 }
 
 /** Shows the length of a secret value and whether it changed. */
-function Redacted({ answer }: { answer: DiffAnswer }) {
+function Redacted({ answer }: { answer: DiffResponse }) {
   const { before, after, changed } = redactedWords(answer)
   const entries = prepareEntries(answer)
   return (

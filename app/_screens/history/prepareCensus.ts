@@ -1,6 +1,6 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
-import type { Change, SeriesAnswer } from '@/lib/contract'
+import type { Change, SeriesResponse } from '@/lib/contract'
 
 /** Counts the changes in a time range by category, in total and per time bucket. */
 
@@ -63,7 +63,7 @@ export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets
 }
 
 /** Uses the server's totals by significance. They are exact at any volume, but do not count deletions separately. */
-export function censusOfActivity(answer: SeriesAnswer, shown: readonly string[] | null, fromMs: number): Census {
+export function censusOfActivity(answer: SeriesResponse, shown: readonly string[] | null, fromMs: number): Census {
   const counts = noCounts()
   const points = new Map<Sort, readonly (readonly [number, number | null])[]>()
   for (const one of answer.series) {
@@ -96,7 +96,7 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
 /** Counts the writes that the default view hides. */
-export function hiddenNoise(answer: SeriesAnswer | undefined): number | null {
+export function hiddenNoise(answer: SeriesResponse | undefined): number | null {
   if (answer === undefined) return null
   return answer.series
     .filter(({ labels }) => noise.has(labels.significance ?? ''))

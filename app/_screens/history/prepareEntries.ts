@@ -1,4 +1,4 @@
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 
 /** How one entry of a redacted Secret differs between two versions. */
 export interface EntryChange {
@@ -10,7 +10,7 @@ export interface EntryChange {
 }
 
 /** Returns null if either side has no recorded entries. Older history has only a fingerprint of the whole value. */
-export function prepareEntries(answer: Pick<DiffAnswer, 'before' | 'after'>): readonly EntryChange[] | null {
+export function prepareEntries(answer: Pick<DiffResponse, 'before' | 'after'>): readonly EntryChange[] | null {
   const [old, now] = [entriesOf(answer.before), entriesOf(answer.after)]
   if (old === null || now === null || old.size + now.size === 0) return null
   return [...new Set([...old.keys(), ...now.keys()])].sort().map((name) => {

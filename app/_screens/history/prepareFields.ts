@@ -1,4 +1,4 @@
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/exactJson'
 import { type WordPart, wordDiff } from './wordDiff'
 
@@ -23,7 +23,7 @@ const MOST_VALUE_CHARS = 600
 
 const unimportantPath = /^metadata\.(resourceVersion|managedFields|generation)\b/
 
-export function prepareFields(changes: DiffAnswer['changes']): FieldChanges {
+export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   const important = changes.filter(({ path }) => !unimportantPath.test(path))
   // If only server-managed fields changed, list those.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
@@ -57,7 +57,7 @@ export interface RedactedWords {
 }
 
 /** Extracts the size of each redacted side, such as "14.2 KiB". The values are equal if their fingerprints are. */
-export function redactedWords(answer: Pick<DiffAnswer, 'before' | 'after'>): RedactedWords {
+export function redactedWords(answer: Pick<DiffResponse, 'before' | 'after'>): RedactedWords {
   const size = (text: string) => /redacted, ([\d.]+ [KMGi]*B)/.exec(text)?.[1] ?? null
   return { before: size(answer.before), after: size(answer.after), changed: answer.before !== answer.after }
 }

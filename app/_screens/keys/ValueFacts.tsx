@@ -4,13 +4,13 @@ import { useQuery } from '@tanstack/react-query'
 import { versionWords } from '@/app/_client/format'
 import { leaseHex } from '@/app/_client/keyName'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
-import type { AnswerOf, KeyName } from '@/lib/contract'
+import type { KeyName, ResponseOf } from '@/lib/contract'
 import { changeBefore } from './keysQueries'
 
 const opWords = { create: 'created', update: 'updated', delete: 'deleted' } as const
 
 /** Shows the metadata of a version: its revisions, lease, size and author. */
-export function ValueFacts({ cluster, name, value }: { cluster: string; name: KeyName; value: AnswerOf<'value'> }) {
+export function ValueFacts({ cluster, name, value }: { cluster: string; name: KeyName; value: ResponseOf<'value'> }) {
   const written = useQuery({
     // The change that created this version is immutable, so the result never goes stale.
     queryKey: ['moment', cluster, 'change of', name, value.modRevision],

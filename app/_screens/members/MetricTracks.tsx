@@ -9,7 +9,7 @@ import { formatDuration } from '@/app/_client/format'
 import { useActivity, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 import { memberMetrics, ROUND_TRIP_EVERY_MS, ROUND_TRIP_REACH_MS, warnsFromSeconds } from './memberMetrics'
 import type { NamedMember } from './memberNames'
 import { isUnmeasured, memberSeries, ratePerSecond, worstSeries } from './prepareMemberSeries'
@@ -69,7 +69,7 @@ function usePageSeries(cluster: string, metric: string, agg: 'p99' | 'max', ever
 }
 
 /** Returns the loading, error or empty state that covers the plot, if any. */
-function stateOf(query: UseQueryResult<SeriesAnswer>, series: readonly ChartSeries[], title: string) {
+function stateOf(query: UseQueryResult<SeriesResponse>, series: readonly ChartSeries[], title: string) {
   return queryState(query, {
     plot: true,
     failed: `${title} could not be loaded`,

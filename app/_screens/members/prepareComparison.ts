@@ -1,5 +1,5 @@
 import type { Span } from '@/app/_client/urlState'
-import type { LeaderChange, SeriesAnswer } from '@/lib/contract'
+import type { LeaderChange, SeriesResponse } from '@/lib/contract'
 import { largest, summed } from './prepareMemberSeries'
 
 /** Compares metrics in the two minutes around a leader change with their baseline. */
@@ -96,13 +96,13 @@ function median(values: readonly number[]): number | null {
 }
 
 /** Returns the maximum over one member's series, or over all members if there was no previous leader. */
-export function ofMember(answer: SeriesAnswer | undefined, memberId: string | null): readonly Point[] {
+export function ofMember(answer: SeriesResponse | undefined, memberId: string | null): readonly Point[] {
   const own = answer?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
   return largest(own.map(({ points }) => points))
 }
 
 /** Converts change counts in complete buckets to changes per second. */
-export function changesPerSecond(answer: SeriesAnswer | undefined): readonly Point[] {
+export function changesPerSecond(answer: SeriesResponse | undefined): readonly Point[] {
   if (answer === undefined) return []
   return summed(answer.series.map(({ points }) => points)).map(([ms, value]) => [
     ms,

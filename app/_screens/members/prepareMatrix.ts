@@ -1,4 +1,4 @@
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 import { warnsFromSeconds } from './memberMetrics'
 import { memberName, type NamedMember } from './memberNames'
 import { largest } from './prepareMemberSeries'
@@ -24,14 +24,17 @@ const shadesFromSeconds = [0.001, 0.005, 0.02, 0.05]
 /** The default election timeout. A heartbeat that takes this long triggers an election. */
 const ROUND_TRIP_CRITICAL_SECONDS = 1
 
-export function prepareMatrix(answer: SeriesAnswer | undefined, members: readonly NamedMember[]): readonly MatrixRow[] {
+export function prepareMatrix(
+  answer: SeriesResponse | undefined,
+  members: readonly NamedMember[],
+): readonly MatrixRow[] {
   return members.map((member) => ({
     member,
     cells: members.map((peer) => cellOf(answer, member, peer)),
   }))
 }
 
-function cellOf(answer: SeriesAnswer | undefined, from: NamedMember, to: NamedMember): MatrixCell {
+function cellOf(answer: SeriesResponse | undefined, from: NamedMember, to: NamedMember): MatrixCell {
   const self = from.id === to.id
   const seconds = self ? null : worst(answer, from, to)
   const known = seconds ?? 0
@@ -45,7 +48,7 @@ function cellOf(answer: SeriesAnswer | undefined, from: NamedMember, to: NamedMe
 }
 
 /** The `to` label is the peer's name, or its ID while the name is unknown. */
-function worst(answer: SeriesAnswer | undefined, from: NamedMember, to: NamedMember): number | null {
+function worst(answer: SeriesResponse | undefined, from: NamedMember, to: NamedMember): number | null {
   const lists = (answer?.series ?? [])
     .filter(({ labels }) => labels.member_id === from.id && (labels.to === memberName(to) || labels.to === to.id))
     .map(({ points }) => points)

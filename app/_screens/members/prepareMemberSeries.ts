@@ -1,5 +1,5 @@
 import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from './memberNames'
 
 /** Converts API series to chart lines, one per member. Missing values are never interpolated. */
@@ -65,7 +65,7 @@ const SAMPLE_REACH_MS = 15_000
 
 /** Builds one line per member, in order. If a member has several series (one per peer), the maximum is used. */
 export function memberSeries(
-  answer: SeriesAnswer | undefined,
+  answer: SeriesResponse | undefined,
   members: readonly NamedMember[],
   reachMs = SAMPLE_REACH_MS,
 ): readonly ChartSeries[] {
@@ -78,18 +78,18 @@ export function memberSeries(
   }))
 }
 
-function seriesOf(answer: SeriesAnswer | undefined, member: NamedMember) {
+function seriesOf(answer: SeriesResponse | undefined, member: NamedMember) {
   const own = answer?.series.filter(({ labels }) => labels.member_id === member.id) ?? []
   return own.map(({ points }) => points)
 }
 
 /** Builds one line with the maximum over all members. */
-export function worstSeries(answer: SeriesAnswer | undefined, id: string, name: string, color: string): ChartSeries {
+export function worstSeries(answer: SeriesResponse | undefined, id: string, name: string, color: string): ChartSeries {
   return { id, name, color, points: largest(answer?.series.map(({ points }) => points) ?? []) }
 }
 
 /** Converts change counts per bucket to rates. The last bucket is partial, so its rate uses the elapsed time. */
-export function ratePerSecond(answer: SeriesAnswer | undefined, askedMs: number): readonly Point[] {
+export function ratePerSecond(answer: SeriesResponse | undefined, askedMs: number): readonly Point[] {
   if (answer === undefined) return []
   return summed(answer.series.map(({ points }) => points)).flatMap(([ms, value]): Point[] => {
     const passedMs = Math.min(answer.stepMs, askedMs - ms)

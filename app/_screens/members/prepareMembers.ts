@@ -1,6 +1,6 @@
 import { newestValue } from '@/app/_charts/prepareSeries'
 import type { SteadyCluster } from '@/app/_client/queries'
-import { type Cluster, healthOf, type Member, type SeriesAnswer, wholeCluster } from '@/lib/contract/plain'
+import { type Cluster, clusterWideMemberId, healthOf, type Member, type SeriesResponse } from '@/lib/contract/plain'
 import { inOrder, memberName } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
@@ -24,9 +24,9 @@ export interface MemberRow {
 }
 
 export interface MemberMetrics {
-  readonly fsync: SeriesAnswer | undefined
-  readonly commit: SeriesAnswer | undefined
-  readonly roundTrip: SeriesAnswer | undefined
+  readonly fsync: SeriesResponse | undefined
+  readonly commit: SeriesResponse | undefined
+  readonly roundTrip: SeriesResponse | undefined
 }
 
 export function prepareMembers(
@@ -54,7 +54,7 @@ export function prepareMembers(
 }
 
 function alarmsOn(member: Member, { alarms, alarmsKnown }: SteadyCluster): MemberRow['alarms'] {
-  const raised = alarms.filter(({ memberId }) => memberId === member.id || memberId === wholeCluster)
+  const raised = alarms.filter(({ memberId }) => memberId === member.id || memberId === clusterWideMemberId)
   return raised.length === 0 && !alarmsKnown ? null : [...new Set(raised.map(({ type }) => type))]
 }
 

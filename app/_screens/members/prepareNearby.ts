@@ -1,5 +1,5 @@
 import { formatClock, formatDuration } from '@/app/_client/format'
-import type { Change, MemberState, SeriesAnswer } from '@/lib/contract'
+import type { Change, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** An event around a leader change: a configuration change, a member outage or a defragmentation. */
 
@@ -16,7 +16,7 @@ export type Nearby =
 export interface NearbyInput {
   readonly changes: readonly Change[]
   readonly states: readonly MemberState[]
-  readonly defrag: SeriesAnswer | undefined
+  readonly defrag: SeriesResponse | undefined
 }
 
 export function prepareNearby({ changes, states, defrag }: NearbyInput): readonly Nearby[] {
@@ -62,7 +62,7 @@ function recoveryText(fromMs: number, lastMs: number, backMs: number | null): st
   return `recovered between ${formatClock(lastMs)} and ${formatClock(backMs)} (not observed)`
 }
 
-function defragmentations(answer: SeriesAnswer | undefined): readonly Nearby[] {
+function defragmentations(answer: SeriesResponse | undefined): readonly Nearby[] {
   return (answer?.series ?? []).flatMap(({ labels, points }): Nearby[] => {
     const first = points.find(([, value]) => value !== null && value > 0)
     const name = labels.member ?? labels.member_id

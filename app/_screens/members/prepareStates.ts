@@ -1,7 +1,7 @@
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
-import type { LeaderChange, MemberState, SeriesAnswer } from '@/lib/contract'
+import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** Derives the unobserved and leaderless intervals that the lanes show in addition to the recorded states. */
 
@@ -57,7 +57,7 @@ export function withStart(gaps: readonly ChartGap[], connected: string | undefin
   return gaps.map((gap) => (gap.toMs <= startMs ? { ...gap, kind: 'before', reason: 'Recording starts here' } : gap))
 }
 
-export function standstillsOf(answer: SeriesAnswer | undefined): readonly Standstill[] {
+export function standstillsOf(answer: SeriesResponse | undefined): readonly Standstill[] {
   const points = answer?.series[0]?.points ?? []
   return points.flatMap(([fromMs, value], at) => {
     // A sample is repeated over several buckets. The first of them is when the stall was reported.

@@ -2,7 +2,7 @@ import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatClock, formatMoment, formatSpan } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import { type Cluster, type LeaderChange, type Member, wholeCluster } from '@/lib/contract/plain'
+import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
 import { clusterHealth, clusterProblems, healthSentence } from '@/lib/words/clusterHealth'
 import { memberName } from './memberNames'
 
@@ -50,7 +50,7 @@ export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]
   const sentence = (type: Cluster['alarms'][number]['type'], meaning: string) => {
     const raised = alarms.filter((alarm) => alarm.type === type).map(({ memberId }) => memberId)
     if (raised.length === 0) return []
-    const by = raised.filter((id) => id !== wholeCluster)
+    const by = raised.filter((id) => id !== clusterWideMemberId)
     const names = by.map((id) => members.find((member) => member.id === id)?.name || id).join(' and ')
     return [`${type === 'UNKNOWN' ? 'Unknown alarm' : `Alarm ${type}`}${names === '' ? '' : ` on ${names}`}${meaning}`]
   }

@@ -6,7 +6,7 @@ import { type ChartGap, stepForSpan } from '@/app/_charts/prepareSeries'
 import { useSame } from '@/app/_charts/useSame'
 import { useSeries, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { type MemberState, standstillMetric } from '@/lib/contract/plain'
+import { type MemberState, stallMetric } from '@/lib/contract/plain'
 import { standstillsOf, unobserved, withStart } from './prepareStates'
 
 /** Returns the intervals in the page's time range in which members were not observed. */
@@ -14,7 +14,7 @@ export function useUnobserved(cluster: string, states: UseQueryResult<MemberStat
   const { span, params } = useRange()
   const { data, dataUpdatedAt: askedMs } = states
   const stepMs = stepForSpan(span.toMs - span.fromMs)
-  const standstills = useSeries(cluster, { metric: standstillMetric, ...params, agg: 'max' as const, stepMs }).data
+  const standstills = useSeries(cluster, { metric: stallMetric, ...params, agg: 'max' as const, stepMs }).data
   const connected = useSteadyCluster(cluster)?.epochs[0]?.startedAt
   return useSame(
     useMemo(

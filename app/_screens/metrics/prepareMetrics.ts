@@ -1,6 +1,6 @@
 import { type ChartSeries, type StepPoint, seriesLook } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from '../members/memberNames'
 import { bridged } from '../members/prepareMemberSeries'
 
@@ -11,7 +11,7 @@ export const DAY_MS = 86_400_000
  * Removed members keep their lines.
  */
 export function labelledSeries(
-  answer: SeriesAnswer | undefined,
+  answer: SeriesResponse | undefined,
   members: readonly NamedMember[],
   reachMs: number,
 ): readonly ChartSeries[] {

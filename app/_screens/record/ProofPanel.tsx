@@ -12,7 +12,7 @@ import { SaveButton } from '@/app/_ui/SaveButton'
 import { Select } from '@/app/_ui/Select'
 import { FailedState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { VerifyAnswer } from '@/lib/contract'
+import type { VerifyResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { isHead, proofSentence } from './prepareRecord'
 import { isWhole, type ProofSpan, proofSpans, proofText, rangeSentence, startOfSpan } from './proofFile'
@@ -96,7 +96,7 @@ function Outcome({ cluster, check }: { cluster: string; check: Check }) {
   return <Answer cluster={cluster} answer={check.answer} head={check.head} />
 }
 
-function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyAnswer; head: string }) {
+function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyResponse; head: string }) {
   const shared = useSharedSearch()
   const { tone, sentence } = proofSentence(answer, head !== '')
   const { range } = answer

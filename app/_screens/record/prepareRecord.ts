@@ -1,6 +1,6 @@
 import { exactNumber, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { Cluster, VerifyAnswer } from '@/lib/contract'
+import type { Cluster, VerifyResponse } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/recordingScope'
 
@@ -22,7 +22,7 @@ export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epo
 }
 
 /** Summarizes a verification. `hasExpectedHead` means that a previously saved head hash had to be in the chain. */
-export function proofSentence(answer: VerifyAnswer, asked: boolean): Sentence {
+export function proofSentence(answer: VerifyResponse, asked: boolean): Sentence {
   const { firstBad, chain, audit } = answer
   if (firstBad !== null) {
     const where =

@@ -1,9 +1,9 @@
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
-import type { VerifyAnswer } from '@/lib/contract'
+import type { VerifyResponse } from '@/lib/contract'
 import { proofSentence } from './prepareRecord'
 
 /** Formats a verification result as a text report for long-term storage. The output is deterministic. */
-export function proofText(answer: VerifyAnswer, cluster: string, askedHead: string): string {
+export function proofText(answer: VerifyResponse, cluster: string, askedHead: string): string {
   const { range, chain, checkedAt } = answer
   const lines = [
     `Record of the etcd cluster ${cluster}`,
@@ -36,7 +36,7 @@ export function proofText(answer: VerifyAnswer, cluster: string, askedHead: stri
   return lines.join('\n')
 }
 
-type Range = NonNullable<VerifyAnswer['range']>
+type Range = NonNullable<VerifyResponse['range']>
 
 export function isWhole({ missing, thinned }: Range): boolean {
   return missing.length === 0 && thinned.length === 0

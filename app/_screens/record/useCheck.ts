@@ -2,13 +2,13 @@
 
 import { useEffect, useRef, useState } from 'react'
 import { ask } from '@/app/_client/api'
-import type { VerifyAnswer } from '@/lib/contract'
+import type { VerifyResponse } from '@/lib/contract'
 
 type State =
   | { readonly state: 'idle' }
   | { readonly state: 'running'; readonly elapsedMs: number }
   | { readonly state: 'failed'; readonly error: unknown }
-  | { readonly state: 'done'; readonly answer: VerifyAnswer; readonly head: string }
+  | { readonly state: 'done'; readonly answer: VerifyResponse; readonly head: string }
 
 interface Asked {
   readonly head: string

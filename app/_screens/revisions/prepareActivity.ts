@@ -1,5 +1,5 @@
 import { type ChartSeries, seriesColors } from '@/app/_charts/prepareSeries'
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 
 /** A series of the stacked activity chart. The largest series is at the bottom of the stack. */
 
@@ -18,7 +18,7 @@ const unnamed: Readonly<Record<string, string>> = {
 
 /** Converts counts per bucket to rates per second. The newest bucket is incomplete, so it has no rate yet. */
 export function prepareActivity(
-  answer: SeriesAnswer | undefined,
+  answer: SeriesResponse | undefined,
   by: string,
   nowMs: number,
 ): readonly ActivitySeries[] {
@@ -46,13 +46,13 @@ export function prepareActivity(
   return [...coloured, ...rest.map((row) => ({ ...row, color: 'var(--chart-other)' }))]
 }
 
-function otherName(answer: SeriesAnswer): string {
+function otherName(answer: SeriesResponse): string {
   const hidden = (answer.total ?? 0) - answer.series.filter((one) => one.labels.other !== 'true').length
   return hidden > 0 ? `other, ${hidden}` : 'other'
 }
 
 /** Formats "8 of 64 shown, the rest as other". */
-export function shownWords(series: readonly ActivitySeries[], answer: SeriesAnswer | undefined): string {
+export function shownWords(series: readonly ActivitySeries[], answer: SeriesResponse | undefined): string {
   const named = series.filter((row) => !row.isOther).length
   const total = answer?.total ?? named
   return total > named ? `${named} of ${total} shown, the rest as other` : `all ${total} shown`

@@ -1,5 +1,5 @@
 import { formatBytes, formatCount, formatShare, plural } from '@/app/_client/format'
-import type { LedgerRow, SeriesAnswer } from '@/lib/contract'
+import type { LedgerRow, SeriesResponse } from '@/lib/contract'
 
 /** A key that is rewritten repeatedly, almost always without a meaningful change. */
 export interface HotLoop {
@@ -24,7 +24,7 @@ export function hotLoops(rows: readonly LedgerRow[], spanMs: number): readonly H
     .sort((a, b) => b.bytes - a.bytes)
 }
 
-const sum = (answer: SeriesAnswer, only: (label: string) => boolean) =>
+const sum = (answer: SeriesResponse, only: (label: string) => boolean) =>
   answer.series
     .filter((one) => only(one.labels.significance ?? ''))
     .flatMap((one) => one.points)
@@ -32,8 +32,8 @@ const sum = (answer: SeriesAnswer, only: (label: string) => boolean) =>
 
 /** Summarizes the write rate, the share of configuration changes and the hot loops. */
 export function revisionsVerdict(input: {
-  readonly changes: SeriesAnswer | undefined
-  readonly bytes: SeriesAnswer | undefined
+  readonly changes: SeriesResponse | undefined
+  readonly bytes: SeriesResponse | undefined
   readonly loops: readonly HotLoop[]
   readonly spanMs: number
 }): { readonly sentence: string; readonly reasons: string } | null {

@@ -3,12 +3,12 @@
 import { Bytes, Count, Time } from '@/app/_ui/Figures'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { Select } from '@/app/_ui/Select'
-import type { RetentionAnswer, RetentionPreview } from '@/lib/contract'
+import type { RetentionPreview, RetentionResponse } from '@/lib/contract'
 import { ageOptions, ageWords, type ClassWords, choiceOf, limitOf, wholeSince } from './prepareRetention'
 
 export interface ClassRowProps {
   readonly words: ClassWords
-  readonly answer: RetentionAnswer
+  readonly answer: RetentionResponse
   readonly totalBytes: number
   readonly keptMs: number | null
   /** What the draft policy would free in this class. Undefined without a draft or a preview. */

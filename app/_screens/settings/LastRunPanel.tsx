@@ -4,10 +4,10 @@ import { Bytes, Count, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { RetentionAnswer } from '@/lib/contract'
+import type { RetentionResponse } from '@/lib/contract'
 
 /** Shows the result of the last retention run. */
-export function LastRunPanel({ answer }: { answer: RetentionAnswer }) {
+export function LastRunPanel({ answer }: { answer: RetentionResponse }) {
   const run = answer.lastRun
   return (
     <Panel title="Last run" note="runs hourly and after the policy changes" className="col-span-12 lg:col-span-5">

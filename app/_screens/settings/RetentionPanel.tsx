@@ -7,14 +7,14 @@ import { Button } from '@/app/_ui/Button'
 import { Bytes } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
-import type { RetentionAnswer, RetentionPolicy } from '@/lib/contract'
+import type { RetentionPolicy, RetentionResponse } from '@/lib/contract'
 import { recommendedRetention } from '@/lib/contract/plain'
 import { ClassRow } from './ClassRow'
 import { choiceOf, classWords, keepsAll, limitOf, samePolicy, sizeOptions } from './prepareRetention'
 import { SaveRetention } from './SaveRetention'
 
 /** Edits the retention period of each class, and previews how much space the draft would free. */
-export function RetentionPanel({ cluster, answer }: { cluster: string; answer: RetentionAnswer }) {
+export function RetentionPanel({ cluster, answer }: { cluster: string; answer: RetentionResponse }) {
   const [draft, setDraft] = useState<RetentionPolicy>(answer.policy)
   const refusal = useRefusal('setRetention')
   const fixed = answer.source === 'file' || refusal !== null
@@ -112,7 +112,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
   )
 }
 
-function noteOf({ source, archived }: RetentionAnswer): string {
+function noteOf({ source, archived }: RetentionResponse): string {
   if (archived) return 'archived cluster: only this policy applies'
   if (source === 'file') return 'set in the configuration file'
   return source === 'screen' ? 'set here' : 'no policy: everything is kept'

@@ -1,5 +1,5 @@
 import { formatCount } from '@/app/_client/format'
-import type { ProbableCredential, RedactionAnswer, RedactionRuleItem } from '@/lib/contract'
+import type { ProbableCredential, RedactionResponse, RedactionRuleItem } from '@/lib/contract'
 
 const maxNamed = 3
 
@@ -14,7 +14,7 @@ export function meaningOf({ resources, keyPrefix, path }: RedactionRuleItem): st
 }
 
 /** Warns about versions that were stored before their rule was added. Returns null if there are none. */
-export function clearSentence({ rules }: RedactionAnswer): string | null {
+export function clearSentence({ rules }: RedactionResponse): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
   if (versions === 0) return null
   const stored = versions === 1 ? 'One version was' : `${formatCount(versions)} versions were`
@@ -28,7 +28,7 @@ export function ruleOf({ resource, keyPrefix, path }: ProbableCredential): strin
   return `paths: [{ ${resource === null ? 'keyPrefix' : 'resource'}: ${target}, path: ${JSON.stringify(path)} }]`
 }
 
-export function defaultsSentence({ credentialConfigMaps, disabledDefaults }: RedactionAnswer): string {
+export function defaultsSentence({ credentialConfigMaps, disabledDefaults }: RedactionResponse): string {
   return [
     `Values of Secrets${credentialConfigMaps ? ' and of ConfigMaps with probable credentials' : ''} are never stored.`,
     'Built-in rules redact private keys, passwords in URLs and the credentials of known applications.',

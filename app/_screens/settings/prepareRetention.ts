@@ -1,11 +1,11 @@
 import { formatBytes, formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type {
-  RetentionAnswer,
   RetentionClass,
   RetentionHorizon,
   RetentionPolicy,
   RetentionPreview,
+  RetentionResponse,
 } from '@/lib/contract'
 
 /** Labels and options for the retention panel. */
@@ -108,7 +108,7 @@ export function samePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {
 
 export const keepsAll = (policy: RetentionPolicy): boolean => Object.values(policy).every((limit) => limit === null)
 
-export function retentionSentence(answer: RetentionAnswer): { tone: StatusTone; sentence: string } {
+export function retentionSentence(answer: RetentionResponse): { tone: StatusTone; sentence: string } {
   const { policy, lastRun, usedBytes } = answer
   const size = `the database uses ${formatBytes(usedBytes)}`
   if (lastRun?.problem != null) return { tone: 'warn', sentence: `Retention is incomplete; ${size}` }

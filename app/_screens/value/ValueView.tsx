@@ -9,7 +9,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { SecretEntries } from '@/app/_ui/SecretEntries'
 import { Segmented } from '@/app/_ui/Segmented'
 import { EmptyState, queryState } from '@/app/_ui/States'
-import type { AnswerOf, KeyName } from '@/lib/contract'
+import type { KeyName, ResponseOf } from '@/lib/contract'
 import { CodeView } from './CodeView'
 import { HexView } from './HexView'
 import {
@@ -35,7 +35,7 @@ interface ValueViewProps {
   readonly epoch?: number | undefined
   /** The URL parameter that stores the selected tab. */
   readonly param: string
-  readonly value: AnswerOf<'value'>
+  readonly value: ResponseOf<'value'>
 }
 
 const encodingWords = {
@@ -116,7 +116,7 @@ function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
 }
 
 interface ShownProps {
-  readonly value: AnswerOf<'value'>
+  readonly value: ResponseOf<'value'>
   readonly tab: ValueTab
   readonly managers: boolean
 }
@@ -142,7 +142,7 @@ function Code({ value, tab, managers }: ShownProps) {
   return <CodeView lines={lines} label={isRead(tab) ? 'Decoded value' : 'Raw value'} />
 }
 
-function Hex({ value }: { value: AnswerOf<'value'> }) {
+function Hex({ value }: { value: ResponseOf<'value'> }) {
   const bytes = useMemo(() => rawBytes(value), [value])
   return <HexView bytes={bytes} />
 }

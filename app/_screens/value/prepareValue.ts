@@ -1,6 +1,6 @@
 import { exactBytes, formatBytes } from '@/app/_client/format'
 import { bytesOfBase64, showBytes } from '@/app/_client/keyName'
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 import { type CodeLine, codeText } from '@/lib/core/codeLine'
 import { stringifyExactJson } from '@/lib/core/exactJson'
 import { printJson } from '@/lib/core/printJson'
@@ -10,7 +10,7 @@ import { breakLong, textLines } from './codeLines'
 export type ValueTab = 'decoded' | 'json' | 'raw' | 'hex'
 
 /** Returns the tabs for an encoding, default first. Only structured values have a decoded tab. */
-export function tabsOf(encoding: AnswerOf<'value'>['encoding']): readonly ValueTab[] {
+export function tabsOf(encoding: ResponseOf<'value'>['encoding']): readonly ValueTab[] {
   if (encoding === 'kubernetes') return ['decoded', 'json', 'raw', 'hex']
   if (encoding === 'json') return ['decoded', 'raw', 'hex']
   return encoding === 'text' ? ['raw', 'hex'] : ['hex', 'raw']
@@ -19,19 +19,19 @@ export function tabsOf(encoding: AnswerOf<'value'>['encoding']): readonly ValueT
 /** Tab names that links from earlier versions use. */
 const earlierNames: Readonly<Record<string, ValueTab>> = { yaml: 'decoded', json: 'decoded', text: 'raw' }
 
-export function tabOf(encoding: AnswerOf<'value'>['encoding'], wanted: string | null): ValueTab {
+export function tabOf(encoding: ResponseOf<'value'>['encoding'], wanted: string | null): ValueTab {
   const tabs = tabsOf(encoding)
   const meant = earlierNames[wanted ?? '']
   return tabs.find((tab) => tab === wanted) ?? tabs.find((tab) => tab === meant) ?? tabs[0] ?? 'hex'
 }
 
 /** The stored bytes need a separate request only if the response does not already contain them. */
-export function needsRaw(value: AnswerOf<'value'>, tab: ValueTab): boolean {
+export function needsRaw(value: ResponseOf<'value'>, tab: ValueTab): boolean {
   return (tab === 'raw' || tab === 'hex') && value.text === undefined && value.base64 === undefined
 }
 
 /** Counts the entries in metadata.managedFields, which is often longer than the rest of the object. */
-export function managersOf(value: AnswerOf<'value'>): number {
+export function managersOf(value: ResponseOf<'value'>): number {
   const fields = isObject(value.object) && isObject(value.object.metadata) ? value.object.metadata.managedFields : null
   return value.encoding === 'kubernetes' && Array.isArray(fields) ? fields.length : 0
 }
@@ -46,28 +46,28 @@ function withoutManagers(object: unknown): unknown {
 }
 
 /** Prints a decoded value. Kubernetes objects are printed as YAML, or as JSON in the `json` tab. */
-export function decodedLines(value: AnswerOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
+export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
   if (value.encoding !== 'kubernetes') return breakLong(printJson(value.text ?? ''))
   const object = managers ? value.object : withoutManagers(value.object)
   return breakLong(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
 /** Returns the decoded value as file content. YAML block scalars depend on the final line break. */
-export const decodedText = (value: AnswerOf<'value'>, tab: ValueTab, managers: boolean): string =>
+export const decodedText = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): string =>
   `${codeText(decodedLines(value, tab, managers))}\n`
 
 /** Prints the stored value as text, with escapes for bytes that are not text. */
-export function rawLines(value: AnswerOf<'value'>): readonly CodeLine[] {
+export function rawLines(value: ResponseOf<'value'>): readonly CodeLine[] {
   return breakLong(textLines(value.text ?? showBytes(bytesOfBase64(value.base64 ?? '')).text))
 }
 
-export function rawBytes(value: AnswerOf<'value'>): Uint8Array {
+export function rawBytes(value: ResponseOf<'value'>): Uint8Array {
   if (value.base64 !== undefined) return bytesOfBase64(value.base64)
   return new TextEncoder().encode(value.text ?? '')
 }
 
 /** Returns what the raw and hex tabs copy: the text itself, or base64 so that binary data survives the clipboard. */
-export function rawCopy(value: AnswerOf<'value'>): { readonly label: string; readonly text: string } {
+export function rawCopy(value: ResponseOf<'value'>): { readonly label: string; readonly text: string } {
   if (value.text !== undefined) return { label: 'Copy text', text: value.text }
   return { label: 'Copy base64', text: value.base64 ?? '' }
 }
@@ -76,6 +76,6 @@ export function redactedSentence(redacted: { readonly fingerprint: string; reado
   return `Value redacted, ${formatBytes(redacted.valueBytes)}, fingerprint ${redacted.fingerprint.slice(0, 16)}`
 }
 
-export function truncatedSentence(value: AnswerOf<'value'>): string {
+export function truncatedSentence(value: ResponseOf<'value'>): string {
   return `Only the first 2 MiB of ${formatBytes(value.valueBytes)} (${exactBytes(value.valueBytes)}) are shown.`
 }

@@ -6,7 +6,7 @@ import { formatDuration } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
-import type { HangingDeletion } from '@/lib/contract'
+import type { PendingDeletion } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
 /** A deletion counts as stuck after this time. */
@@ -54,7 +54,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function Holders({ of: { waitsFor, remarks } }: { of: HangingDeletion }) {
+function Holders({ of: { waitsFor, remarks } }: { of: PendingDeletion }) {
   if (waitsFor.length + remarks.length === 0) return <span className="mid">its grace period</span>
   return (
     <>

@@ -6,7 +6,7 @@ import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
-import { refusalOf, routes, screenHref } from '@/lib/contract/plain'
+import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
 import { Tabs } from '../Tabs'
 import { needsKubernetes, type Place } from './places'
 
@@ -38,7 +38,7 @@ function TabRow({ cluster, place, path, counts }: PlaceTabsProps & { counts: Rec
   const hasKubernetes = useHasKubernetes(cluster)
   const tabs = (place.tabs ?? [])
     .filter(([screen]) => hasKubernetes || !needsKubernetes(screen))
-    .filter(([, , asks]) => user == null || refusalOf(routes[asks], user) === null)
+    .filter(([, , asks]) => user == null || endpointDenialReason(routes[asks], user) === null)
   if (tabs.length < 2) return null
   const chosen = tabs.findLast(([screen]) => `${path}/`.startsWith(`${screen}/`))
   return (

@@ -2,7 +2,7 @@ import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatMoment, formatSpan } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectWords } from '@/app/_screens/history/objectWords'
-import type { SearchAnswer, WorkloadItem } from '@/lib/contract'
+import type { SearchResponse, WorkloadItem } from '@/lib/contract'
 import { incidentHref, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
@@ -26,7 +26,7 @@ export interface ItemGroup {
 /** The search results of one cluster. */
 export interface FoundIn {
   readonly cluster: string
-  readonly search: SearchAnswer | undefined
+  readonly search: SearchResponse | undefined
   readonly workloads: readonly WorkloadItem[] | undefined
 }
 

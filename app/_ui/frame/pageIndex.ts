@@ -1,5 +1,5 @@
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
-import { type Grant, type RouteName, refusalOf, routes, screenHref } from '@/lib/contract/plain'
+import { endpointDenialReason, type Grant, type RouteName, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 import { needsKubernetes, placePath, placesOf } from './places'
 
@@ -148,7 +148,7 @@ export function findPages(given: {
     .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
   const found = parts
     .filter(({ screen }) => hasKubernetes || !needsKubernetes(screen))
-    .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
+    .filter(({ asks }) => who == null || endpointDenialReason(routes[asks], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && fits(`${part.title} ${part.words}`))
     .map(({ title, icon, screen, params }) => ({
       title,

@@ -1,5 +1,12 @@
 import type { FoundScreen, ScreenPath } from '@/app/_screens/screenPaths'
-import { allHistoryPath, type EndpointName, type Grant, refusalOf, routes, screenHref } from '@/lib/contract/plain'
+import {
+  allHistoryPath,
+  type EndpointName,
+  endpointDenialReason,
+  type Grant,
+  routes,
+  screenHref,
+} from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 import type { IconName } from '../Icon'
 
@@ -77,7 +84,7 @@ export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alert
 /** Returns the sections that a user may see. All are returned while the user is unknown. */
 export function placesOf(who: Grant | null | undefined, hasKubernetes = true): readonly Place[] {
   return places
-    .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
+    .filter(({ asks }) => who == null || endpointDenialReason(routes[asks], who) === null)
     .map((place) => fitted(place, hasKubernetes))
 }
 

@@ -1,5 +1,5 @@
 import { formatClockShort, formatCount, formatDuration } from '@/app/_client/format'
-import type { Cluster, LeaderChange, WorkloadsAnswer } from '@/lib/contract'
+import type { Cluster, LeaderChange, WorkloadsResponse } from '@/lib/contract'
 
 /** The tour explains three concepts on their screens, and ends with connecting the user's own cluster. */
 
@@ -47,7 +47,7 @@ export const tourStops: readonly TourStop[] = [
 interface Known {
   readonly cluster: Pick<Cluster, 'storedRevision' | 'leader'>
   readonly changes: readonly LeaderChange[] | undefined
-  readonly workloads: WorkloadsAnswer['healthCounts'] | undefined
+  readonly workloads: WorkloadsResponse['healthCounts'] | undefined
 }
 
 /** Describes the cluster's current state for a stop. It is empty while the data is loading. */

@@ -1,6 +1,13 @@
 import type { z } from 'zod'
 import { type Caller, checkPermissions } from '@/lib/access'
-import { type AnswerOf, type Endpoint, type EndpointName, endpoints, type InputOf, type Rights } from '@/lib/contract'
+import {
+  type Endpoint,
+  type EndpointName,
+  endpoints,
+  type InputOf,
+  type RequiredPermissions,
+  type ResponseOf,
+} from '@/lib/contract'
 import { traced } from '@/lib/core/tracing'
 import { loopbackNames } from '@/lib/http/ownNames'
 import { methodProblem, requestProblem } from '@/lib/http/problem'
@@ -27,7 +34,7 @@ interface Answered {
 /** Creates a route with one GET endpoint that returns JSON. */
 export function routeOf<N extends EndpointName>(
   name: N,
-  query: (scope: WriteScope, input: InputOf<N>) => Promise<AnswerOf<N>>,
+  query: (scope: WriteScope, input: InputOf<N>) => Promise<ResponseOf<N>>,
 ): Methods {
   return routesOf({ GET: on(name, query) })
 }
@@ -43,13 +50,13 @@ export function rawRouteOf<N extends EndpointName>(
 /** Creates the handler of a JSON endpoint, for `routesOf`. */
 export function on<N extends EndpointName>(
   name: N,
-  query: (scope: WriteScope, input: InputOf<N>) => Promise<AnswerOf<N>>,
+  query: (scope: WriteScope, input: InputOf<N>) => Promise<ResponseOf<N>>,
 ): Answered {
   return onRaw(name, async (provided, input, request) => {
     const run = () => query(scopeOf(provided, request.signal), input)
     if (request.method !== 'GET' || provided.cancellable === undefined) return jsonAnswer(await run())
     // Endpoints with a concurrency limit, such as verification, are slow by design and have no deadline.
-    const { place }: Pick<Endpoint, 'path' | 'place'> = endpoints[name]
+    const { slotPool: place }: Pick<Endpoint, 'path' | 'slotPool'> = endpoints[name]
     return jsonAnswer(await provided.cancellable(request.signal, place === undefined ? readDeadlineMs : null, run))
   })
 }
@@ -59,7 +66,7 @@ export function onRaw<N extends EndpointName>(
   name: N,
   answer: (serving: Served, input: InputOf<N>, request: Request) => Promise<Response>,
 ): Answered {
-  const endpoint: Parsed & Rights & Pick<Endpoint, 'path' | 'place'> = endpoints[name]
+  const endpoint: Parsed & RequiredPermissions & Pick<Endpoint, 'path' | 'slotPool'> = endpoints[name]
   const handler: Handler = async (request, context) => {
     const provided = await servedFor(endpoint, request)
     const params = parsePath(endpoint.params, (await context.params) ?? {})
@@ -67,8 +74,8 @@ export function onRaw<N extends EndpointName>(
     const body = endpoint.body === undefined ? {} : { body: await parseBody(endpoint.body, request) }
     // All parts were just parsed with the schemas that InputOf is inferred from.
     const input = { ...params, ...query, ...body } as InputOf<N>
-    if (endpoint.place === undefined) return answer(provided, input, request)
-    const leave = provided.admission.enter(endpoint.place, keyOf(provided.caller, request))
+    if (endpoint.slotPool === undefined) return answer(provided, input, request)
+    const leave = provided.admission.enter(endpoint.slotPool, keyOf(provided.caller, request))
     try {
       return heldUntilSent(await answer(provided, input, request), request, leave)
     } catch (error) {
@@ -86,7 +93,7 @@ interface Parsed {
 }
 
 /** The only place that checks endpoint permissions. It runs before any parsing and before the handler. */
-async function servedFor(endpoint: Rights & { path: string }, request: Request): Promise<Served> {
+async function servedFor(endpoint: RequiredPermissions & { path: string }, request: Request): Promise<Served> {
   const provided = serving()
   const { access } = provided
   const caller = await access.callerOf(request.headers, endpoint.path)

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { AnswerOf, ApiToken, InputOf } from '../../contract'
+import type { ApiToken, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { readAge } from '../../core/quantity'
 import { readTime } from '../../core/typedTime'
@@ -9,14 +9,14 @@ import type { AccessScope } from './accessScope'
 
 const tokensLimit = 1_000
 
-export async function tokens({ access }: Pick<AccessScope, 'access'>): Promise<AnswerOf<'tokens'>> {
+export async function tokens({ access }: Pick<AccessScope, 'access'>): Promise<ResponseOf<'tokens'>> {
   return { items: (await access.store.tokens()).map(itemOf), nextCursor: null }
 }
 
 export async function createToken(
   { access, operator, caller, nowMs }: AccessScope,
   { body }: InputOf<'createToken'>,
-): Promise<AnswerOf<'createToken'>> {
+): Promise<ResponseOf<'createToken'>> {
   const existing = await access.store.tokens()
   if (existing.length >= tokensLimit)
     throw badRequest(
@@ -41,7 +41,7 @@ export async function createToken(
 export async function deleteToken(
   { operator }: Pick<AccessScope, 'operator'>,
   { id }: InputOf<'deleteToken'>,
-): Promise<AnswerOf<'deleteToken'>> {
+): Promise<ResponseOf<'deleteToken'>> {
   if (await operator.deleteToken(id)) return { deleted: true }
   throw new ScopeError('NOT_FOUND', 'There is no such token.', { subject: 'id' })
 }

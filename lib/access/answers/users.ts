@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { AnswerOf, InputOf, User } from '../../contract'
+import type { InputOf, ResponseOf, User } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { SessionRow, UserRow } from '../../store'
 import { createSignInLink } from '../signInLink'
@@ -7,12 +7,15 @@ import type { AccessScope } from './accessScope'
 
 const usersLimit = 5_000
 
-export async function users({ access }: Pick<AccessScope, 'access'>): Promise<AnswerOf<'users'>> {
+export async function users({ access }: Pick<AccessScope, 'access'>): Promise<ResponseOf<'users'>> {
   const [rows, sessions] = await Promise.all([access.store.users(), access.store.sessions()])
   return { items: rows.map((row) => itemOf(row, sessions)), nextCursor: null }
 }
 
-export async function createUser(scope: AccessScope, { body }: InputOf<'createUser'>): Promise<AnswerOf<'createUser'>> {
+export async function createUser(
+  scope: AccessScope,
+  { body }: InputOf<'createUser'>,
+): Promise<ResponseOf<'createUser'>> {
   const existing = await scope.access.store.users()
   if (existing.length >= usersLimit)
     throw badRequest('body', `The limit of ${existing.length} users has been reached. Delete an unused user first.`)
@@ -45,7 +48,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
   return itemOf(changed, await scope.access.store.sessions())
 }
 
-export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser'>): Promise<AnswerOf<'deleteUser'>> {
+export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser'>): Promise<ResponseOf<'deleteUser'>> {
   const row = await rowOf(scope, id)
   rejectSelf(scope, row, 'You cannot delete your own account. Ask another admin.')
   await scope.operator.deleteUser(row.id)
@@ -56,7 +59,7 @@ export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser
 export async function createUserLink(
   scope: AccessScope,
   { id }: InputOf<'createUserLink'>,
-): Promise<AnswerOf<'createUserLink'>> {
+): Promise<ResponseOf<'createUserLink'>> {
   const row = await rowOf(scope, id)
   if (row.subject === null) return linkFor(scope, row)
   throw new ScopeError(
@@ -71,7 +74,7 @@ export async function createUserLink(
 export async function endUserSessions(
   scope: AccessScope,
   { id }: InputOf<'endUserSessions'>,
-): Promise<AnswerOf<'endUserSessions'>> {
+): Promise<ResponseOf<'endUserSessions'>> {
   const row = await rowOf(scope, id)
   return { ended: await scope.operator.endSessions(row.id) }
 }

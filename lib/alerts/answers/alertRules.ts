@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { AlertRule, AlertRuleInput, AnswerOf, InputOf } from '../../contract'
+import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
@@ -16,7 +16,7 @@ import { unitOf } from '../rules/unitOf'
 /** More rules than this are probably a mistake, and would slow down every response. */
 const rulesLimit = 2_000
 
-export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Promise<AnswerOf<'alertRules'>> {
+export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Promise<ResponseOf<'alertRules'>> {
   const cluster = input.cluster === undefined ? null : await clusterOf(scope, input.cluster)
   const rules = await loadEffectiveRules(scope)
   const items = await itemsOf(
@@ -59,7 +59,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
 export async function deleteAlertRule(
   scope: WriteScope,
   input: InputOf<'deleteAlertRule'>,
-): Promise<AnswerOf<'deleteAlertRule'>> {
+): Promise<ResponseOf<'deleteAlertRule'>> {
   const rule = await ruleOf(scope, input.id)
   rejectIfConfigured(rule)
   await scope.operator.deleteAlertRule(rule.id)

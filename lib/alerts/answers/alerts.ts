@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { pageFrom, readCursor, writeCursor } from '../../query/common/pageCursor'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
@@ -11,7 +11,7 @@ const alertPosition = z.tuple([z.number().int(), z.string().max(200)])
 const eventPosition = z.tuple([z.number().int().min(0)])
 
 /** Lists pending, firing and resolved alerts, newest first. Cancelled alerts appear only in the alert history. */
-export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<AnswerOf<'alerts'>> {
+export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<ResponseOf<'alerts'>> {
   const position = readCursor(input.cursor, 'alerts', alertPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
   // A resolved alert is never silenced.
@@ -45,7 +45,7 @@ export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<An
 const allPhases = ['pending', 'firing', 'resolved'] as const
 
 /** Lists the state transitions of alerts, newest first. */
-export async function alertHistory(scope: Scope, input: InputOf<'alertHistory'>): Promise<AnswerOf<'alertHistory'>> {
+export async function alertHistory(scope: Scope, input: InputOf<'alertHistory'>): Promise<ResponseOf<'alertHistory'>> {
   const position = readCursor(input.cursor, 'alert-history', eventPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
   const rows = await scope.reader.alertHistory(
@@ -62,7 +62,7 @@ export async function alertHistory(scope: Scope, input: InputOf<'alertHistory'>)
 export async function acknowledgeAlert(
   scope: WriteScope,
   input: InputOf<'acknowledgeAlert'>,
-): Promise<AnswerOf<'acknowledgeAlert'>> {
+): Promise<ResponseOf<'acknowledgeAlert'>> {
   // The reader hides alerts of clusters that the caller may not access, so reading first enforces that limit.
   const known = (await scope.reader.alert(input.id)) !== null
   if (known) {
@@ -72,7 +72,7 @@ export async function acknowledgeAlert(
   return oneAlert(scope, input)
 }
 
-export async function oneAlert(scope: Scope, { id }: Pick<InputOf<'alert'>, 'id'>): Promise<AnswerOf<'alert'>> {
+export async function oneAlert(scope: Scope, { id }: Pick<InputOf<'alert'>, 'id'>): Promise<ResponseOf<'alert'>> {
   const row = await scope.reader.alert(id)
   if (row === null) throw new ScopeError('NOT_FOUND', 'Alert not found.', { subject: 'id' })
   const [item] = await (await alertContext(scope))([row])

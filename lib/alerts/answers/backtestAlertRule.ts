@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../query/common/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
@@ -11,7 +11,7 @@ import { loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
 export async function backtestAlertRule(
   scope: Scope,
   { body }: InputOf<'backtestAlertRule'>,
-): Promise<AnswerOf<'backtestAlertRule'>> {
+): Promise<ResponseOf<'backtestAlertRule'>> {
   const { rule: requested, cluster: name, intervalMs, series, thresholds, ...range } = body
   const cluster = await clusterOf(scope, name)
   const rule = typeof requested === 'string' ? (await ruleOf(scope, requested, 'rule')).rule : requested

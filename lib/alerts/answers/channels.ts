@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import {
-  type AnswerOf,
   type Channel,
   type ChannelInput,
   channelTarget,
   type InputOf,
   missingField,
+  type ResponseOf,
 } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
@@ -24,7 +24,7 @@ import { unknownPlaceholder } from '../rules/template'
 
 const channelsLimit = 100
 
-export async function channels(scope: WriteScope): Promise<AnswerOf<'channels'>> {
+export async function channels(scope: WriteScope): Promise<ResponseOf<'channels'>> {
   return { items: await itemsOf(scope, await allChannels(scope)), nextCursor: null }
 }
 

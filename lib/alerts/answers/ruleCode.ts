@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { parseYaml } from '../../config/configFile'
-import { type AlertRuleInput, type AnswerOf, alertRuleInput, type InputOf } from '../../contract'
+import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { printYaml } from '../../core/printYaml'
 import type { Scope, WriteScope } from '../../query/common/scope'
@@ -42,7 +42,7 @@ const maxValuesPerRule = 20_000
 export async function importAlertRules(
   scope: WriteScope,
   { body }: InputOf<'importAlertRules'>,
-): Promise<AnswerOf<'importAlertRules'>> {
+): Promise<ResponseOf<'importAlertRules'>> {
   const imported = parseRules(body.yaml)
   const metrics = await recordedMetrics(scope)
   const clusters = new Set((await scope.reader.clusters()).map(({ name }) => name))

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { isSilenceShown } from '../../access'
-import type { AnswerOf, InputOf, Silence, SilenceInput } from '../../contract'
+import type { InputOf, ResponseOf, Silence, SilenceInput } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { readDuration } from '../../core/quantity'
 import { parseInstant, timeOf } from '../../query/common/instant'
@@ -15,7 +15,7 @@ const silencesLimit = 1_000
 /** Users would forget a longer silence, along with the alerts that it hides. */
 const maxDurationMs = 366 * 86_400_000
 
-export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<AnswerOf<'silences'>> {
+export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<ResponseOf<'silences'>> {
   const shown = (await scope.reader.silences(0)).filter((row) => isSilenceShown(scope.caller, row))
   const items = await itemsOf(scope, shown)
   return { items: items.filter((item) => input.state === undefined || item.state === input.state), nextCursor: null }
@@ -53,7 +53,7 @@ export async function changeSilence(scope: WriteScope, { id, body }: InputOf<'ch
 export async function deleteSilence(
   scope: WriteScope,
   { id }: InputOf<'deleteSilence'>,
-): Promise<AnswerOf<'deleteSilence'>> {
+): Promise<ResponseOf<'deleteSilence'>> {
   const row = await rowOf(scope, id)
   if (!isActive(row, scope.nowMs)) {
     await scope.operator.deleteSilence(id)

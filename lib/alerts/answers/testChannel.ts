@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import type { WriteScope } from '../../query/common/scope'
 import { compilePolicy } from '../notify/addressRules'
 import { systemResolve } from '../notify/checkedTarget'
@@ -13,7 +13,10 @@ import { channelOf } from './channels'
  * Sends a test notification immediately, through the regular delivery code. The result updates the channel's health, so
  * that a repaired channel is retried without delay.
  */
-export async function testChannel(scope: WriteScope, input: InputOf<'testChannel'>): Promise<AnswerOf<'testChannel'>> {
+export async function testChannel(
+  scope: WriteScope,
+  input: InputOf<'testChannel'>,
+): Promise<ResponseOf<'testChannel'>> {
   const channel = await channelOf(scope, input.id)
   const { settings } = scope.notify
   const check = compilePolicy({ allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets })

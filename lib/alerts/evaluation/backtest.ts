@@ -1,4 +1,4 @@
-import type { AlertRuleInput, BacktestAnswer, Severity } from '../../contract'
+import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
 import { backtestPointsLimit } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRef, RecordReader } from '../../store'
@@ -41,7 +41,7 @@ const maxWarmUpMs = 86_400_000
 const yieldEveryMs = 15
 
 /** Rejects with BAD_REQUEST when there are too many evaluations, or the rule cannot be evaluated. */
-export async function backtest(options: BacktestOptions): Promise<BacktestAnswer> {
+export async function backtest(options: BacktestOptions): Promise<BacktestResponse> {
   const { reader, cluster, rule, intervalMs, signal, elapsedMs } = options
   const startedMs = elapsedMs()
   const firstMs = Math.ceil(options.fromMs / intervalMs) * intervalMs

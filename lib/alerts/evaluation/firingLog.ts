@@ -1,4 +1,4 @@
-import type { AlertRuleInput, BacktestAnswer } from '../../contract'
+import type { AlertRuleInput, BacktestResponse } from '../../contract'
 import { labelsKey } from './measured'
 import type { AlertState, AlertTransition, RuleState } from './ruleState'
 
@@ -12,7 +12,7 @@ interface OpenFiring {
 /** The maximum number of firings that `firings` returns. */
 const maxFirings = 5_000
 
-type Firing = BacktestAnswer['firings'][number]
+type Firing = BacktestResponse['firings'][number]
 
 export class FiringLog {
   readonly #rule: Pick<AlertRuleInput, 'labels'>

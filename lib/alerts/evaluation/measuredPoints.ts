@@ -1,4 +1,4 @@
-import type { BacktestAnswer, Comparison } from '../../contract'
+import type { BacktestResponse, Comparison } from '../../contract'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
@@ -46,7 +46,7 @@ export class MeasuredPoints {
     }
   }
 
-  series(): NonNullable<BacktestAnswer['series']> {
+  series(): NonNullable<BacktestResponse['series']> {
     return [...this.#series.values()].map(({ labels, values }) => ({
       labels: { ...labels },
       points: this.#starts.map((t, bucket): [number, number | null] => [t, values.get(bucket) ?? null]),

@@ -1,4 +1,4 @@
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import { personOf } from '../../words/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -36,7 +36,7 @@ export const blame = queryCommand(
   },
 )
 
-type Line = AnswerOf<'blame'>['lines'][number]
+type Line = ResponseOf<'blame'>['lines'][number]
 
 const columns: readonly Column<Line>[] = [
   { head: 'REVISION', text: formatRevision, align: 'end' },

@@ -1,4 +1,4 @@
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
@@ -66,7 +66,7 @@ async function latestChangeRange(source: Source, of: KeyName & { cluster: string
   return { epoch, from, to: revision }
 }
 
-async function withoutManagedFields({ language, before, after, unified }: AnswerOf<'diff'>): Promise<string> {
+async function withoutManagedFields({ language, before, after, unified }: ResponseOf<'diff'>): Promise<string> {
   if (language !== 'yaml') return unified
   const { unifiedDiff } = await import('../../query/values/unifiedDiff')
   const [old, now] = unified.split('\n', 2).map((header) => {

@@ -1,4 +1,4 @@
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
@@ -55,7 +55,7 @@ export const get = queryCommand(
   },
 )
 
-type Value = AnswerOf<'value'>
+type Value = ResponseOf<'value'>
 
 function bytesOf({ base64, redacted, truncated }: Value): Uint8Array {
   if (redacted !== null) throw new ScopeError('NOT_FOUND', 'The value is redacted and was never stored.')

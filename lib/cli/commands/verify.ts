@@ -1,4 +1,4 @@
-import type { AnswerOf, Cluster } from '../../contract'
+import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
@@ -8,7 +8,7 @@ import { visibleText } from '../terminal/visibleText'
 
 interface Verified {
   readonly cluster: Cluster
-  readonly record: AnswerOf<'verify'>
+  readonly record: ResponseOf<'verify'>
   readonly etcd: EtcdComparison | null
 }
 
@@ -61,7 +61,7 @@ export const verify = queryCommand(
   },
 )
 
-type LogVerification = NonNullable<AnswerOf<'operatorLog'>['proof']>
+type LogVerification = NonNullable<ResponseOf<'operatorLog'>['proof']>
 
 /** Returns the verification result of the operator log, or null if the user may not read it. */
 async function verifyOperatorLog(source: Source, head: string | undefined): Promise<LogVerification | null> {
@@ -116,7 +116,7 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
   ]
 }
 
-function brokenLine(bad: NonNullable<AnswerOf<'verify'>['firstBad']>): string {
+function brokenLine(bad: NonNullable<ResponseOf<'verify'>['firstBad']>): string {
   const { epoch, revision, toRevision, reason } = bad
   const where = toRevision === revision ? `revision ${revision}` : `revisions ${revision} to ${toRevision}`
   return `  BROKEN at ${where} of epoch ${epoch}${namedKey(bad)}: ${reason}`

@@ -1,4 +1,4 @@
-import type { AnswerOf, Change } from '../../contract'
+import type { Change, ResponseOf } from '../../contract'
 import { chosenCluster } from '../chosenCluster'
 import { keyNameOf } from '../objectKey'
 import type { Source } from '../source/source'
@@ -38,7 +38,7 @@ function resourcePrefixOf({ key, namespace, name }: Change): string | null {
   return key?.endsWith(`/${tail}`) ? key.slice(0, -tail.length) : null
 }
 
-function keyText(item: AnswerOf<'keys'>['items'][number]): string {
+function keyText(item: ResponseOf<'keys'>['items'][number]): string {
   if ('prefix' in item) return item.prefix
   const name = keyNameOf(item)
   return 'key' in name ? name.key : ''

@@ -1,6 +1,6 @@
 import { alerts } from '../../alerts/answers/alerts'
 import type { Settings } from '../../config/settings'
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { systemClock } from '../../core/clock'
 import { sentenceOf } from '../../core/errors'
 import { LiveHub } from '../../live'
@@ -30,7 +30,7 @@ import { requireExistingDatabase } from './recordFile'
 import type { ChangeNotification, Download, QueryEndpoint, Source } from './source'
 
 /** The query of each endpoint. The routes in app/api call the same functions. */
-const queries: { readonly [N in QueryEndpoint]: (scope: Scope, input: InputOf<N>) => Promise<AnswerOf<N>> } = {
+const queries: { readonly [N in QueryEndpoint]: (scope: Scope, input: InputOf<N>) => Promise<ResponseOf<N>> } = {
   clusters: listClusters,
   members,
   changes: (scope, input) => withEitherSlash(scope, input, changes),

@@ -1,6 +1,6 @@
 import { EventSourceParserStream } from 'eventsource-parser/stream'
 import type { z } from 'zod'
-import { type AnswerOf, changedFrame, endpoints, problem } from '../../contract'
+import { changedFrame, endpoints, problem, type ResponseOf } from '../../contract'
 import { createBackoff } from '../../core/backoff'
 import { systemClock } from '../../core/clock'
 import { type ErrorCode, errorCodes, isTransient, ScopeError } from '../../core/errors'
@@ -18,10 +18,10 @@ interface Server {
 /** A source that queries a running etcdscope through its HTTP API. */
 export function openServerSource(server: Server): Source {
   return {
-    async request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>> {
+    async request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<ResponseOf<N>> {
       checkedInput(name, parameters)
       const response = await get(server, requestPath(name, parameters), 'application/json', server.signal)
-      const schema: z.ZodType = endpoints[name].answer
+      const schema: z.ZodType = endpoints[name].response
       const parsed = schema.safeParse(
         await response
           .text()
@@ -29,7 +29,7 @@ export function openServerSource(server: Server): Source {
           .catch(() => null),
       )
       // The cast is safe because ResponseOf is inferred from the same schema.
-      if (parsed.success) return parsed.data as AnswerOf<N>
+      if (parsed.success) return parsed.data as ResponseOf<N>
       throw new ScopeError(
         'UNSUPPORTED',
         `${server.url} returned an unexpected response. Use the same etcdscope version as the server.`,

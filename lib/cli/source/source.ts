@@ -1,4 +1,4 @@
-import type { AnswerOf, ChangedFrame, EndpointName, InputOf } from '../../contract'
+import type { ChangedFrame, EndpointName, InputOf, ResponseOf } from '../../contract'
 
 /** The API endpoints that commands can query. */
 export const queryEndpoints = [
@@ -43,7 +43,7 @@ export type EtcdComparison =
  * commands do not distinguish them.
  */
 export interface Source {
-  request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>>
+  request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<ResponseOf<N>>
   /** Streams the same file that the web UI downloads. */
   download<N extends Download>(name: N, parameters: Parameters<N>): AsyncIterable<string | Uint8Array>
   /**

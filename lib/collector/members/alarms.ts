@@ -1,4 +1,4 @@
-import { type ClusterSnapshot, wholeCluster } from '../../contract'
+import { type ClusterSnapshot, clusterWideMemberId } from '../../contract'
 import { hexOfId } from '../../core/int64'
 import type { KnownMember } from './knownMembers'
 import type { ScrapedPoint } from './memberTransport'
@@ -16,7 +16,12 @@ export function alarmsOf(statusErrors: readonly string[]): MemberAlarm[] {
       const found = /^\s*(?:memberID:(\d{1,20})\s+)?alarm:([A-Z]+)/.exec(statusError)
       return found === null
         ? []
-        : [{ memberId: found[1] === undefined ? wholeCluster : hexOfId(BigInt(found[1])), type: typeOf(found[2]) }]
+        : [
+            {
+              memberId: found[1] === undefined ? clusterWideMemberId : hexOfId(BigInt(found[1])),
+              type: typeOf(found[2]),
+            },
+          ]
     }),
   )
 }
@@ -28,7 +33,10 @@ export function alarmsOf(statusErrors: readonly string[]): MemberAlarm[] {
 export function scrapedAlarms(series: readonly ScrapedPoint[]): MemberAlarm[] {
   const raised = series.filter(({ value, labels }) => value > 0 && /^[0-9a-f]{1,16}$/.test(labels.server_id ?? ''))
   return uniqueAlarms(
-    raised.map(({ labels }) => ({ memberId: labels.server_id ?? wholeCluster, type: typeOf(labels.alarm_type) })),
+    raised.map(({ labels }) => ({
+      memberId: labels.server_id ?? clusterWideMemberId,
+      type: typeOf(labels.alarm_type),
+    })),
   )
 }
 
@@ -76,7 +84,7 @@ export class AlarmMemory {
   update(members: readonly Pick<KnownMember, 'id' | 'name'>[], alarms: readonly MemberAlarm[]): void {
     for (const { id, name } of members) if (name !== '') this.#names.set(id, name)
     for (const { memberId, type } of alarms) {
-      const name = memberId === wholeCluster ? null : (this.#names.get(memberId) ?? memberId)
+      const name = memberId === clusterWideMemberId ? null : (this.#names.get(memberId) ?? memberId)
       this.#raised.set(`${memberId} ${type}`, { memberId, type, name })
     }
   }

@@ -1,4 +1,4 @@
-import { wholeCluster } from '../../contract'
+import { clusterWideMemberId } from '../../contract'
 import type { SampleInput } from '../../store'
 import { agreementOf, type ComparisonResults } from './agreement'
 import type { ClusterAlarms, NamedAlarm } from './alarms'
@@ -27,7 +27,7 @@ export function clusterSamples(
       ? [gauge('etcdscope_alarm', { ...labels, member_id: memberId, type }, raised ? 1 : 0)]
       : []
   }
-  const samples = alarm({}, wholeCluster, 'CORRUPT')
+  const samples = alarm({}, clusterWideMemberId, 'CORRUPT')
   for (const { id, name, status } of members) {
     if (name === '') continue
     samples.push(...alarmTypes.flatMap((type) => alarm({ member: name }, id, type)))

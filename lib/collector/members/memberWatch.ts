@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import type { ClusterSettings } from '../../config/settings'
 import type { Restriction } from '../../contract'
-import { v2InUse } from '../../contract'
+import { v2InUseMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
@@ -400,7 +400,7 @@ function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker
       'The leader, Raft indexes and database sizes are unknown. Status requires the root role, and the client URLs do not serve /metrics. Set metricsUrls'
     found.push({ what, remedy: null })
   }
-  if (observed.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUse, remedy: null })
+  if (observed.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUseMessage, remedy: null })
   const hidden = observed.members.filter(({ liveness }) => liveness === 'unobserved')
   if (hidden.length > 0) {
     const names = hidden.map(({ id, name }) => name || id).join(', ')

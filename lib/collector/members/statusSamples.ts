@@ -1,4 +1,4 @@
-import { standstillMetric } from '../../contract'
+import { stallMetric } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import type { SampleInput } from '../../store'
 import type { KnownMember } from './knownMembers'
@@ -42,5 +42,5 @@ export function statusSamples(members: readonly KnownMember[], read: ReadOutcome
 
 /** Returns the sample for a collector stall of `durationMs` that has just ended. That interval was not observed. */
 export function stallSample(durationMs: number): SampleInput {
-  return { metric: standstillMetric, labels: {}, kind: 'gauge', value: durationMs / 1000, spanMs: 0 }
+  return { metric: stallMetric, labels: {}, kind: 'gauge', value: durationMs / 1000, spanMs: 0 }
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { AnswerOf, ClusterChange, InputOf } from '../../contract'
+import type { ClusterChange, InputOf, ResponseOf } from '../../contract'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
@@ -24,13 +24,13 @@ const cursorShape = z.tuple([
 const fewestRead = 20
 
 /** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */
-export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Promise<AnswerOf<'allChanges'>> {
+export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Promise<ResponseOf<'allChanges'>> {
   const clusters = await clustersAsked(scope, input)
   const cursor = readCursor(input.cursor, 'all-changes', cursorShape)
   const places = new Map(cursor?.[1].map(([id, epoch, revision, ordinal]) => [id, { epoch, revision, ordinal }]))
   const share = Math.max(fewestRead, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
   const logs: Log[] = []
-  const thinned: AnswerOf<'allChanges'>['thinned'] = []
+  const thinned: ResponseOf<'allChanges'>['thinned'] = []
   for (const cluster of clusters) {
     const asked = await changeFilter(scope, cluster, { ...input, prefix: await prefixIn(scope, cluster, input.prefix) })
     const place = places.get(cluster.id)

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, OverviewItem, SeriesAnswer } from '../../contract'
+import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { activity } from '../changes/activity'
@@ -11,7 +11,7 @@ const dayMs = 86_400_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 
 /** Returns the leader changes, workload counts and write rate of each cluster for the overview page. */
-export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<AnswerOf<'overview'>> {
+export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<ResponseOf<'overview'>> {
   const items: OverviewItem[] = []
   for (const cluster of await clustersAsked(scope, input)) {
     scope.signal?.throwIfAborted()
@@ -48,7 +48,7 @@ async function writtenIn(scope: Scope, { name }: ClusterRow, { from, to, step }:
 }
 
 /** Sums all series into one rate per second. A point is null if no series has a value there. */
-export function ratesOf({ series, stepMs }: SeriesAnswer): [number, number | null][] {
+export function ratesOf({ series, stepMs }: SeriesResponse): [number, number | null][] {
   const total = new Map<number, number | null>()
   for (const { points } of series) {
     for (const [t, value] of points) {
@@ -63,7 +63,7 @@ export function ratesOf({ series, stepMs }: SeriesAnswer): [number, number | nul
 }
 
 /** Counts heartbeats, status updates and no-op writes. */
-export function noiseIn({ series }: SeriesAnswer): number {
+export function noiseIn({ series }: SeriesResponse): number {
   return series
     .filter(({ labels }) => Object.values(labels).some((label) => noise.has(label)))
     .reduce((sum, { points }) => sum + points.reduce((all, [, value]) => all + (value ?? 0), 0), 0)

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, RecordCost } from '../../contract'
+import type { InputOf, ResponseOf, StorageCost } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
@@ -11,9 +11,9 @@ const leastSpanMs = 60_000
 const allResources = 10_000
 
 /** Estimates daily database growth by cluster and resource. Counts are exact, and sizes come from a sample. */
-export async function recordCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<AnswerOf<'recordCosts'>> {
+export async function recordCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<ResponseOf<'recordCosts'>> {
   const range = parseRange(input, scope.nowMs)
-  const items: RecordCost[] = []
+  const items: StorageCost[] = []
   for (const cluster of await clustersAsked(scope, input)) {
     scope.signal?.throwIfAborted()
     items.push(await costOf(scope, cluster, range, input.limit))
@@ -26,7 +26,7 @@ async function costOf(
   cluster: ClusterRow,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
   limit: number,
-): Promise<RecordCost> {
+): Promise<StorageCost> {
   const firstMs = cluster.epochs.find((epoch) => epoch.firstMs !== null)?.firstMs ?? fromMs
   const overMs = Math.round(Math.max(leastSpanMs, Math.min(toMs, nowMs) - Math.max(fromMs, firstMs)))
   const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })

@@ -1,4 +1,4 @@
-import type { AnswerOf, FoundInCluster, InputOf } from '../../contract'
+import type { ClusterSearchResult, InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { search } from '../changes/search'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -13,9 +13,9 @@ const fewestLetters = 2
 export async function searchClusters(
   scope: Scope,
   input: InputOf<'searchClusters'>,
-): Promise<AnswerOf<'searchClusters'>> {
+): Promise<ResponseOf<'searchClusters'>> {
   const clusters = await clustersAsked(scope, input)
-  const items: FoundInCluster[] = []
+  const items: ClusterSearchResult[] = []
   for (const cluster of clusters.toSorted(livingFirst(scope.nowMs))) {
     scope.signal?.throwIfAborted()
     const found = await foundIn(scope, cluster, input)

@@ -1,5 +1,5 @@
 import { replayClaims } from '../../applications/holders'
-import type { AnswerOf, Application, InputOf } from '../../contract'
+import type { Application, InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { electedLeases } from '../changes/leaseHolders'
 import { parseRange } from '../common/instant'
@@ -18,7 +18,7 @@ const applicationsLimit = 100
 const namesLimit = 100
 
 /** Leaders, locks, instances and desired state of the applications in a cluster, Kubernetes Leases included. */
-export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<AnswerOf<'applications'>> {
+export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<ResponseOf<'applications'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const isAsked = (prefix: string) => prefix.startsWith(input.prefix ?? '')

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
 import type { ChangeRow } from '../../store/store'
@@ -7,7 +7,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { auditItem } from './auditItem'
 import { causeOf } from './causeOf'
 
-type Answer = AnswerOf<'author'>
+type Answer = ResponseOf<'author'>
 
 /** Long enough to trace the final deletion of a Pod back through its ReplicaSet to the Deployment. */
 const longestChain = 6

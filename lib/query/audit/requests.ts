@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { maxClientLoads } from '../../store/audit'
 import { parseRange, timeOf } from '../common/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
@@ -10,7 +10,7 @@ const number = z.number().int().min(0)
 const position = z.tuple([number, number, number])
 
 /** Lists denied requests, container sessions or Secret reads, newest first. */
-export async function requests(scope: Scope, input: InputOf<'requests'>): Promise<AnswerOf<'requests'>> {
+export async function requests(scope: Scope, input: InputOf<'requests'>): Promise<ResponseOf<'requests'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const kind = `requests-${input.kind}`
@@ -30,7 +30,7 @@ export async function requests(scope: Scope, input: InputOf<'requests'>): Promis
 }
 
 /** The API server's clients, busiest first. */
-export async function clients(scope: Scope, input: InputOf<'clients'>): Promise<AnswerOf<'clients'>> {
+export async function clients(scope: Scope, input: InputOf<'clients'>): Promise<ResponseOf<'clients'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const span = await scope.reader.auditSpan(cluster)

@@ -1,7 +1,7 @@
 import { hasTooManyValues, maxValues, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn, sourceClusterOf } from '../../audit/unwrap'
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { AuditStore, ClusterRef } from '../../store'
 
@@ -10,7 +10,7 @@ export async function takeEvents(
   store: AuditStore | undefined,
   cluster: ClusterRef,
   text: string,
-): Promise<AnswerOf<'sendAuditEvents'>> {
+): Promise<ResponseOf<'sendAuditEvents'>> {
   const events = [...eventsIn(parsedOrNull(text))]
   if (events.length === 0) {
     const message = hasTooManyValues(text)

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { parseRange } from '../common/instant'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -17,7 +17,7 @@ const fineSpanMs = 60_000
  * Returns changes or value bytes per bucket for the busiest labels, and sums the remainder as `other`. A bucket without
  * changes is 0 if it was recorded and null if it was not.
  */
-export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<AnswerOf<'activity'>> {
+export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<ResponseOf<'activity'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > fineSpanMs ? activityGrainMs : 1_000

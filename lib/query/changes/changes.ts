@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { resourcesTyped } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
@@ -12,7 +12,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { thinnedSince } from '../common/thinned'
 
 /** Lists the changes that match all of the given filters. */
-export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<AnswerOf<'changes'>> {
+export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
   const kind = `changes-${input.order}`

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { describeDifference } from '../../applications/describeDifference'
-import type { AnswerOf, CompareItem, InputOf } from '../../contract'
+import type { CompareItem, InputOf, ResponseOf } from '../../contract'
 import type { NetSide } from '../../kubernetes/describe/netSummary'
 import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../store/store'
 import { profilesOf } from '../applications/profilesOf'
@@ -22,7 +22,7 @@ const cursorShape = z.tuple([end, digits, end, digits, z.string().regex(/^[A-Za-
  * Lists the keys under a prefix that differ between two points in history. Rejects with NOT_COVERED if the complete
  * state at either point is unknown.
  */
-export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<AnswerOf<'compare'>> {
+export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<ResponseOf<'compare'>> {
   if (input.with !== undefined && input.with !== input.cluster) return compareClusters(scope, input, input.with)
   const cluster = await clusterOf(scope, input.cluster)
   const cursor = readCursor(input.cursor, 'compare', cursorShape)

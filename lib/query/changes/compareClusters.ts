@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { describeBetween } from '../../applications/betweenClusters'
-import type { AnswerOf, CompareItem, InputOf } from '../../contract'
+import type { CompareItem, InputOf, ResponseOf } from '../../contract'
 import { isFleeting } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'
@@ -36,7 +36,7 @@ export async function compareClusters(
   scope: Scope,
   input: InputOf<'compare'>,
   other: string,
-): Promise<AnswerOf<'compare'>> {
+): Promise<ResponseOf<'compare'>> {
   const [here, there] = [await clusterOf(scope, input.cluster), await clusterOf(scope, other)]
   const range = prefixRange(prefixOf(input))
   const cursor = readCursor(input.cursor, 'compare-clusters', cursorShape)

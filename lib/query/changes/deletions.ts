@@ -1,4 +1,4 @@
-import type { AnswerOf, HangingDeletion, InputOf } from '../../contract'
+import type { InputOf, PendingDeletion, ResponseOf } from '../../contract'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { askedToGo } from '../../kubernetes/describe/phrases'
 import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
@@ -117,10 +117,10 @@ async function hangingPods(reader: Reader, cluster: ClusterRef, toMs: number): P
 }
 
 /** Lists objects that are still terminating, oldest request first. */
-export async function deletions(scope: Scope, input: InputOf<'deletions'>): Promise<AnswerOf<'deletions'>> {
+export async function deletions(scope: Scope, input: InputOf<'deletions'>): Promise<ResponseOf<'deletions'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const epoch = cluster.epochs.at(-1)
-  const items: HangingDeletion[] = []
+  const items: PendingDeletion[] = []
   for (const { row, goneMs } of await askedDeletions(scope.reader, cluster, scope.nowMs)) {
     if (epoch === undefined || row.epoch !== epoch.epoch || goneMs !== null) continue
     const version = await scope.reader.valueAt(cluster, epoch.epoch, row.key, epoch.storedRevision)
@@ -133,7 +133,7 @@ export async function deletions(scope: Scope, input: InputOf<'deletions'>): Prom
 }
 
 /** The finalizers are unknown, because they are part of the redacted value. */
-function redactedItem(row: ChangeRow): HangingDeletion {
+function redactedItem(row: ChangeRow): PendingDeletion {
   return {
     ...placeOf(row),
     kind: kindNameOf(row.resource),
@@ -147,7 +147,7 @@ function placeOf({ key, resource, namespace, name }: ChangeRow) {
   return { key: textOfBytes(key) ?? '', resource: resource ?? '', namespace, name: name ?? '' }
 }
 
-function itemOf(row: ChangeRow, object: JsonObject): HangingDeletion {
+function itemOf(row: ChangeRow, object: JsonObject): PendingDeletion {
   const lists = [objectAt(object, 'metadata').finalizers, objectAt(object, 'spec').finalizers]
   const finalizers = lists.flatMap((list) => (Array.isArray(list) ? list.map(String) : []))
   return {

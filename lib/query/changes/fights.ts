@@ -1,4 +1,4 @@
-import type { AnswerOf, Fight, InputOf } from '../../contract'
+import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
 import { stringifyExactJson } from '../../core/exactJson'
 import { isKubernetesObject } from '../../core/resourceLabel'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -35,16 +35,16 @@ interface Write {
   readonly value: string
 }
 
-interface Contest extends Pick<Fight, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
+interface Contest extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
   /** Oldest first. */
   readonly writes: readonly Write[]
 }
 
-export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<AnswerOf<'fights'>> {
+export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const { contests, truncated } = await contestsWithin(scope.reader, cluster, range)
-  const items = contests.flatMap(({ writes, ...place }): Fight | [] => {
+  const items = contests.flatMap(({ writes, ...place }): ManagerConflict | [] => {
     const found = turnsOf(writes, range)
     return found === null
       ? []

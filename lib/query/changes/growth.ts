@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow, RevisionAt } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseRange, timeOrNull } from '../common/instant'
@@ -10,7 +10,7 @@ import { clusterOf, type Scope } from '../common/scope'
  * Compares the size of all existing keys at the start and end of a range. Keys that are only overwritten do not count
  * as growth. If the history starts within the range, the comparison starts there.
  */
-export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<AnswerOf<'growth'>> {
+export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<ResponseOf<'growth'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const to = await coveredMoment(scope, cluster, input.to, { parameter: 'to' })

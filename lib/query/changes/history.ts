@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ChangeRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -10,7 +10,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { removedOf } from '../common/thinned'
 
 /** Lists the versions of one key across all epochs, newest first. Rejects with NOT_FOUND if there are none. */
-export async function history(scope: Scope, input: InputOf<'history'>): Promise<AnswerOf<'history'>> {
+export async function history(scope: Scope, input: InputOf<'history'>): Promise<ResponseOf<'history'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
   const after = readCursor(input.cursor, 'history', positionShape)

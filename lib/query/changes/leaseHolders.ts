@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, LeaseHolder, LeaseHoldersAnswer } from '../../contract'
+import type { InputOf, LeaseHolder, LeaseHoldersResponse, ResponseOf } from '../../contract'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
@@ -15,7 +15,7 @@ const changesLimit = 1_000
 const ofNodes = 'kube-node-lease'
 
 /** Lists the Kubernetes leader election Leases with their current holders, and the holder changes in the range. */
-export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>): Promise<AnswerOf<'leaseHolders'>> {
+export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>): Promise<ResponseOf<'leaseHolders'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
@@ -26,7 +26,7 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
     items.length === 0
       ? []
       : await scope.reader.changes(cluster, filter, { order: 'desc', limit: changesLimit, after: null })
-  const changes = rows.flatMap((row): LeaseHoldersAnswer['changes'] => {
+  const changes = rows.flatMap((row): LeaseHoldersResponse['changes'] => {
     const change = holderChangeOf(row.summary ?? '')
     if (change === null) return []
     const { namespace, name, revision, epoch } = row

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, SearchAnswer } from '../../contract'
+import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
 import { classificationOf } from '../../contract/leaderTransition'
 import { ScopeError } from '../../core/errors'
 import { readRevision } from '../../core/typedTime'
@@ -12,7 +12,7 @@ import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Searches the objects, revisions and leader changes of a cluster. */
-export async function search(scope: Scope, input: InputOf<'search'>): Promise<AnswerOf<'search'>> {
+export async function search(scope: Scope, input: InputOf<'search'>): Promise<ResponseOf<'search'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const [objects, changes, incidents] = await Promise.all([
     objectsOf(scope, cluster, input),
@@ -24,7 +24,7 @@ export async function search(scope: Scope, input: InputOf<'search'>): Promise<An
 
 type Asked = Pick<InputOf<'search'>, 'q' | 'limit'>
 
-async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchAnswer['objects']> {
+async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchResponse['objects']> {
   const known = await scope.reader.resourcesOf(cluster)
   const words = q
     .toLowerCase()
@@ -61,7 +61,7 @@ function rankBy(words: readonly string[]): (found: FoundKey) => number {
   }
 }
 
-async function changesOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchAnswer['changes']> {
+async function changesOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchResponse['changes']> {
   const revision = readRevision(q)
   if (revision === null) return []
   const at = BigInt(revision)
@@ -76,7 +76,7 @@ async function changesOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked)
 
 const incidentsShown = 5
 
-async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Promise<SearchAnswer['incidents']> {
+async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Promise<SearchResponse['incidents']> {
   const text = q.toLowerCase()
   const changes = await scope.reader.leaderChanges(cluster, 0, scope.nowMs).catch((error) => {
     // A caller who is limited to some namespaces has no access to members.

@@ -1,9 +1,9 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from './scope'
 
 /** Lists the kinds that the cluster's API server serves. The list is empty if no API server is configured. */
-export async function kinds(scope: Scope, input: InputOf<'kinds'>): Promise<AnswerOf<'kinds'>> {
+export async function kinds(scope: Scope, input: InputOf<'kinds'>): Promise<ResponseOf<'kinds'>> {
   const rows = await scope.reader.apiResources(await clusterOf(scope, input.cluster))
   return { items: rows.map(({ shortNames, ...row }) => ({ ...row, shortNames: [...shortNames] })), nextCursor: null }
 }

@@ -1,6 +1,6 @@
 import type { Access, Caller } from '../../access'
 import type { NotifySettings, RedactSettings } from '../../config/settings'
-import type { AnswerOf, ConnectionInput, Grant, RetentionPolicy } from '../../contract'
+import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/operator'
@@ -55,10 +55,10 @@ export interface NotifyAccess {
  * `problem` field instead of being thrown, because it does not concern the caller's own permissions.
  */
 export interface EtcdNow {
-  leases(cluster: string, signal?: AbortSignal): Promise<AnswerOf<'leases'>>
-  users(cluster: string, signal?: AbortSignal): Promise<AnswerOf<'etcdUsers'>>
+  leases(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'leases'>>
+  users(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'etcdUsers'>>
   /** Rejects with BAD_REQUEST if the input does not describe a valid connection. */
-  check(input: ConnectionInput): Promise<AnswerOf<'checkConnection'>>
+  check(input: ConnectionInput): Promise<ResponseOf<'checkConnection'>>
 }
 
 /** Rejects with NOT_FOUND if the cluster does not exist. */

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
@@ -12,7 +12,7 @@ import { commitUrl, type Source, sourceOf, syncAt, toolManagers } from './syncs'
 
 /** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
 
-type Answer = AnswerOf<'gitops'>
+type Answer = ResponseOf<'gitops'>
 const unmanaged: Answer = { source: null, sync: null, manual: null }
 /** A sync reports its result within this time after its last change, which includes health checks. */
 const syncMs = 600_000

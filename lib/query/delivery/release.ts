@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, ReleaseRevision } from '../../contract'
+import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -15,7 +15,7 @@ import { releasePrefix, releaseRevisions } from './releases'
 
 const maxChanges = 1_000
 
-export async function release(scope: Scope, input: InputOf<'release'>): Promise<AnswerOf<'release'>> {
+export async function release(scope: Scope, input: InputOf<'release'>): Promise<ResponseOf<'release'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { reader } = scope
   const { items } = await releaseRevisions(scope, cluster, input)
@@ -54,7 +54,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const moment = { epoch, revision: to, atMs: toMs, uncovered: null }
   const states = await workloadItems(scope, cluster, moment, await withRefusals(reader, cluster, moment, tracked), null)
   const span = { epoch, from, to, fromMs: Date.parse(found.startedAt), toMs }
-  const workloads: AnswerOf<'release'>['workloads'] = []
+  const workloads: ResponseOf<'release'>['workloads'] = []
   for (const [index, { keyId, key }] of tracked.entries()) {
     const all = await rolloutItems(
       scope,

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, ReleaseRevision } from '../../contract'
+import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -10,7 +10,7 @@ import { clusterOf, type Scope } from '../common/scope'
 export const releasePrefix = 'sh.helm.release.v1.'
 const maxWrites = 5_000
 
-export async function releases(scope: Scope, input: InputOf<'releases'>): Promise<AnswerOf<'releases'>> {
+export async function releases(scope: Scope, input: InputOf<'releases'>): Promise<ResponseOf<'releases'>> {
   return releaseRevisions(scope, await clusterOf(scope, input.cluster))
 }
 

@@ -1,4 +1,4 @@
-import type { DiffAnswer } from '../../contract'
+import type { DiffResponse } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -10,7 +10,7 @@ import { secretMetadataOf } from '../values/value'
 
 export interface ChangedFields {
   /** The empty path is the whole value. */
-  readonly fields: readonly DiffAnswer['changes'][number][]
+  readonly fields: readonly DiffResponse['changes'][number][]
   /** Why `fields` does not fully describe the change. Null if it does. */
   readonly note: string | null
 }

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, LeasesAnswer } from '../../contract'
+import type { EtcdLeasesResponse, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { leaseHolderFinder } from '../applications/holderOfLease'
 import { clusterOf, type EtcdNow, type WriteScope } from '../common/scope'
@@ -15,10 +15,10 @@ function etcdOf({ etcd }: WriteScope): EtcdNow {
 const holdersLimit = 100
 
 /** Lists the current leases from etcd, with the holders of locks and elections. */
-export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>): Promise<AnswerOf<'leases'>> {
+export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>): Promise<ResponseOf<'leases'>> {
   const holderOf = leaseHolderFinder(scope.reader, await clusterOf(scope, cluster))
   const answer = await etcdOf(scope).leases(cluster, scope.signal)
-  const items: LeasesAnswer['items'] = []
+  const items: EtcdLeasesResponse['items'] = []
   for (const [index, lease] of answer.items.entries()) {
     items.push({ ...lease, holder: index < holdersLimit ? await holderOf(lease) : null })
   }
@@ -26,7 +26,10 @@ export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>):
 }
 
 /** Lists etcd's users and roles. Call it only on a user's request, because each call adds entries to the Raft log. */
-export async function etcdUsers(scope: WriteScope, { cluster }: InputOf<'etcdUsers'>): Promise<AnswerOf<'etcdUsers'>> {
+export async function etcdUsers(
+  scope: WriteScope,
+  { cluster }: InputOf<'etcdUsers'>,
+): Promise<ResponseOf<'etcdUsers'>> {
   await clusterOf(scope, cluster)
   return await etcdOf(scope).users(cluster, scope.signal)
 }
@@ -35,6 +38,6 @@ export async function etcdUsers(scope: WriteScope, { cluster }: InputOf<'etcdUse
 export async function checkConnection(
   scope: WriteScope,
   { body }: InputOf<'checkConnection'>,
-): Promise<AnswerOf<'checkConnection'>> {
+): Promise<ResponseOf<'checkConnection'>> {
   return await etcdOf(scope).check(body)
 }

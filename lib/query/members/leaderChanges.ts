@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, LeaderChange } from '../../contract'
+import type { InputOf, LeaderChange, ResponseOf } from '../../contract'
 import { classificationOf } from '../../contract/leaderTransition'
 import type { LeaderChangeInput } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
@@ -6,7 +6,10 @@ import { clusterOf, type Scope } from '../common/scope'
 import { causesOf } from '../leaderCauses/causesOf'
 
 /** Lists the leader changes in a time range, newest first. */
-export async function leaderChanges(scope: Scope, input: InputOf<'leaderChanges'>): Promise<AnswerOf<'leaderChanges'>> {
+export async function leaderChanges(
+  scope: Scope,
+  input: InputOf<'leaderChanges'>,
+): Promise<ResponseOf<'leaderChanges'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const rows = await scope.reader.leaderChanges(cluster, fromMs, toMs)

@@ -1,9 +1,9 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists each member's state intervals, oldest first. A member was not observed between its intervals. */
-export async function memberStates(scope: Scope, input: InputOf<'memberStates'>): Promise<AnswerOf<'memberStates'>> {
+export async function memberStates(scope: Scope, input: InputOf<'memberStates'>): Promise<ResponseOf<'memberStates'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const rows = await scope.reader.memberStates(cluster, fromMs, toMs)

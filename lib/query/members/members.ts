@@ -1,9 +1,9 @@
-import type { AnswerOf, InputOf, Member } from '../../contract'
+import type { InputOf, Member, ResponseOf } from '../../contract'
 import { type RecordedSnapshot, silenceOf, snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists the members from the collector's latest snapshot. If the snapshot is stale, their health is unknown. */
-export async function members(scope: Scope, input: InputOf<'members'>): Promise<AnswerOf<'members'>> {
+export async function members(scope: Scope, input: InputOf<'members'>): Promise<ResponseOf<'members'>> {
   const row = await clusterOf(scope, input.cluster)
   const snapshot = snapshotOf(row, scope.nowMs)
   return { items: membersOf(snapshot, silenceOf(row, snapshot, scope.nowMs)), nextCursor: null }

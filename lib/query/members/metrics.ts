@@ -1,9 +1,9 @@
-import { type AnswerOf, describeMetric, type InputOf, type Metric } from '../../contract'
+import { describeMetric, type InputOf, type Metric, type ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists the metrics that have samples for this cluster, sorted by name with `up` first. */
-export async function metrics(scope: Scope, input: InputOf<'metrics'>): Promise<AnswerOf<'metrics'>> {
+export async function metrics(scope: Scope, input: InputOf<'metrics'>): Promise<ResponseOf<'metrics'>> {
   const cluster = await clusterOf(scope, input.cluster)
   return { items: await recordedMetrics(scope, cluster), nextCursor: null }
 }

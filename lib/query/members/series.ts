@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, Metric, SeriesAnswer } from '../../contract'
+import type { InputOf, Metric, ResponseOf, SeriesResponse } from '../../contract'
 import { aggregationsOf, describeMetric, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { SeriesPoints } from '../../store/store'
@@ -17,7 +17,7 @@ const holdMs = 2.5 * scrapeMs
 const pointsByDefault = 300
 
 /** Returns one metric over time. A point is null if nothing was measured. */
-export async function series(scope: Scope, input: InputOf<'series'>): Promise<AnswerOf<'series'>> {
+export async function series(scope: Scope, input: InputOf<'series'>): Promise<ResponseOf<'series'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const up = input.metric === 'up'
@@ -84,7 +84,7 @@ function unitOf(metric: Metric, agg: Agg): string {
 }
 
 /** Returns exactly one point per bucket. */
-export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesAnswer['series'][number]['points'] {
+export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesResponse['series'][number]['points'] {
   const measured = new Map(points.map(([t, value]) => [t, value]))
   const filled: [number, number | null][] = []
   let held: readonly [number, number] | null = null

@@ -1,4 +1,4 @@
-import type { SeriesAnswer } from '../../contract'
+import type { SeriesResponse } from '../../contract'
 import type { MemberStateInput } from '../../store/store'
 import { bucketsOf, type TimeGrid } from '../common/timeGrid'
 
@@ -8,7 +8,7 @@ type Stretch = MemberStateInput & { readonly fromMs: number; readonly toMs: numb
  * Derives `up` from each member's observed states: 1 if it responded, 0 if it did not, and null if it was not observed.
  * `min`, the default, keeps an outage visible that is shorter than a bucket. `avg` is the fraction of observed time.
  */
-export function upSeries(stretches: readonly Stretch[], grid: TimeGrid, agg: string): SeriesAnswer['series'] {
+export function upSeries(stretches: readonly Stretch[], grid: TimeGrid, agg: string): SeriesResponse['series'] {
   return [...groupByMember(stretches)]
     .map(([memberId, own]) => ({
       labels: { member: own.at(-1)?.name ?? memberId, member_id: memberId },

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { activityGrainMs } from '../changes/activity'
 import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
@@ -9,7 +9,7 @@ const dayMs = 86_400_000
 const leastSpanMs = 60_000
 
 /** Lists the top writers by bytes, with the number of their writes that were heartbeats or no-ops. */
-export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<AnswerOf<'ledger'>> {
+export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const [rows, totalBytes] = await Promise.all([

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type AnswerOf, type InputOf, operatorLogEntry } from '../../contract'
+import { type InputOf, operatorLogEntry, type ResponseOf } from '../../contract'
 import { timeOf } from '../common/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import type { Scope } from '../common/scope'
@@ -7,7 +7,7 @@ import type { Scope } from '../common/scope'
 const position = z.tuple([z.number().int().min(1)])
 
 /** Lists the changes that users made, newest first. The first page includes an integrity check of the log. */
-export async function operatorLog(scope: Scope, input: InputOf<'operatorLog'>): Promise<AnswerOf<'operatorLog'>> {
+export async function operatorLog(scope: Scope, input: InputOf<'operatorLog'>): Promise<ResponseOf<'operatorLog'>> {
   const beforeSeq = readCursor(input.cursor, 'operator-log', position)?.[0] ?? null
   const rows = await scope.reader.operatorLog({ limit: input.limit + 1, beforeSeq })
   const page = pageFrom(

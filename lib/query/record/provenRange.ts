@@ -1,4 +1,4 @@
-import type { VerifyAnswer } from '../../contract'
+import type { VerifyResponse } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseRange, timeOf } from '../common/instant'
@@ -6,7 +6,7 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { thinnedSince } from '../common/thinned'
 
-type ProvenRange = NonNullable<VerifyAnswer['range']>
+type ProvenRange = NonNullable<VerifyResponse['range']>
 
 /** The collector's latest snapshot can be this old, so more recent times do not count as missing. */
 const slackMs = 10_000

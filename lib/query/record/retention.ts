@@ -1,7 +1,7 @@
 import {
-  type AnswerOf,
   type InputOf,
   keepAll,
+  type ResponseOf,
   type RetentionClass,
   retentionClass,
   retentionPolicy,
@@ -18,7 +18,7 @@ import { horizonItem } from '../common/thinned'
 const keepNothingAway: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 
 /** Returns the retention policy, where it is set, and the current storage usage. */
-export async function retention(scope: Scope, input: InputOf<'retention'>): Promise<AnswerOf<'retention'>> {
+export async function retention(scope: Scope, input: InputOf<'retention'>): Promise<ResponseOf<'retention'>> {
   return answerFor(scope, await clusterOf(scope, input.cluster))
 }
 
@@ -26,7 +26,7 @@ export async function retention(scope: Scope, input: InputOf<'retention'>): Prom
 export async function setRetention(
   scope: WriteScope,
   input: InputOf<'setRetention'>,
-): Promise<AnswerOf<'setRetention'>> {
+): Promise<ResponseOf<'setRetention'>> {
   const cluster = await clusterOf(scope, input.cluster)
   if (scope.filePolicies?.[cluster.name] !== undefined) {
     throw new ScopeError(
@@ -42,7 +42,7 @@ export async function setRetention(
 export async function previewRetention(
   scope: Scope,
   input: InputOf<'previewRetention'>,
-): Promise<AnswerOf<'previewRetention'>> {
+): Promise<ResponseOf<'previewRetention'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const cutoffs = cutoffsOf(input.body, scope.nowMs)
   const [cost, usage] = await Promise.all([
@@ -101,7 +101,7 @@ function oldestKept(
   return timeOrNull(cutoffMs === null || oldestMs === null ? oldestMs : Math.max(cutoffMs, oldestMs))
 }
 
-async function answerFor(scope: Scope, cluster: ClusterRow): Promise<AnswerOf<'retention'>> {
+async function answerFor(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'retention'>> {
   const [cost, usage, horizons, onScreen, state] = await Promise.all([
     scope.reader.retentionCost(cluster, keepNothingAway, scope.signal),
     scope.reader.usage(),

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/gaps'
 import { changeCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
@@ -7,7 +7,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { provenRange } from './provenRange'
 
 /** Verifies the hash chain, every value, and that no revision is missing outside a gap. Slow on a large history. */
-export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<AnswerOf<'verify'>> {
+export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<ResponseOf<'verify'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const startedMs = performance.now()
   const result = await scope.reader.verify(cluster, scope.signal, input.head)

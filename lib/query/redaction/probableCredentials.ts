@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { isKubernetesObject } from '../../core/resourceLabel'
 import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
 import type { ChangeRow } from '../../store'
@@ -11,13 +11,13 @@ const skipped =
   /^\/?[^/]+\/(secrets|events|leases|masterleases|minions|replicasets|controllerrevisions|endpointslices|services\/endpoints|apiextensions\.k8s\.io)\//
 const limits = { values: 20_000, bytes: 256 * 1024 * 1024, findings: 200, examples: 3 }
 
-type Finding = AnswerOf<'probableCredentials'>['items'][number]
+type Finding = ResponseOf<'probableCredentials'>['items'][number]
 
 /** Scans the current values for probable credentials that are not redacted. The response contains no values. */
 export async function probableCredentials(
   scope: Scope,
   input: InputOf<'probableCredentials'>,
-): Promise<AnswerOf<'probableCredentials'>> {
+): Promise<ResponseOf<'probableCredentials'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const findings = new Map<string, Finding>()

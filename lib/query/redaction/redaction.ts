@@ -1,5 +1,5 @@
 import { nearestName } from '../../config/nearestName'
-import type { AnswerOf, InputOf, RedactionRuleItem } from '../../contract'
+import type { InputOf, RedactionRuleItem, ResponseOf } from '../../contract'
 import { pathText } from '../../core/jsonPath'
 import type { RedactionRule } from '../../core/redactionRule'
 import type { TypedResource } from '../../core/typedNames'
@@ -14,11 +14,11 @@ import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists the configured redaction rules, and how much of the history each one currently matches. */
-export async function redaction(scope: Scope, input: InputOf<'redaction'>): Promise<AnswerOf<'redaction'>> {
+export async function redaction(scope: Scope, input: InputOf<'redaction'>): Promise<ResponseOf<'redaction'>> {
   return redactionOf(scope, await clusterOf(scope, input.cluster))
 }
 
-export async function redactionOf(scope: Scope, cluster: ClusterRow): Promise<AnswerOf<'redaction'>> {
+export async function redactionOf(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'redaction'>> {
   const { redact, kubernetesPrefixes = [] } = scope.redacted?.[cluster.name] ?? {}
   const rules = redact?.rules ?? []
   const known = rules.length === 0 ? [] : await scope.reader.resourcesOf(cluster)

@@ -1,10 +1,10 @@
 import { canAccessCluster } from '../../access'
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import { timeOf } from '../common/instant'
 import type { WriteScope } from '../common/scope'
 import type { ServingInput } from './serving'
 
-export function configurationStatus({ configuration, startedAtMs }: ServingInput): AnswerOf<'configuration'> {
+export function configurationStatus({ configuration, startedAtMs }: ServingInput): ResponseOf<'configuration'> {
   return configuration?.() ?? { file: null, loadedAt: timeOf(startedAtMs), error: null, needsRestart: [] }
 }
 
@@ -12,7 +12,7 @@ export function configurationStatus({ configuration, startedAtMs }: ServingInput
 export async function about(
   scope: Pick<WriteScope, 'reader' | 'version' | 'caller'>,
   { startedAtMs, settings }: Pick<ServingInput, 'startedAtMs' | 'settings'>,
-): Promise<AnswerOf<'about'>> {
+): Promise<ResponseOf<'about'>> {
   return {
     version: scope.version,
     node: process.version,

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -18,7 +18,7 @@ function checkNotConfigured(scope: WriteScope, { name }: ClusterRow): void {
 export async function renameCluster(
   scope: WriteScope,
   { cluster, body: { name } }: InputOf<'renameCluster'>,
-): Promise<AnswerOf<'renameCluster'>> {
+): Promise<ResponseOf<'renameCluster'>> {
   const row = await clusterOf(scope, cluster)
   if (name === row.name) throw refusal(`The cluster is already named "${name}".`, 'name')
   if (row.demo && isConfigured(scope, row.name)) throw refusal('The running demo cannot be renamed.', 'cluster')
@@ -29,7 +29,7 @@ export async function renameCluster(
 export async function archiveCluster(
   scope: WriteScope,
   { cluster }: InputOf<'archiveCluster'>,
-): Promise<AnswerOf<'archiveCluster'>> {
+): Promise<ResponseOf<'archiveCluster'>> {
   const row = await clusterOf(scope, cluster)
   if (isArchived(scope, row)) return { name: row.name, notes: [] }
   checkNotConfigured(scope, row)
@@ -39,7 +39,7 @@ export async function archiveCluster(
 export async function deleteCluster(
   scope: WriteScope,
   { cluster, confirm }: InputOf<'deleteCluster'>,
-): Promise<AnswerOf<'deleteCluster'>> {
+): Promise<ResponseOf<'deleteCluster'>> {
   const row = await clusterOf(scope, cluster)
   if (confirm.trim() !== row.name) throw refusal(`confirm must be "${row.name}". Deleting cannot be undone.`, 'confirm')
   checkNotConfigured(scope, row)

@@ -1,4 +1,4 @@
-import { type AnswerOf, type Cluster, type InputOf, type Member, quorumOf } from '../../contract'
+import { type Cluster, type InputOf, type Member, quorumOf, type ResponseOf } from '../../contract'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage } from '../common/coverage'
@@ -10,13 +10,13 @@ import { membersOf } from '../members/members'
 import { quotaForecast } from '../members/quota'
 
 /** Lists all clusters, sorted by name. */
-export async function listClusters(scope: Scope): Promise<AnswerOf<'clusters'>> {
+export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
   const rows = await scope.reader.clusters()
   const items = await Promise.all(rows.map((row) => clusterItem(scope, row)))
   return { items: items.sort((a, b) => (a.name < b.name ? -1 : 1)), nextCursor: null }
 }
 
-export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<AnswerOf<'cluster'>> {
+export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<ResponseOf<'cluster'>> {
   return clusterItem(scope, await clusterOf(scope, input.cluster))
 }
 

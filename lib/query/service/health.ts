@@ -1,4 +1,4 @@
-import type { AnswerOf, CollectorState, Health } from '../../contract'
+import type { CollectorState, Health, ResponseOf } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import type { ClusterRow } from '../../store/store'
 import { silenceOf, snapshotOf } from '../common/recordedSnapshot'
@@ -7,7 +7,7 @@ import type { Scope } from '../common/scope'
 const wellStates: ReadonlySet<CollectorState> = new Set(['live', 'backfilling', 'archived'])
 
 /** Summarizes the store and every collector. The status is degraded if any of them is not working. */
-export async function health(scope: Scope): Promise<AnswerOf<'health'>> {
+export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
   const [rows, sizeBytes, error] = await Promise.all([
     scope.reader.clusters(),
     scope.reader.sizeBytes(),

@@ -1,4 +1,4 @@
-import type { AnswerOf, Change, InputOf } from '../../contract'
+import type { Change, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -17,7 +17,7 @@ const readLimitBytes = 16 * 1024 * 1024
 const pageSize = 100
 const itemLimit = 5_000
 
-type Answer = AnswerOf<'blame'>
+type Answer = ResponseOf<'blame'>
 interface Origin {
   readonly row: ValueRow
   readonly afterGap: boolean

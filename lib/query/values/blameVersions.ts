@@ -1,4 +1,4 @@
-import type { BlameAnswer } from '../../contract'
+import type { BlameResponse } from '../../contract'
 import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ChangeRow, ValueRow } from '../../store/store'
 import { redactedEntries, redactedText } from './redactedText'
@@ -6,7 +6,7 @@ import { redactedEntries, redactedText } from './redactedText'
 /** One version of a key as blame compares it: the decoded object, or the printed text if it is unstructured. */
 export interface BlamedVersion {
   readonly row: ValueRow
-  readonly language: BlameAnswer['language']
+  readonly language: BlameResponse['language']
   /** Whether the entries of a redacted value are known. Older databases did not store them. */
   readonly withEntries: boolean
   readonly value: unknown

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
@@ -12,7 +12,7 @@ import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
 import { shownBytesLimit, versionAt } from './value'
 
-type Answer = AnswerOf<'diff'>
+type Answer = ResponseOf<'diff'>
 interface Side {
   readonly end: Answer['from']
   readonly text: string

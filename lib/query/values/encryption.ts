@@ -1,4 +1,4 @@
-import type { AnswerOf, EncryptionUse, InputOf } from '../../contract'
+import type { EncryptionUse, InputOf, ResponseOf } from '../../contract'
 import { encryptionOf } from '../../kubernetes/decode/encryptionAtRest'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRef, ValueRow } from '../../store/store'
@@ -14,7 +14,7 @@ const lookedAt = 20
 const readMost = 20_000
 const keysNamed = 50
 
-export async function encryption(scope: Scope, input: InputOf<'encryption'>): Promise<AnswerOf<'encryption'>> {
+export async function encryption(scope: Scope, input: InputOf<'encryption'>): Promise<ResponseOf<'encryption'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const moment = await coveredMoment(scope, cluster, 'now')
   const uses = new Map<string, Use>()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { AnswerOf, InputOf, KeyItem } from '../../contract'
+import type { InputOf, KeyItem, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { KeyAtRow } from '../../store/store'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
@@ -14,7 +14,7 @@ type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
 const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
-export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf<'keys'>> {
+export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<ResponseOf<'keys'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const kind = input.delimiter === undefined ? 'keys' : 'tree'
   const cursor = readCursor(input.cursor, kind, cursorShape)

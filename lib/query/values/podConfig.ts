@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, PodConfigItem } from '../../contract'
+import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
 import { coveredMoment, type Moment } from '../common/moment'
@@ -15,7 +15,7 @@ const podsPerPage = 500
  * A container reads its configuration at startup, so it runs with the version that was current then. That version is
  * inferred by comparing the kubelet's timestamps with recorded ones. Each item explains its result.
  */
-export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<AnswerOf<'podConfig'>> {
+export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<ResponseOf<'podConfig'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const moment = await coveredMoment(scope, cluster, input.at)
   const prefix = await prefixOfPods(scope, cluster)

@@ -1,8 +1,8 @@
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import type { ValueRow } from '../../store/store'
 import { entriesOf, fingerprintOf } from './value'
 
-type Redacted = NonNullable<AnswerOf<'value'>['redacted']>
+type Redacted = NonNullable<ResponseOf<'value'>['redacted']>
 
 /**
  * Formats a redacted value as fingerprints, which show whether it changed without revealing it. The first line is for

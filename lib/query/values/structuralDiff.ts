@@ -1,6 +1,6 @@
-import type { DiffAnswer } from '../../contract'
+import type { DiffResponse } from '../../contract'
 
-type Step = DiffAnswer['changes'][number]
+type Step = DiffResponse['changes'][number]
 type Fields = Readonly<Record<string, unknown>>
 
 /** The maximum number of differences in a response. The unified diff shows any others. */

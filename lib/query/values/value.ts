@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -15,7 +15,7 @@ import { clusterOf, type Scope } from '../common/scope'
 export const shownBytesLimit = 2 * 1024 * 1024
 
 /** Returns the value of a key at a point in history. Rejects with NOT_FOUND if the key did not exist. */
-export async function value(scope: Scope, input: InputOf<'value'>): Promise<AnswerOf<'value'>> {
+export async function value(scope: Scope, input: InputOf<'value'>): Promise<ResponseOf<'value'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
   const { row, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
@@ -53,7 +53,7 @@ export async function versionAt(
 }
 
 type Content = Pick<
-  AnswerOf<'value'>,
+  ResponseOf<'value'>,
   'encoding' | 'redacted' | 'object' | 'text' | 'base64' | 'truncated' | 'note' | 'status'
 >
 

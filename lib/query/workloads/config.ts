@@ -1,4 +1,4 @@
-import type { Insight, PodConfigItem, WorkloadAnswer, WorkloadPod } from '../../contract'
+import type { Insight, PodConfigItem, WorkloadPod, WorkloadResponse } from '../../contract'
 import { minBigInt } from '../../core/int64'
 import type { ClusterRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
@@ -12,7 +12,7 @@ import type { Span } from './span'
 /** The Pods of one workload have similar configuration, so a sample of this size is sufficient. */
 const podsRead = 100
 
-type ConfigItem = WorkloadAnswer['config'][number]
+type ConfigItem = WorkloadResponse['config'][number]
 
 export async function workloadConfig(
   scope: Scope,

@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf } from '../../contract'
+import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/workloadStore'
@@ -21,7 +21,7 @@ import { type Span, spanOf } from './span'
 
 const stepsShown = 20_000
 
-export async function workload(scope: Scope, input: InputOf<'workload'>): Promise<AnswerOf<'workload'>> {
+export async function workload(scope: Scope, input: InputOf<'workload'>): Promise<ResponseOf<'workload'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const span = await spanOf(scope, cluster, input)
   const { reader } = scope
@@ -90,7 +90,7 @@ async function stateAt(scope: Scope, cluster: ClusterRow, span: Span, found: Omi
 }
 
 /** A step for a deletion or a gap has no replica counts, and its reason is `Deleted` or `NotRecorded`. */
-function timelineStep(step: WorkloadStepRow): AnswerOf<'workload'>['timeline'][number] {
+function timelineStep(step: WorkloadStepRow): ResponseOf<'workload'>['timeline'][number] {
   const reason = step.status === 'gone' ? 'Deleted' : step.status === 'unrecorded' ? 'NotRecorded' : step.reason
   return {
     revision: String(step.revision),

@@ -1,4 +1,4 @@
-import type { WorkloadAnswer } from '../../contract'
+import type { WorkloadResponse } from '../../contract'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
@@ -13,7 +13,7 @@ import type { Span } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
 
-type EventItem = WorkloadAnswer['events'][number]
+type EventItem = WorkloadResponse['events'][number]
 
 const eventsShown = 200
 /** Owned objects whose names do not start with the workload's name need one query each. */
@@ -25,7 +25,7 @@ export async function eventsAbout(
   span: Span,
   workload: KeyName & { kind: string },
   { between, pods, names }: Belongings,
-): Promise<Pick<WorkloadAnswer, 'events' | 'eventsCluster'>> {
+): Promise<Pick<WorkloadResponse, 'events' | 'eventsCluster'>> {
   const own = workload.name ?? ''
   const prefix = prefixOf(workload)
   if (prefix === null || own === '') return { events: [], eventsCluster: null }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { AnswerOf, HealthCounts, InputOf, StatusCounts, WorkloadHealth, WorkloadStatus } from '../../contract'
+import type { HealthCounts, InputOf, ResponseOf, StatusCounts, WorkloadHealth, WorkloadStatus } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { healthWords } from '../../core/healthRule'
 import type { ClusterRow } from '../../store/store'
@@ -16,7 +16,7 @@ import { timedMoment } from './span'
 
 const positionShape = z.tuple([z.number().int().min(1), digits, z.number().int().min(0)])
 
-export async function workloads(scope: Scope, input: InputOf<'workloads'>): Promise<AnswerOf<'workloads'>> {
+export async function workloads(scope: Scope, input: InputOf<'workloads'>): Promise<ResponseOf<'workloads'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const position = readCursor(input.cursor, 'workloads', positionShape)
   // The cursor pins the revision, so that all pages are consistent.

@@ -1,4 +1,4 @@
-import type { OwnedObject, WorkloadAnswer } from '../../contract'
+import type { OwnedObject, WorkloadResponse } from '../../contract'
 import { sliceFactsOf } from '../../kubernetes/kinds/endpointSlice'
 import { factsOf } from '../../kubernetes/kinds/facts'
 import { integerAt, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
@@ -21,7 +21,7 @@ const objectsRead = 300
 const autoscalersRead = 500
 const slicesRead = 100
 
-type Relatives = Pick<WorkloadAnswer, 'ownership' | 'autoscaler' | 'volumes'>
+type Relatives = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volumes'>
 
 export async function relativesOf(
   scope: Scope,
@@ -29,7 +29,7 @@ export async function relativesOf(
   span: Span,
   workload: KeyName & { kind: string },
   belongings: Belongings,
-  services: WorkloadAnswer['services'],
+  services: WorkloadResponse['services'],
 ): Promise<Relatives> {
   const objects = objectsThen(scope, cluster, span)
   const prefix = prefixOf(workload) ?? ''
@@ -123,7 +123,7 @@ async function endpointItems(
   cluster: ClusterRow,
   span: Span,
   objects: ObjectsThen,
-  services: WorkloadAnswer['services'],
+  services: WorkloadResponse['services'],
   prefix: string,
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
@@ -169,7 +169,7 @@ async function autoscalerOf(
   objects: ObjectsThen,
   workload: KeyName & { kind: string },
   prefix: string,
-): Promise<WorkloadAnswer['autoscaler']> {
+): Promise<WorkloadResponse['autoscaler']> {
   const range = prefixRange(`${prefix}horizontalpodautoscalers/${workload.namespace ?? ''}/`)
   for (const { key } of await reader.keysAt(cluster, epoch, to, range, { limit: autoscalersRead, afterKey: null })) {
     const text = Buffer.from(key).toString('utf8')
@@ -198,7 +198,7 @@ async function volumesOf(
   living: readonly OwnedRow[],
   { names }: Belongings,
   prefix: string,
-): Promise<WorkloadAnswer['volumes']> {
+): Promise<WorkloadResponse['volumes']> {
   const mounted = new Map<string, { claim: string; pods: string[] }>()
   for (const row of living.slice(-objectsRead)) {
     const name = names.get(row.keyId)
@@ -212,7 +212,7 @@ async function volumesOf(
       known.pods.push(name?.name ?? '')
     }
   }
-  const items: WorkloadAnswer['volumes'] = []
+  const items: WorkloadResponse['volumes'] = []
   for (const [key, { claim, pods }] of mounted) {
     const found = await objects.read(key)
     const status = found === null ? null : statusOf(found.object, found.row.atMs)

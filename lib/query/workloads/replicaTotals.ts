@@ -1,4 +1,4 @@
-import type { AnswerOf } from '../../contract'
+import type { ResponseOf } from '../../contract'
 import type { StatusLane } from '../../store/workloadStore'
 import type { Span } from './span'
 import { type Move, steppedPoints } from './steppedPoints'
@@ -10,7 +10,7 @@ const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 export function replicaTotals(
   lanes: readonly StatusLane[],
   span: Pick<Span, 'fromMs' | 'toMs'>,
-): AnswerOf<'workloadSummary'>['replicas'] {
+): ResponseOf<'workloadSummary'>['replicas'] {
   const [desired, available]: [Move[], Move[]] = [[], []]
   for (const { kind, replicas } of lanes) {
     if (!replicatedKinds.includes(kind)) continue

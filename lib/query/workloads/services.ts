@@ -1,4 +1,4 @@
-import type { WorkloadAnswer } from '../../contract'
+import type { WorkloadResponse } from '../../contract'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
@@ -11,7 +11,7 @@ import type { Span } from './span'
 
 /** Lists the Services that select a workload's Pods, their endpoints over time, and what removed the last ready one. */
 
-type ServiceItem = WorkloadAnswer['services'][number]
+type ServiceItem = WorkloadResponse['services'][number]
 
 const stepsShown = 5_000
 

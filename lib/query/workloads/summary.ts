@@ -1,4 +1,4 @@
-import type { AnswerOf, InputOf, WorkloadGroup } from '../../contract'
+import type { InputOf, ResponseOf, WorkloadGroup } from '../../contract'
 import { needsAttention } from '../../core/healthRule'
 import type { RolloutRow, StatusStepRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
@@ -21,7 +21,7 @@ interface Tally {
 export async function workloadSummary(
   scope: Scope,
   input: InputOf<'workloadSummary'>,
-): Promise<AnswerOf<'workloadSummary'>> {
+): Promise<ResponseOf<'workloadSummary'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const span = await spanOf(scope, cluster, input)
   const { reader } = scope

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
-import { type Alert, type AlertRule, type BacktestAnswer, type EndpointName, endpoints } from '@/lib/contract'
+import { type Alert, type AlertRule, type BacktestResponse, type EndpointName, endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { provideServing } from '@/lib/query/service/serving'
 import {
@@ -116,7 +116,7 @@ async function answer<T>(name: EndpointName, query = {}, options: Parameters<typ
   const response = await ask(name, query, options)
   const body: unknown = await response.json()
   expect(response.status, JSON.stringify(body)).toBe(200)
-  return endpoints[name].answer?.parse(body) as T
+  return endpoints[name].response?.parse(body) as T
 }
 
 async function refused(name: EndpointName, options: Parameters<typeof ask>[2]) {
@@ -298,7 +298,7 @@ describe('the backtest endpoint', () => {
 
   it('reports when a draft rule would have fired, after its pending period, and resolved', async () => {
     const body = { ...question, rule: upRule, intervalMs: 10_000 }
-    const { firings } = await answer<BacktestAnswer>('backtestAlertRule', {}, { body })
+    const { firings } = await answer<BacktestResponse>('backtestAlertRule', {}, { body })
     const seconds = (time: string | null | undefined) => (Date.parse(time ?? '') - (nowMs - 600_000)) / 1000
     expect(firings).toHaveLength(1)
     expect(seconds(firings[0]?.from)).toBeGreaterThan(170)
@@ -308,7 +308,7 @@ describe('the backtest endpoint', () => {
   })
 
   it('accepts the name of an existing rule', async () => {
-    const { evaluations } = await answer<BacktestAnswer>(
+    const { evaluations } = await answer<BacktestResponse>(
       'backtestAlertRule',
       {},
       { body: { ...question, rule: 'etcdNoLeader' } },

@@ -88,7 +88,7 @@ async function answerOf(name: EndpointName, query: Record<string, string> = {}):
   expect(response.status, JSON.stringify(body)).toBe(200)
   expect(response.headers.get('content-type')).toBe('application/json')
   expect(response.headers.get('cache-control')).toBe('no-store')
-  const schema: z.ZodType | null = endpoints[name].answer
+  const schema: z.ZodType | null = endpoints[name].response
   if (!schema) throw new Error(`${name} has no JSON response`)
   const parsed = schema.parse(body)
   expect(parsed).toEqual(body)

@@ -99,7 +99,7 @@ async function raw(name: EndpointName, options: Parameters<typeof ask>[2], query
 async function answer<T>(name: EndpointName, options: Parameters<typeof ask>[2] = {}, query = {}): Promise<T> {
   const [status, body] = await raw(name, options, query)
   expect(status, JSON.stringify(body)).toBe(200)
-  return endpoints[name].answer?.parse(body) as T
+  return endpoints[name].response?.parse(body) as T
 }
 
 async function refusal(name: EndpointName, options: Parameters<typeof ask>[2]): Promise<Partial<Problem>> {

@@ -92,7 +92,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
 
   const response = await ask('redaction', {})
   expect(response.status).toBe(200)
-  const answer = endpoints.redaction.answer.parse(await response.json())
+  const answer = endpoints.redaction.response.parse(await response.json())
   const told = ({ typed, resources, keys, inClear, remark }: RedactionRuleItem) => [
     typed,
     resources.join(),

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type AnswerOf, endpoints, keepAll, type RetentionPolicy } from '@/lib/contract'
+import { endpoints, keepAll, type ResponseOf, type RetentionPolicy } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { provideServing } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
@@ -57,8 +57,8 @@ async function answerOf<N extends 'retention' | 'setRetention' | 'previewRetenti
   const response = await ask(name, {}, body === undefined ? {} : { body, headers: asJson })
   expect(response.status).toBe(200)
   const answer: unknown = await response.json()
-  expect(endpoints[name].answer.parse(answer)).toEqual(answer)
-  return answer as AnswerOf<N>
+  expect(endpoints[name].response.parse(answer)).toEqual(answer)
+  return answer as ResponseOf<N>
 }
 
 const oneDay: RetentionPolicy = { ...keepAll, heartbeatsMs: 24 * hourMs }

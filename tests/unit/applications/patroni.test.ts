@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
-import { applicationsAnswer } from '@/lib/contract'
+import { applicationsResponse } from '@/lib/contract'
 import { applications } from '@/lib/query/applications/applications'
 import { exportKeys } from '@/lib/query/changes/export'
 import { cluster } from '@/lib/query/service/clusters'
@@ -19,7 +19,7 @@ afterAll(() => recorded.dispose())
 
 async function applicationNamed(name: string, from = '11:46:00', to = '11:51:00', { scope } = recorded) {
   const response = await applications(scope, { cluster: 'plain', from: String(at(from)), to: String(at(to)) })
-  return applicationsAnswer.parse(response).items.find((item) => item.name === name)
+  return applicationsResponse.parse(response).items.find((item) => item.name === name)
 }
 
 async function recordForTest(...input: Parameters<typeof recordPlain>) {

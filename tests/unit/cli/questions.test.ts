@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { changesAnswer, historyAnswer } from '@/lib/contract'
+import { changesResponse, historyResponse } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { runHere } from '../../support/commandLine'
@@ -36,7 +36,7 @@ describe('history', () => {
 
   it('prints the API response as JSON', async () => {
     const { out } = await run('history deploy/media/thumbnailer --limit 3 --json')
-    expect(historyAnswer.parse(JSON.parse(out)).items.map(({ revision }) => revision)[0]).toBe('10786')
+    expect(historyResponse.parse(JSON.parse(out)).items.map(({ revision }) => revision)[0]).toBe('10786')
   })
 
   it('exits with code 3 for an unknown key', async () => {
@@ -61,7 +61,7 @@ describe('changes', () => {
   it('prints a range of any length as one JSON change per line', async () => {
     const { out } = await run('changes --from 2026-11-22T12:04Z --to 2026-11-22T12:18Z --all -o json')
     const items = out.trimEnd().split('\n')
-    expect(changesAnswer.shape.items.parse(items.slice(0, 5).map((line) => JSON.parse(line)))).toHaveLength(5)
+    expect(changesResponse.shape.items.parse(items.slice(0, 5).map((line) => JSON.parse(line)))).toHaveLength(5)
     expect(items.length).toBeGreaterThan(10_000)
   })
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, endpoints } from '@/lib/contract'
-import { refusalOf } from '@/lib/contract/rights'
+import { endpointDenialReason } from '@/lib/contract/rights'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 
 type AnyEndpoint = Endpoint<z.ZodObject, z.ZodObject, unknown>
@@ -22,7 +22,7 @@ function rowOf(endpoint: AnyEndpoint): string[] {
     { clusters: null, namespaces: ['shop'] },
   ]
   const access = scopes.map((scope) =>
-    refusalOf(endpoint, { role: 'admin', ...scope }) === null ? 'Allowed' : 'Denied',
+    endpointDenialReason(endpoint, { role: 'admin', ...scope }) === null ? 'Allowed' : 'Denied',
   )
   return [code(`${method} ${path}`), summary, ...access]
 }

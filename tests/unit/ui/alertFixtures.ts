@@ -1,4 +1,4 @@
-import { type Alert, type AlertRule, alert, alertRule, type BacktestAnswer } from '@/lib/contract'
+import { type Alert, type AlertRule, alert, alertRule, type BacktestResponse } from '@/lib/contract'
 
 /** Alerts and rules as the API returns them. Each is validated against the contract. */
 
@@ -63,7 +63,7 @@ export function ruleOf(overrides: Partial<AlertRule> = {}): AlertRule {
   })
 }
 
-export function backtestOf(overrides: Partial<BacktestAnswer> = {}): BacktestAnswer {
+export function backtestOf(overrides: Partial<BacktestResponse> = {}): BacktestResponse {
   return {
     firings: [],
     from: '2026-11-28T00:00:00.000Z',

@@ -11,7 +11,7 @@ import {
   tabsOf,
   truncatedSentence,
 } from '@/app/_screens/value/prepareValue'
-import type { AnswerOf } from '@/lib/contract/plain'
+import type { ResponseOf } from '@/lib/contract/plain'
 import { objectHref } from '@/lib/contract/plain'
 import { codeText, lineText } from '@/lib/core/codeLine'
 import { hexRow, hexRowCount } from '@/lib/core/hexRows'
@@ -149,7 +149,7 @@ describe('hex rows', () => {
 })
 
 describe('value tabs', () => {
-  const answer = (part: Partial<AnswerOf<'value'>>): AnswerOf<'value'> => ({
+  const answer = (part: Partial<ResponseOf<'value'>>): ResponseOf<'value'> => ({
     key: '/a',
     modRevision: '2',
     createRevision: '2',

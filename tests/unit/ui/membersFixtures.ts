@@ -1,4 +1,4 @@
-import type { Cluster, LeaderChange, Member, MemberState, SeriesAnswer } from '@/lib/contract'
+import type { Cluster, LeaderChange, Member, MemberState, SeriesResponse } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
 
 /** Fixtures for a healthy three-member cluster with b as the leader. Each builder accepts overrides. */
@@ -122,12 +122,12 @@ export function stretch(letter: Letter, state: MemberState['state'], fromS: numb
   return { memberId: ids[letter], name: `etcd-${letter}`, state, term: '118', from: at(fromS), to: at(toS) }
 }
 
-type Points = SeriesAnswer['series'][number]['points']
+type Points = SeriesResponse['series'][number]['points']
 
 export function answer(
   series: readonly { labels: Record<string, string>; points: Points }[],
   stepMs = 5000,
-): SeriesAnswer {
+): SeriesResponse {
   return { metric: 'm', unit: 'seconds', stepMs, series: [...series] }
 }
 

@@ -5,7 +5,7 @@ import { latelyChanged } from '@/app/_screens/overview/latelyChanged'
 import { findScreen } from '@/app/_screens/screenPaths'
 import { placeOf, placePath, places } from '@/app/_ui/frame/places'
 import { recorderWords } from '@/app/_ui/frame/recorder'
-import type { Change, Cluster, LeaderChange, SeriesAnswer, Severity } from '@/lib/contract'
+import type { Change, Cluster, LeaderChange, SeriesResponse, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
 import { clusterHealth } from '@/lib/words/clusterHealth'
 import { quotaWords, recordWords } from '@/lib/words/clusterWords'
@@ -318,7 +318,7 @@ describe('gaps in a time span', () => {
   })
 })
 
-const _answer = (unit: string, stepMs: number, series: Record<string, [number, number | null][]>): SeriesAnswer => ({
+const _answer = (unit: string, stepMs: number, series: Record<string, [number, number | null][]>): SeriesResponse => ({
   metric: 'changes',
   unit,
   stepMs,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { epochLines, isHead, proofSentence, recordSentence } from '@/app/_screens/record/prepareRecord'
 import { proofText, startOfSpan } from '@/app/_screens/record/proofFile'
-import type { VerifyAnswer } from '@/lib/contract'
+import type { VerifyResponse } from '@/lib/contract'
 
 const head = 'ab'.repeat(32)
-const whole: VerifyAnswer = {
+const whole: VerifyResponse = {
   ok: true,
   checkedChanges: 12_001,
   checkedValues: 11_630,
@@ -18,7 +18,7 @@ const whole: VerifyAnswer = {
 const bad = { epoch: 1, revision: '40', toRevision: '40', key: '/a', reason: 'its value differs' }
 
 describe('verification outcome', () => {
-  it.each<[string, Partial<VerifyAnswer>, boolean, string, string]>([
+  it.each<[string, Partial<VerifyResponse>, boolean, string, string]>([
     ['intact', {}, false, 'ok', 'The history is intact: 12,001 changes and 11,630 values match the hash chain'],
     ['saved head found', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
     ['head missing', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],

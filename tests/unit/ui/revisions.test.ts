@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { prepareActivity, shownWords } from '@/app/_screens/revisions/prepareActivity'
 import { hotLoops, revisionsVerdict } from '@/app/_screens/revisions/prepareVerdict'
-import type { SeriesAnswer } from '@/lib/contract'
+import type { SeriesResponse } from '@/lib/contract'
 
-const answer = (series: SeriesAnswer['series'], total?: number): SeriesAnswer => ({
+const answer = (series: SeriesResponse['series'], total?: number): SeriesResponse => ({
   metric: 'changes',
   unit: 'count',
   stepMs: 10_000,

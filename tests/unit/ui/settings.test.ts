@@ -10,11 +10,11 @@ import {
   sizeOptions,
   wholeSince,
 } from '@/app/_screens/settings/prepareRetention'
-import { keepAll, type RetentionAnswer, retentionPolicy } from '@/lib/contract'
+import { keepAll, type RetentionResponse, retentionPolicy } from '@/lib/contract'
 import { recommendedRetention as suggested } from '@/lib/contract/plain'
 
 const dayMs = 86_400_000
-const answer = (given: Partial<RetentionAnswer> = {}): RetentionAnswer => ({
+const answer = (given: Partial<RetentionResponse> = {}): RetentionResponse => ({
   policy: keepAll,
   source: 'default',
   setAt: null,

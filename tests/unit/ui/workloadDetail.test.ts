@@ -20,10 +20,10 @@ import {
   statusBands,
 } from '@/app/_screens/workloads/workload/prepareTimeline'
 import { workloadVerdict } from '@/app/_screens/workloads/workload/prepareVerdict'
-import type { OwnedObject, WorkloadAnswer, WorkloadService } from '@/lib/contract'
+import type { OwnedObject, WorkloadResponse, WorkloadService } from '@/lib/contract'
 import { ago, answer, END_MS, item, MINUTE_MS, pod, rollout, unwell } from './workloadFixtures'
 
-const step = (minutes: number, change: Partial<WorkloadAnswer['timeline'][number]> = {}) => ({
+const step = (minutes: number, change: Partial<WorkloadResponse['timeline'][number]> = {}) => ({
   revision: '1',
   at: ago(minutes * MINUTE_MS),
   desired: 4,
@@ -40,7 +40,7 @@ const step = (minutes: number, change: Partial<WorkloadAnswer['timeline'][number
 })
 
 describe('workload headline', () => {
-  const verdict = (change: Partial<WorkloadAnswer>, live = true) =>
+  const verdict = (change: Partial<WorkloadResponse>, live = true) =>
     workloadVerdict({ answer: answer(change), endMs: END_MS, live, nowMs: END_MS })
 
   it.each([

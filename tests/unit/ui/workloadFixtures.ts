@@ -1,4 +1,4 @@
-import type { Rollout, WorkloadAnswer, WorkloadHealth, WorkloadItem, WorkloadPod } from '@/lib/contract'
+import type { Rollout, WorkloadHealth, WorkloadItem, WorkloadPod, WorkloadResponse } from '@/lib/contract'
 
 /** Fixtures for a Deployment with one unfinished rollout. Each builder accepts overrides. */
 
@@ -100,7 +100,7 @@ const identity = {
   key: '/registry/deployments/shop/checkout',
 } as const
 
-export function answer(change: Partial<WorkloadAnswer> = {}): WorkloadAnswer {
+export function answer(change: Partial<WorkloadResponse> = {}): WorkloadResponse {
   return {
     ...identity,
     epoch: 1,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 import { endpoints } from '@/lib/contract'
 import { decodeValue } from '@/lib/kubernetes/decode/decodedObjects'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
@@ -39,12 +39,12 @@ async function rolloutsOf(kind: string, namespace: string, name: string): Promis
 
 async function detailOf(kind: string, namespace: string, name: string, query: Record<string, string> = {}) {
   const input = { cluster: 'prod', kind, namespace, name, ...endpoints.workload.query.parse(query) }
-  return endpoints.workload.answer.parse(await workload(scope(), input))
+  return endpoints.workload.response.parse(await workload(scope(), input))
 }
 
-async function listAt(query: Record<string, string>): Promise<AnswerOf<'workloads'>> {
+async function listAt(query: Record<string, string>): Promise<ResponseOf<'workloads'>> {
   const input = { cluster: 'prod', ...endpoints.workloads.query.parse(query) }
-  return endpoints.workloads.answer.parse(await workloads(scope(), input))
+  return endpoints.workloads.response.parse(await workloads(scope(), input))
 }
 
 describe('rollouts', () => {
@@ -230,7 +230,7 @@ describe('the workload list at a point in time', () => {
     expect(whole.items.slice(bad).every(({ health }) => health === 'Healthy')).toBe(true)
     const paged: string[] = []
     for (let cursor: string | null = null; ; ) {
-      const page: AnswerOf<'workloads'> = await listAt({
+      const page: ResponseOf<'workloads'> = await listAt({
         at: '12001',
         limit: '7',
         ...(cursor === null ? {} : { cursor }),
@@ -242,7 +242,7 @@ describe('the workload list at a point in time', () => {
     expect(paged).toEqual(whole.items.map(({ key }) => key))
   })
 
-  it.each<[Record<string, string>, (item: AnswerOf<'workloads'>['items'][number]) => boolean]>([
+  it.each<[Record<string, string>, (item: ResponseOf<'workloads'>['items'][number]) => boolean]>([
     [{ kind: 'deployment,cronjob' }, ({ kind }) => kind === 'Deployment' || kind === 'CronJob'],
     [{ namespace: 'shop-prod' }, ({ namespace }) => namespace === 'shop-prod'],
     [{ namespace: '-batch' }, ({ namespace }) => namespace !== 'batch'],
@@ -363,7 +363,7 @@ describe('the details of a workload', () => {
 describe('the summary', () => {
   it('matches the counts of the list at every point in time', async () => {
     const input = { cluster: 'prod', ...endpoints.workloadSummary.query.parse({ from: '2026-11-22T11:50:00Z' }) }
-    const { cluster, groups } = endpoints.workloadSummary.answer.parse(await workloadSummary(scope(), input))
+    const { cluster, groups } = endpoints.workloadSummary.response.parse(await workloadSummary(scope(), input))
     for (const at of [2_600, 5_800, 9_400, 11_000]) {
       const atMs = changes.findLast(({ revision }) => revision <= BigInt(at))?.atMs ?? 0
       const { counts } = await listAt({ at: new Date(atMs).toISOString() })

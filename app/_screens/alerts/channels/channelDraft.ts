@@ -129,7 +129,7 @@ export function spanMs(text: string): number | null {
 
 /** Returns a short description of the channel's destination. */
 export function targetWords({ target }: Pick<Channel, 'target'>): string {
-  const { place } = channelKinds[target.kind]
+  const { destinationField: place } = channelKinds[target.kind]
   const value = place === null ? undefined : target[place]
   return Array.isArray(value) ? value.join(', ') : typeof value === 'string' ? value : ''
 }

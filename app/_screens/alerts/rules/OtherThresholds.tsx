@@ -1,8 +1,8 @@
-import type { BacktestAnswer } from '@/lib/contract'
+import type { BacktestResponse } from '@/lib/contract'
 import { figureText } from './figure'
 
 interface OtherThresholdsProps {
-  readonly rows: BacktestAnswer['atThresholds']
+  readonly rows: BacktestResponse['atThresholds']
   readonly present: number | null
   readonly unit: string
   readonly onChoose: ((value: number) => void) | null

@@ -1,6 +1,6 @@
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 
-export type Imported = AnswerOf<'importAlertRules'>
+export type Imported = ResponseOf<'importAlertRules'>
 
 /** Describes in one sentence what importing a rule file would change. */
 export function importWords(name: string, { created, changed, unchanged }: Imported): string {

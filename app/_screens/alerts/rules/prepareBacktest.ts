@@ -3,7 +3,7 @@ import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatMoment, plural } from '@/app/_client/format'
 import { durationMs, type Span } from '@/app/_client/urlState'
-import type { AlertRuleInput, BacktestAnswer, BacktestInput, LeaderChange } from '@/lib/contract'
+import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
 
@@ -55,7 +55,7 @@ export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): numbe
   return Number.isInteger(value) && value > 1 ? [...new Set(values.map(Math.ceil))] : values
 }
 
-export function backtestWords(answer: BacktestAnswer, lookback: Lookback): { sentence: string; note: string } {
+export function backtestWords(answer: BacktestResponse, lookback: Lookback): { sentence: string; note: string } {
   const times = answer.firings.length
   const past = { '1h': 'hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' }[lookback]
   const count = times === 0 ? 'not have fired' : `have fired ${times === 1 ? 'once' : `${times} times`}`
@@ -71,7 +71,7 @@ export function backtestWords(answer: BacktestAnswer, lookback: Lookback): { sen
 }
 
 /** If the data starts well after the range does, notes when it starts, because no alert could fire before that. */
-function unmeasuredWords(answer: BacktestAnswer): string {
+function unmeasuredWords(answer: BacktestResponse): string {
   const measured = (answer.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
   const late = fromMs - Date.parse(answer.from) > (Date.parse(answer.to) - Date.parse(answer.from)) / 50
@@ -81,7 +81,7 @@ function unmeasuredWords(answer: BacktestAnswer): string {
 }
 
 /** Returns one line per series. If there are too many, returns a single line of the values closest to firing. */
-export function backtestSeries(answer: BacktestAnswer | undefined, below: boolean): readonly ChartSeries[] {
+export function backtestSeries(answer: BacktestResponse | undefined, below: boolean): readonly ChartSeries[] {
   const series = answer?.series ?? []
   if (series.length <= LINES) {
     return series.map(({ labels, points }, index) => ({
@@ -108,7 +108,7 @@ export function seriesName(labels: Readonly<Record<string, string>>): string {
   return member ?? prefix ?? (Object.values(labels).join(' ') || 'cluster')
 }
 
-export function firingBands(answer: BacktestAnswer | undefined, span: Span): readonly Band[] {
+export function firingBands(answer: BacktestResponse | undefined, span: Span): readonly Band[] {
   return (answer?.firings ?? []).map(({ severity, from, to }) => ({
     fromMs: Date.parse(from),
     toMs: to === null ? span.toMs : Date.parse(to),
@@ -119,7 +119,7 @@ export function firingBands(answer: BacktestAnswer | undefined, span: Span): rea
 export interface FiringRow {
   readonly number: number
   readonly subject: string
-  readonly severity: BacktestAnswer['firings'][number]['severity']
+  readonly severity: BacktestResponse['firings'][number]['severity']
   readonly fromMs: number
   /** Null if the alert is still firing at the end of the range. */
   readonly openMs: number | null
@@ -131,7 +131,7 @@ export interface FiringRow {
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */
-export function firingRows(answer: BacktestAnswer, changes: readonly LeaderChange[]): readonly FiringRow[] {
+export function firingRows(answer: BacktestResponse, changes: readonly LeaderChange[]): readonly FiringRow[] {
   const inOrder = [...answer.firings].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
   return inOrder
     .map((firing, index): FiringRow => {

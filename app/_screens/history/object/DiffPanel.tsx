@@ -9,7 +9,7 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { Menu, MenuItem } from '@/app/_ui/Menu'
 import { Segmented } from '@/app/_ui/Segmented'
 import { FailedState, LoadingState, StaleNote, UnknownState } from '@/app/_ui/States'
-import type { Change, DiffAnswer } from '@/lib/contract'
+import type { Change, DiffResponse } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
 import { prepareEntries } from '../prepareEntries'
@@ -140,7 +140,7 @@ function Counts({ counts: { added, removed, places, unimportant } }: { counts: R
   )
 }
 
-function CopyMenu({ answer }: { answer: DiffAnswer }) {
+function CopyMenu({ answer }: { answer: DiffResponse }) {
   const copy = (text: string) => void navigator.clipboard.writeText(text)
   return (
     <Menu label="Copy" trigger={<IconButton icon="copy" label="Copy values" />}>
@@ -175,7 +175,7 @@ function EndWords({ word, version }: { word: string; version: Change | null }) {
 }
 
 /** Shows the length of a secret value and whether it changed. */
-function RedactedDiff({ answer }: { answer: DiffAnswer }) {
+function RedactedDiff({ answer }: { answer: DiffResponse }) {
   const { before, after, changed } = redactedWords(answer)
   const entries = prepareEntries(answer)
   return (

@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'react'
 import { Icon } from '@/app/_ui/Icon'
 import { EmptyState } from '@/app/_ui/States'
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 import { Words } from '../Words'
 import { lineWords, type WordPart } from '../wordDiff'
 import { CodeText } from './CodeText'
@@ -14,7 +14,7 @@ import { VirtualLines } from './VirtualLines'
 
 interface DiffTableProps {
   readonly rows: readonly LineRow[]
-  readonly language: DiffAnswer['language']
+  readonly language: DiffResponse['language']
   readonly split: boolean
   readonly foldUnimportant: boolean
   /** True if there is no older version, so the table shows only the value. */

@@ -1,4 +1,4 @@
-import type { BlameAnswer } from '@/lib/contract'
+import type { BlameResponse } from '@/lib/contract'
 import { unimportantSections } from './prepareFolds'
 
 /** Builds the rows of the blame view: groups lines by version, ranks their age and folds server-managed fields. */
@@ -15,7 +15,7 @@ export type BlameItem =
     }
   | { readonly kind: 'fold'; readonly id: string; readonly name: string; readonly lines: number }
 
-export type BlameLine = BlameAnswer['lines'][number]
+export type BlameLine = BlameResponse['lines'][number]
 /** 3 is the newest version in this value. 0 is the oldest, or a line older than the versions that were examined. */
 export type Age = 0 | 1 | 2 | 3
 
@@ -24,7 +24,7 @@ export interface BlameOptions {
   readonly opened: ReadonlySet<string>
 }
 
-type Blamed = { readonly lines: readonly BlameLine[] } & Pick<BlameAnswer, 'language'>
+type Blamed = { readonly lines: readonly BlameLine[] } & Pick<BlameResponse, 'language'>
 
 export function prepareBlame({ lines, language }: Blamed, { foldUnimportant, opened }: BlameOptions): BlameItem[] {
   const sections = foldUnimportant && language === 'yaml' ? sectionsOf(lines) : null

@@ -1,4 +1,4 @@
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 import type { LineRow } from './prepareLines'
 
 /** Decides which lines of a diff are folded: runs of equal lines, and server-managed fields. */
@@ -19,7 +19,7 @@ export interface Fold {
 }
 
 export interface FoldOptions {
-  readonly language: DiffAnswer['language']
+  readonly language: DiffResponse['language']
   readonly foldUnimportant: boolean
   /** IDs of the folds that the user has expanded. */
   readonly opened: ReadonlySet<string>

@@ -1,5 +1,5 @@
 import { diffArrays } from 'diff'
-import type { DiffAnswer } from '@/lib/contract'
+import type { DiffResponse } from '@/lib/contract'
 
 /**
  * Converts two values to side-by-side rows. Changed lines come from the server's unified diff, which runs in bounded
@@ -18,7 +18,7 @@ export interface LineRow {
   readonly right: Line | null
 }
 
-type Texts = Pick<DiffAnswer, 'before' | 'after' | 'unified'>
+type Texts = Pick<DiffResponse, 'before' | 'after' | 'unified'>
 
 /** Larger blocks are paired by position, because matching by field name is quadratic. */
 const MOST_MATCHED = 300

@@ -3,11 +3,11 @@
 import { endpointHref } from '@/app/_client/api'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 import { basePath, externalHref } from '@/lib/core/basePath'
 import { auditWebhookFile } from '@/lib/words/auditWebhookFile'
 
-export type Webhook = AnswerOf<'clients'>['webhook']
+export type Webhook = ResponseOf<'clients'>['webhook']
 
 /** Instructions for connecting the API server's audit webhook. */
 export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook: Webhook }) {

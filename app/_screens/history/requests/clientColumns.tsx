@@ -1,10 +1,10 @@
 import { formatCount, formatDuration } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 import { shortUser } from '@/lib/words/author'
 import { askedFor } from './prepareClients'
 
-type Client = AnswerOf<'clients'>['items'][number]
+type Client = ResponseOf<'clients'>['items'][number]
 
 export const clientColumns: readonly Column<Client>[] = [
   {

@@ -1,9 +1,9 @@
 import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
-import type { AnswerOf } from '@/lib/contract'
+import type { ResponseOf } from '@/lib/contract'
 import { shortUser } from '@/lib/words/author'
 
-type Client = AnswerOf<'clients'>['items'][number]
+type Client = ResponseOf<'clients'>['items'][number]
 
 export const minuteMs = 60_000
 /** More segments in a stacked bar are hard to distinguish. */

@@ -6,7 +6,7 @@ import { ask } from '@/app/_client/api'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
-import type { EtcdPermission, EtcdUsersAnswer } from '@/lib/contract'
+import type { EtcdPermission, EtcdUsersResponse } from '@/lib/contract'
 
 const verbs = { read: 'reads', write: 'writes', readwrite: 'reads and writes' } as const
 
@@ -43,7 +43,7 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function Users({ answer }: { answer: EtcdUsersAnswer }) {
+function Users({ answer }: { answer: EtcdUsersResponse }) {
   const { problem, enabled, users, roles } = answer
   if (problem !== null) return <UnknownState title="Permission denied or no response">{problem}.</UnknownState>
   const open = enabled === false || (enabled === null && users.length === 0)
@@ -75,7 +75,7 @@ function Users({ answer }: { answer: EtcdUsersAnswer }) {
   )
 }
 
-function roleWords(name: string, roles: EtcdUsersAnswer['roles']): string {
+function roleWords(name: string, roles: EtcdUsersResponse['roles']): string {
   if (name === 'root') return 'full access'
   const permissions = roles.find((role) => role.name === name)?.permissions ?? []
   return permissions.length === 0 ? 'no permissions' : permissions.map(permissionWords).join('; ')

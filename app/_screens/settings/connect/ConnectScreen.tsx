@@ -13,7 +13,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
-import type { ConnectionAnswer, ConnectionInput } from '@/lib/contract'
+import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { stepWords } from '@/lib/words/connectionWords'
 import { connectionSentence, startCommand } from './prepareConnection'
 import './connect.css'
@@ -118,7 +118,7 @@ export function ConnectScreen() {
   )
 }
 
-const tones: Readonly<Record<ConnectionAnswer['endpoints'][number]['steps'][number]['outcome'], StatusTone>> = {
+const tones: Readonly<Record<ConnectionResponse['endpoints'][number]['steps'][number]['outcome'], StatusTone>> = {
   passed: 'ok',
   failed: 'critical',
   'not-needed': 'info',
@@ -126,7 +126,7 @@ const tones: Readonly<Record<ConnectionAnswer['endpoints'][number]['steps'][numb
 }
 
 interface OutcomeProps {
-  readonly answer: ConnectionAnswer
+  readonly answer: ConnectionResponse
   /** What was tested. Null for a cluster that is already configured. */
   readonly draft: ConnectionInput | null
   readonly onAdd: (endpoints: readonly string[]) => void

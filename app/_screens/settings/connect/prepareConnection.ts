@@ -1,8 +1,8 @@
-import type { ConnectionAnswer, ConnectionInput } from '@/lib/contract'
+import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 
 /** Summarizes a connection test. `works` is true if at least one endpoint passed. */
 
-export function connectionSentence({ endpoints }: ConnectionAnswer): {
+export function connectionSentence({ endpoints }: ConnectionResponse): {
   readonly works: boolean
   readonly sentence: string
 } {

@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { SidePanel, WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import type { OperatorLogAnswer, OperatorLogEntry } from '@/lib/contract'
+import type { OperatorLogEntry, OperatorLogResponse } from '@/lib/contract'
 import { changedFields, gistOf, verbOf } from './prepareLog'
 import './log.css'
 
@@ -117,7 +117,7 @@ function columnsOf(nowMs: number): readonly Column<OperatorLogEntry>[] {
   ]
 }
 
-function verdictOf(proof: OperatorLogAnswer['proof']) {
+function verdictOf(proof: OperatorLogResponse['proof']) {
   if (proof === null) return { sentence: 'Who changed what' }
   if (proof.firstBad !== null) {
     return {

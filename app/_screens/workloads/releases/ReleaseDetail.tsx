@@ -9,7 +9,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
-import type { ReleaseAnswer, ReleaseRevision } from '@/lib/contract'
+import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { objectTitle } from '../../history/objectWords'
 import { authorOf, healthTone, isUnhealthy, outcomeWords, placeName } from '../workloadWords'
@@ -26,7 +26,7 @@ export function releaseTone(status: string | null): StatusTone {
         : 'info'
 }
 
-function explanation({ complete, outcome, workloads, changes, convergedMs }: ReleaseAnswer): string {
+function explanation({ complete, outcome, workloads, changes, convergedMs }: ReleaseResponse): string {
   if (!complete) return 'This operation happened before it could be recorded, so its changes are unknown.'
   const broken = workloads.find(({ item }) => isUnhealthy(item))?.item
   if (broken) return `${broken.kind} ${broken.name} is ${broken.health}: ${broken.healthMessage ?? broken.healthReason}`

@@ -3,13 +3,13 @@
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
-import type { Change, WorkloadAnswer } from '@/lib/contract'
+import type { Change, WorkloadResponse } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { GitopsRows } from '../../history/GitopsRows'
 import { authorOf, placeName } from '../workloadWords'
 
 /** Shows when the current problem began, and the change or Node that caused it. */
-export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer: WorkloadAnswer; endMs: number }) {
+export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer: WorkloadResponse; endMs: number }) {
   const shared = useSharedSearch()
   const { cause, current } = answer
   if (cause === null || current === null) return null

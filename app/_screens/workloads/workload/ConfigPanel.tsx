@@ -5,10 +5,10 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Revision } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
-import type { WorkloadAnswer } from '@/lib/contract'
+import type { WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-type Config = WorkloadAnswer['config'][number]
+type Config = WorkloadResponse['config'][number]
 
 const standing = ({ stale }: Config): { readonly tone: StatusTone; readonly word: string } =>
   stale === null

@@ -6,7 +6,7 @@ import { ToggleChip } from '@/app/_ui/Chip'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { WorkloadAnswer } from '@/lib/contract'
+import type { WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
 const SHOWN = 8
@@ -19,7 +19,7 @@ const NONE_RECORDED =
 interface EventsPanelProps {
   /** The cluster in which the events were found. Null if none were recorded. */
   readonly cluster: string | null
-  readonly events: WorkloadAnswer['events']
+  readonly events: WorkloadResponse['events']
   readonly endMs: number
 }
 

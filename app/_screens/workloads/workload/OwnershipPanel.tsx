@@ -6,14 +6,14 @@ import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
-import type { OwnedObject, WorkloadAnswer } from '@/lib/contract'
+import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { prepareOwnership, type TreeRow, withoutGone } from './prepareOwnership'
 
 const MOST_ROWS = 200
 
 /** Shows the owners and dependents of the workload at the end of the range. Deleted objects are hidden by default. */
-export function OwnershipPanel({ cluster, answer }: { cluster: string; answer: WorkloadAnswer }) {
+export function OwnershipPanel({ cluster, answer }: { cluster: string; answer: WorkloadResponse }) {
   const [param, setParam] = useUrlParam('owned')
   const rows = useMemo(() => prepareOwnership(answer), [answer])
   const living = useMemo(() => withoutGone(rows), [rows])

@@ -10,7 +10,7 @@ import { formatCount, plural } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, StaleNote } from '@/app/_ui/States'
-import type { WorkloadAnswer } from '@/lib/contract'
+import type { WorkloadResponse } from '@/lib/contract'
 import { PodLanes } from './PodLanes'
 import {
   emptyBands,
@@ -24,7 +24,7 @@ import {
 
 interface ReplicasPanelProps {
   readonly cluster: string
-  readonly answer: WorkloadAnswer
+  readonly answer: WorkloadResponse
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void
@@ -119,14 +119,14 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
   )
 }
 
-function selectedBand(answer: WorkloadAnswer, selected: string | null, endMs: number): Band | null {
+function selectedBand(answer: WorkloadResponse, selected: string | null, endMs: number): Band | null {
   const rollout = answer.rollouts.find(({ generation }) => generation === selected)
   if (rollout === undefined) return null
   const toMs = rollout.endedAt === null ? endMs : Date.parse(rollout.endedAt)
   return { fromMs: Date.parse(rollout.startedAt), toMs, tone: 'selected' }
 }
 
-function noteOf({ current, podsTotal }: WorkloadAnswer, living: number): string {
+function noteOf({ current, podsTotal }: WorkloadResponse, living: number): string {
   const parts: string[] = []
   if (current?.generation != null) {
     const seen = current.observedGeneration

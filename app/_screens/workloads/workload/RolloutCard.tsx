@@ -6,7 +6,7 @@ import { IconButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Status, StatusMark } from '@/app/_ui/StatusMark'
-import type { Rollout, WorkloadAnswer } from '@/lib/contract'
+import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { AuthorRows } from '../../history/AuthorRows'
 import { GitopsRows } from '../../history/GitopsRows'
@@ -15,7 +15,7 @@ import { compareWords, failureGroups, rolloutTone, tookMs } from './prepareRollo
 
 interface RolloutCardProps {
   readonly cluster: string
-  readonly answer: WorkloadAnswer
+  readonly answer: WorkloadResponse
   readonly rollout: Rollout
   readonly endMs: number
   readonly onClose: () => void

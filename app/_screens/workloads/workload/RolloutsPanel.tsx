@@ -8,7 +8,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import type { Rollout, WorkloadAnswer } from '@/lib/contract'
+import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
 import { outcomeWords } from '../workloadWords'
@@ -24,7 +24,7 @@ import {
 
 interface RolloutsPanelProps {
   readonly cluster: string
-  readonly answer: WorkloadAnswer
+  readonly answer: WorkloadResponse
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void

@@ -3,10 +3,10 @@
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { Status, StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import type { WorkloadAnswer } from '@/lib/contract'
+import type { WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-type Autoscaler = NonNullable<WorkloadAnswer['autoscaler']>
+type Autoscaler = NonNullable<WorkloadResponse['autoscaler']>
 
 const count = (value: number | null) => value ?? 'not set'
 
@@ -45,10 +45,10 @@ export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; auto
   )
 }
 
-const volumeTone = (status: WorkloadAnswer['volumes'][number]['status']): StatusTone =>
+const volumeTone = (status: WorkloadResponse['volumes'][number]['status']): StatusTone =>
   status === 'Current' ? 'ok' : status === 'Failed' ? 'critical' : status === 'Unknown' ? 'unknown' : 'warn'
 
-export function VolumesPanel({ cluster, volumes }: { cluster: string; volumes: WorkloadAnswer['volumes'] }) {
+export function VolumesPanel({ cluster, volumes }: { cluster: string; volumes: WorkloadResponse['volumes'] }) {
   const shared = useSharedSearch()
   return (
     <Panel title="Volumes" note={`${volumes.length} claimed`} flush>

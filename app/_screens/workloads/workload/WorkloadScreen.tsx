@@ -14,7 +14,7 @@ import { NotFound } from '@/app/_ui/NotFound'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import type { WorkloadAnswer, WorkloadName } from '@/lib/contract'
+import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { DerivedNote } from '../DerivedNote'
 import { isNotCovered, NotCovered } from '../NotCovered'
@@ -65,7 +65,7 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
 }
 
 /** Returns a range that starts before both the newest rollout and the current problem. An archive keeps its range. */
-function useSinceRollout(cluster: string, answer: WorkloadAnswer | undefined): Range | null {
+function useSinceRollout(cluster: string, answer: WorkloadResponse | undefined): Range | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
   const problemAt = answer?.cause ? answer.current?.healthSince : null
@@ -85,7 +85,7 @@ const detailTabs = [
 ] as const
 
 interface OfAnswerProps extends OfWorkload {
-  readonly answer: WorkloadAnswer
+  readonly answer: WorkloadResponse
   readonly stale: boolean
 }
 

@@ -1,4 +1,4 @@
-import type { OwnedObject, WorkloadAnswer } from '@/lib/contract'
+import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 
 /** A row of the ownership tree. Owners are above the workload, and owned and related objects are below it. */
 
@@ -17,7 +17,7 @@ export interface TreeRow {
   readonly gone: boolean
 }
 
-type Root = Pick<WorkloadAnswer, 'key' | 'kind' | 'namespace' | 'name' | 'group' | 'ownership'>
+type Root = Pick<WorkloadResponse, 'key' | 'kind' | 'namespace' | 'name' | 'group' | 'ownership'>
 
 /** Limits the traversal, because stored owner references can form a cycle. */
 const DEEPEST = 8

@@ -1,6 +1,6 @@
 import { formatDuration, formatNumber } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { Rollout, WorkloadAnswer } from '@/lib/contract'
+import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { isLong, outcomeWords } from '../workloadWords'
 
 /** A bar that compares the duration of a rollout with that of earlier ones. */
@@ -50,7 +50,7 @@ export function compareWords({
 }
 
 /** Covers all rollouts that converged by the end of the range. Scaling is excluded, as its durations differ. */
-export function convergedWords({ count, p50Ms }: WorkloadAnswer['converge']): string {
+export function convergedWords({ count, p50Ms }: WorkloadResponse['converge']): string {
   if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
   if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`
   return `${count} pod templates have converged so far, median ${formatDuration(p50Ms)}`

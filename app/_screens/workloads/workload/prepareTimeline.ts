@@ -2,7 +2,7 @@ import type { Band } from '@/app/_charts/Overlays'
 import type { ChartMark } from '@/app/_charts/prepareMarks'
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatClock, formatDuration } from '@/app/_client/format'
-import type { Rollout, WorkloadAnswer, WorkloadService } from '@/lib/contract'
+import type { Rollout, WorkloadResponse, WorkloadService } from '@/lib/contract'
 import { statusWashes } from '../prepareItemSteps'
 import { outcomeWords } from '../workloadWords'
 
@@ -26,7 +26,7 @@ export function replicaSeries({
   timeline,
   kind,
   deletedAt,
-}: Pick<WorkloadAnswer, 'timeline' | 'kind' | 'deletedAt'>): readonly ChartSeries[] {
+}: Pick<WorkloadResponse, 'timeline' | 'kind' | 'deletedAt'>): readonly ChartSeries[] {
   const steps = timeline.map((step) => ({ ...step, ms: Date.parse(step.at) }))
   const endMs = deletedAt === null ? null : Date.parse(deletedAt)
   const known = figures.filter(({ id }) => steps.some((step) => step[id] !== null))
@@ -42,7 +42,7 @@ export function replicaSeries({
 const bandWords = (statuses: readonly string[]): string =>
   statuses.length === 1 && statuses[0] !== 'Progressing' ? (statuses[0] ?? '') : 'not converged'
 
-export function statusBands(timeline: WorkloadAnswer['timeline'], endMs: number): readonly Band[] {
+export function statusBands(timeline: WorkloadResponse['timeline'], endMs: number): readonly Band[] {
   const steps = timeline.map(({ at, health, reason }) => ({
     ms: Date.parse(at),
     status: reason === 'Deleted' || reason === 'NotRecorded' ? null : health,

@@ -1,6 +1,6 @@
 import { formatMoment, formatSpan, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { WorkloadAnswer } from '@/lib/contract'
+import type { WorkloadResponse } from '@/lib/contract'
 import { healthForMs, healthTone, reachedWords } from '../workloadWords'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
@@ -12,7 +12,7 @@ export interface WorkloadVerdict {
 }
 
 export interface VerdictInput {
-  readonly answer: Pick<WorkloadAnswer, 'current' | 'deletedAt'>
+  readonly answer: Pick<WorkloadResponse, 'current' | 'deletedAt'>
   /** The time at which the workload is shown. */
   readonly endMs: number
   readonly live: boolean
