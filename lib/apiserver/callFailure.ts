@@ -1,4 +1,4 @@
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 
 /** Converts request failures to errors with an actionable, one-sentence message. */
 
@@ -21,7 +21,7 @@ export function transportFailure(server: string, error: unknown): ScopeError {
     const reason = tlsReasons[code] ?? `the TLS handshake failed (${code})`
     return new ScopeError('TLS', `The apiserver ${server} is not trusted: ${reason}.`, { cause: error })
   }
-  const reason = code === '' ? sentenceOf(error) : code
+  const reason = code === '' ? errorMessage(error) : code
   return new ScopeError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 

@@ -1,6 +1,6 @@
 import type { Backoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import type { ApiClient } from './apiClient'
 import { namespacedPrefix, type ObjectEvent } from './apiEvent'
@@ -121,7 +121,7 @@ async function relistOne<W extends RelistTarget>(target: W, pinned: bigint, cont
 }
 
 function toScopeError(error: unknown): ScopeError {
-  return error instanceof ScopeError ? error : new ScopeError('UNREACHABLE', sentenceOf(error))
+  return error instanceof ScopeError ? error : new ScopeError('UNREACHABLE', errorMessage(error))
 }
 
 /** The revisions of a stream that a list at `pinned` cannot recover. */

@@ -1,6 +1,6 @@
 import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import type { ApiClient } from './apiClient'
 import { type ObjectEvent, resourceName } from './apiEvent'
@@ -270,7 +270,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       if (error instanceof ScopeError && error.code === 'NOT_COVERED') fatalErrors.push(error)
       // Existing watches continue, and discovery is retried.
       else if (!signal.aborted) {
-        options.log(`discovery failed: ${sentenceOf(error)}`)
+        options.log(`discovery failed: ${errorMessage(error)}`)
         if ([...watches.values()].some(({ isNotFound }) => isNotFound))
           discoverAtMs = clock.nowMs() + limits.reportFailureAfterMs
       }

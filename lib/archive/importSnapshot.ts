@@ -5,7 +5,7 @@ import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { ownerName } from '../core/ownerName'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 import { connectMember, linearizableRead, RevisionCompactedError } from '../etcd'
 import type { ClusterRef, Ownership, RecordReader, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
@@ -160,7 +160,7 @@ async function record(
       clock,
       signal,
       log,
-      failureLog: new Troubles(log),
+      failureLog: new FailureLog(log),
       lastRevision,
       notAfterMs,
     })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Transform } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createUnzip } from 'node:zlib'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { findProgram } from '../core/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
@@ -79,7 +79,7 @@ async function statOf(path: string): Promise<Stats | null> {
 }
 
 function unreadable(path: string, error: unknown): ScopeError {
-  return new ScopeError('BAD_SETTING', `${path} cannot be read: ${sentenceOf(error)}`, { subject: 'FILE' })
+  return new ScopeError('BAD_SETTING', `${path} cannot be read: ${errorMessage(error)}`, { subject: 'FILE' })
 }
 
 /** The database paths within a data directory, its subdirectories, and the parent directories of k3s and RKE2. */
@@ -178,7 +178,7 @@ async function unpack(format: Packed, from: string, to: string, inputPath: strin
     if (error instanceof ScopeError && error.subject === 'FILE') throw error
     throw unsupportedFile(
       inputPath,
-      error instanceof ScopeError ? error.message : `cannot be unpacked: ${sentenceOf(error)}`,
+      error instanceof ScopeError ? error.message : `cannot be unpacked: ${errorMessage(error)}`,
     )
   }
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { findProgram, isExecutable } from '../core/findProgram'
 import { freePorts } from '../core/freePorts'
 import { withoutEtcdVariables } from '../core/withoutEtcdVariables'
@@ -176,7 +176,7 @@ async function waitUntilServing(
         (error: unknown) => {
           // Waiting does not fix wrong credentials.
           if (error instanceof ScopeError && /^(UNAUTHENTICATED|PERMISSION_DENIED)$/.test(error.code)) throw error
-          return sentenceOf(error)
+          return errorMessage(error)
         },
       )
       if (failure === null) return

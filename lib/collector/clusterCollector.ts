@@ -3,9 +3,9 @@ import { clusterDefaults } from '../config/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
 import type { ClusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
-import type { Troubles } from '../core/troubles'
+import type { FailureLog } from '../core/troubles'
 import { scopeFilter } from '../kubernetes'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
@@ -43,7 +43,7 @@ export interface CollectorContext {
   readonly log: Log
   readonly shares: Shares
   /** The cluster's failure log. It outlives restarts of the collection. */
-  readonly failureLog: Troubles
+  readonly failureLog: FailureLog
 }
 
 /** Collects until the signal aborts. Resolves when all tasks have stopped and the lease is released. */
@@ -104,12 +104,12 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       onWrite: () => periodicWrites.now(),
     })
 
-  const write = () => failureLog.during('failed to store the cluster status', snapshot.write)
+  const write = () => failureLog.run('failed to store the cluster status', snapshot.write)
   let sampledMs = Number.NEGATIVE_INFINITY
   let sampled = ''
   const certificateSamples = createCertificateSampler({ settings, membership, clock, signal, log })
   const sample = () =>
-    failureLog.during('failed to store the recording lag', async () => {
+    failureLog.run('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - writeIntervalMs / 2) return
       const found = [...recordingSamples(status.view(members.headRevision())), ...certificateSamples()]
@@ -136,7 +136,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     )
     ownedAbort.abort()
   }
-  const lease = () => failureLog.during('failed to renew the collector lease', renew)
+  const lease = () => failureLog.run('failed to renew the collector lease', renew)
   const periodicWrites = createPeriodicWrites(clock, [write, sample, lease, members.extendStates])
   const writing = periodicWrites.run(signal)
 
@@ -201,7 +201,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     )
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
-    log(`${settings.name}: ${sentenceOf(error)}`, 'warn')
+    log(`${settings.name}: ${errorMessage(error)}`, 'warn')
   } finally {
     ownedAbort.abort()
     await Promise.all([writing, deriving, kinds, members.stop()])

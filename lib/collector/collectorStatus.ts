@@ -1,5 +1,5 @@
 import type { Backfill, CollectorState } from '../contract'
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 import type { WatchItem } from '../etcd'
 
 /** The collector's own status: its state, last error, stored revision and lag. It uses no timers, only `nowMs`. */
@@ -63,7 +63,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
 
   return {
     failed(cause) {
-      error = sentenceOf(cause)
+      error = errorMessage(cause)
       connected = false
       enter('reconnecting')
     },
@@ -87,7 +87,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
         error = null
         if (state === 'reconnecting') enter(isNear(headAtContact) ? 'live' : 'backfilling')
       } else if (item.state === 'lost') {
-        error = item.error === null ? 'The watch was closed' : sentenceOf(item.error)
+        error = item.error === null ? 'The watch was closed' : errorMessage(item.error)
         enter('reconnecting')
       }
     },

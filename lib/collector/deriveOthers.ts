@@ -1,6 +1,6 @@
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
@@ -32,7 +32,7 @@ export async function deriveUnwatched(options: DeriveUnwatchedOptions): Promise<
     try {
       await deriveOne(cluster, options)
     } catch (error) {
-      options.log(`failed to derive the workloads of ${cluster.name}: ${sentenceOf(error)}`)
+      options.log(`failed to derive the workloads of ${cluster.name}: ${errorMessage(error)}`)
     }
   }
 }

@@ -2,10 +2,10 @@ import { setMaxListeners } from 'node:events'
 import { createDescriber } from '../applications'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/ownerName'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 import type { RecordWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
@@ -56,7 +56,7 @@ export function startCollector(options: CollectorOptions): Collector {
   /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */
   const newest = new Map<string, Promise<unknown>>()
 
-  const maintenanceFailures = new Troubles(log)
+  const maintenanceFailures = new FailureLog(log)
   const shares = createShares({ list: () => list, writer, owner, clock, failureLog: maintenanceFailures })
   const heartbeat = shares.runHeartbeat(signal)
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
@@ -81,7 +81,7 @@ export function startCollector(options: CollectorOptions): Collector {
       profiles: settings.profiles,
       fingerprintKey: options.fingerprintKey,
     })
-    const failureLog = new Troubles((message, level) => log(`${settings.name}: ${message}`, level))
+    const failureLog = new FailureLog((message, level) => log(`${settings.name}: ${message}`, level))
     while (!stop.signal.aborted) {
       try {
         await collectCluster({
@@ -135,14 +135,14 @@ export function startCollector(options: CollectorOptions): Collector {
     while (!signal.aborted) {
       await clock.sleep(maintainIntervalMs, signal)
       if (signal.aborted) return
-      await maintenanceFailures.during('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
-      await maintenanceFailures.during('failed to index older change summaries', () => writer.maintainSummaries())
+      await maintenanceFailures.run('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
+      await maintenanceFailures.run('failed to index older change summaries', () => writer.maintainSummaries())
     }
   })()
 
   const shared = { writer, owner, clock, log, signal }
   const derivingUnwatched = deriveUnwatched({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
-    log(`failed to derive the workloads of unwatched clusters: ${sentenceOf(error)}`, 'warn'),
+    log(`failed to derive the workloads of unwatched clusters: ${errorMessage(error)}`, 'warn'),
   )
   const retention = superviseRetention({
     ...shared,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 import type { ClusterLifecycleWriter, ClusterList } from '../store'
 
 /** Archives the clusters that left the configuration, and erases those that an admin deleted (ADR 0029). */
@@ -29,14 +29,14 @@ export function createLifecycle(options: {
   readonly signal: AbortSignal
 }): Lifecycle {
   const { writer, clock, log, signal } = options
-  const failureLog = new Troubles(log)
+  const failureLog = new FailureLog(log)
   let pending: ClusterList | null = null
   let storedId: string | null = null
   let queue = Promise.resolve()
 
   function storeList(): Promise<void> {
     queue = queue.then(() =>
-      failureLog.during('failed to archive removed clusters', async () => {
+      failureLog.run('failed to archive removed clusters', async () => {
         const list = pending
         if (list === null) return
         const isComplete = await writer.applyClusterList(list, storedId)
@@ -48,7 +48,7 @@ export function createLifecycle(options: {
   }
 
   async function erase(): Promise<void> {
-    await failureLog.during('failed to erase a deleted cluster', async () => {
+    await failureLog.run('failed to erase a deleted cluster', async () => {
       const erased = await writer.eraseDeletedClusters(() => clock.sleep(pauseMs, signal), signal)
       if (erased > 0) log(`erased the history of ${erased} deleted ${erased === 1 ? 'cluster' : 'clusters'}`)
     })

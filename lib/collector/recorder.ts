@@ -182,7 +182,7 @@ async function write(
   const { writer, cluster } = context
   const { through, catchingUp } = delivery
   const facts = { 'etcdscope.cluster': cluster.name, 'etcdscope.events': delivery.events.length }
-  return traced('record batch', { facts }, async (): Promise<QueuedBatch> => {
+  return traced('record batch', { attributes: facts }, async (): Promise<QueuedBatch> => {
     const timing = {
       ...delivery,
       ...timestamps,

@@ -1,9 +1,9 @@
 import type { ClusterSettings } from '../config/settings'
 import { type RetentionClass, type RetentionPolicy, retentionPolicy } from '../contract'
 import type { Clock } from '../core/clock'
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { classes, cutoffsOf, isReplacedByFile } from '../store/retention'
 
@@ -42,7 +42,7 @@ interface ClusterPolicy {
 /** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
 export async function superviseRetention(options: RetentionOptions): Promise<void> {
   const { clock, signal, log } = options
-  const failureLog = new Troubles(log)
+  const failureLog = new FailureLog(log)
   const ran = new Map<number, { atMs: number; policy: string }>()
   while (!signal.aborted) {
     try {
@@ -53,7 +53,7 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
         if (signal.aborted || !(await runOnce(due, options))) continue
         ran.set(due.cluster.id, { atMs: clock.nowMs(), policy: text })
       }
-      failureLog.over('retention')
+      failureLog.succeeded('retention')
     } catch (error) {
       failureLog.failed('retention', error)
       await clock.sleep(policyPollMs, signal)
@@ -125,7 +125,7 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
     if (total.changes > 0) log(`${cluster.name}: retention removed ${total.changes} changes`)
     return true
   } catch (error) {
-    await writeState(clock.nowMs(), 0, sentenceOf(error))
+    await writeState(clock.nowMs(), 0, errorMessage(error))
     throw error
   } finally {
     if (!watched) await writer.release(cluster, lastOwnership)

@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock'
-import type { Troubles } from '../core/troubles'
+import type { FailureLog } from '../core/troubles'
 import type { ClusterList, RecordWriter } from '../store'
 
 /**
@@ -26,7 +26,7 @@ export function createShares(options: {
   readonly writer: Pick<RecordWriter, 'presentCollectors'>
   readonly owner: string
   readonly clock: Clock
-  readonly failureLog: Troubles
+  readonly failureLog: FailureLog
 }): Shares {
   const { list, writer, owner, clock, failureLog } = options
   const held = new Set<string>()
@@ -54,12 +54,12 @@ export function createShares(options: {
     ended: (cluster) => void held.delete(cluster),
     async runHeartbeat(signal) {
       while (!signal.aborted) {
-        await failureLog.during('failed to list the other collectors', async () => {
+        await failureLog.run('failed to list the other collectors', async () => {
           collectors = await writer.presentCollectors(owner, heartbeatTtlMs, clock.nowMs(), list().id)
         })
         await clock.sleep(heartbeatEveryMs, signal)
       }
-      await failureLog.during('failed to deregister this collector', () =>
+      await failureLog.run('failed to deregister this collector', () =>
         writer.presentCollectors(owner, 0, clock.nowMs(), list().id),
       )
     },

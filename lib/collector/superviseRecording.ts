@@ -4,7 +4,7 @@ import type { Clock } from '../core/clock'
 import { isTransient, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isSameScope, type RecordingScope, scopeText } from '../core/recordingScope'
-import type { Troubles } from '../core/troubles'
+import type { FailureLog } from '../core/troubles'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
 import type { CollectorStatus } from './collectorStatus'
 import { type BackfillThrottle, createBackfillThrottle } from './holdBack'
@@ -28,7 +28,7 @@ export interface RecordingContext {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
-  readonly failureLog: Troubles
+  readonly failureLog: FailureLog
   /** The keys that the source delivers. If absent or null, it delivers the whole cluster. */
   readonly scope?: RecordingScope | null
   readonly commitIntervalMs?: number | undefined
@@ -147,12 +147,12 @@ async function session(
       },
       onDurable: (progress) => {
         onProgress()
-        failureLog.over(recordingFailed)
+        failureLog.succeeded(recordingFailed)
         status.durable(progress)
       },
       onConnection(item) {
         // If there are changes to catch up on, the failure is only resolved once they are stored.
-        if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.over(recordingFailed)
+        if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.succeeded(recordingFailed)
         status.connection(item)
       },
     },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { alertRuleInput, channelInput, keyRule, profile, quietHours } from '../contract'
-import { healthWords } from '../core/healthRule'
+import { healthStatuses } from '../core/healthRule'
 import { access, accessKeys } from './accessSchema'
 import { clusterKeys, configCluster, retention } from './clusterSchema'
 import { list, optionalKey, quantity, text } from './schemaParts'
@@ -54,7 +54,7 @@ const healthCheck = z
       'Values that match. Case is ignored.',
       'any value of a field, or True',
     ),
-    health: z.enum(healthWords).describe('The health if this check matches.'),
+    health: z.enum(healthStatuses).describe('The health if this check matches.'),
     reason: optionalKey(
       z.string().regex(/^[\w./-]{1,80}$/, 'one word of up to 80 characters'),
       'The reason to show.',

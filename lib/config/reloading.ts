@@ -1,4 +1,4 @@
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 
 const cacheMs = 500
 
@@ -22,7 +22,7 @@ export function reloading<T>(read: () => T): () => Reloaded<T> {
     try {
       current = { value: read() }
     } catch (error) {
-      current = { value: current.value, error: sentenceOf(error) }
+      current = { value: current.value, error: errorMessage(error) }
     }
     // A timer cannot fire between reading a certificate and reading its key, so callers always get a matching pair.
     isCached = true

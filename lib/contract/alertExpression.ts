@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { regexFault } from '../core/linearRegex'
+import { regexError } from '../core/linearRegex'
 import { alertStates, changeGroupNames, comparisons } from './words'
 
 /**
@@ -24,7 +24,7 @@ export const labelMatcher = z
     value: z.string().max(1_000).describe('Label value, or a regular expression that must match the entire value.'),
   })
   .check(({ value: { op, value }, issues }) => {
-    const fault = op === '=~' || op === '!~' ? regexFault(value) : null
+    const fault = op === '=~' || op === '!~' ? regexError(value) : null
     if (fault === null) return
     issues.push({
       code: 'custom',

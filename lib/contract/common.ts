@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { readDuration, type Typed } from '../core/quantity'
+import { type ParseResult, readDuration } from '../core/quantity'
 import { readRevision, readTime } from '../core/typedTime'
 
 /**
@@ -30,7 +30,7 @@ export const clusterName = z
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/, 'letters, digits, ".", "_" and "-", at most 63')
 
 /** Builds a schema for strings that `read` can parse. The validation error contains the parser's reason. */
-export function parsableString(read: (text: string) => Typed<unknown>) {
+export function parsableString(read: (text: string) => ParseResult<unknown>) {
   return z
     .string()
     .max(100)

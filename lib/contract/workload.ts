@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { healthWords } from '../core/healthRule'
+import { healthStatuses } from '../core/healthRule'
 import { change } from './change'
 import { atParam, clusterName, instantParam, int64, pageParams, time } from './common'
 import { point } from './series'
@@ -15,7 +15,7 @@ export const workloadStatus = z.enum(['Current', 'InProgress', 'Failed', 'Termin
 export type WorkloadStatus = z.infer<typeof workloadStatus>
 
 export const workloadHealth = z
-  .enum(healthWords)
+  .enum(healthStatuses)
   .describe('Unlike status, this considers the conventions of operators and the state of the Pods.')
 export type WorkloadHealth = z.infer<typeof workloadHealth>
 

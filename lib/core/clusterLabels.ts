@@ -5,7 +5,7 @@ export type ClusterLabels = Readonly<Record<string, string>>
 export const labelText = (name: string, value: string): string => `${name}=${value}`
 
 /** Returns the labels for display. A value without a word in it, such as a number, is prefixed with its name. */
-export const labelWords = (labels: ClusterLabels): readonly string[] =>
+export const labelCaptions = (labels: ClusterLabels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => (/[a-z]{2}/i.test(value) ? value : `${name} ${value}`))
 
 /** Whether the labels match a filter. Every name in the filter must match one of the values given for it. */

@@ -8,7 +8,7 @@ export interface CodeLine {
   readonly indent: number
   readonly tokens: readonly Token[]
   /** This line continues the previous one, which was wrapped. */
-  readonly goesOn?: boolean
+  readonly isContinuation?: boolean
 }
 
 export function lineText(line: CodeLine): string {
@@ -21,7 +21,7 @@ export function lineText(line: CodeLine): string {
 export function codeText(lines: readonly CodeLine[]): string {
   const parts: string[] = []
   lines.forEach((line, index) => {
-    if (index > 0 && line.goesOn !== true) parts.push('\n')
+    if (index > 0 && line.isContinuation !== true) parts.push('\n')
     parts.push(lineText(line))
   })
   return parts.join('')

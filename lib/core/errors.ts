@@ -48,7 +48,7 @@ export function isTransient(error: unknown): boolean {
 }
 
 /** Returns the message for a log line or a status field, without the stack. */
-export function sentenceOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   if (error instanceof Error) return error.message
   return String(error)
 }

@@ -1,7 +1,7 @@
 /** The health statuses that rules can assign, both built in and from the configuration file. */
 
-export const healthWords = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
-export type HealthWord = (typeof healthWords)[number]
+export const healthStatuses = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
+export type HealthStatus = (typeof healthStatuses)[number]
 
 /** Exactly one of `field` and `condition` is set. */
 export interface HealthCheck {
@@ -11,7 +11,7 @@ export interface HealthCheck {
   readonly condition?: string | undefined
   /** Compared as text, ignoring case. Without it, a field must exist and a condition must be True. */
   readonly in?: readonly (string | number | boolean)[] | undefined
-  readonly health: HealthWord
+  readonly health: HealthStatus
   readonly reason?: string | undefined
 }
 
@@ -27,4 +27,4 @@ export interface HealthRule {
   readonly omitsZeroCounts?: boolean | undefined
 }
 
-export const needsAttention = (health: HealthWord): boolean => health === 'Progressing' || health === 'Degraded'
+export const needsAttention = (health: HealthStatus): boolean => health === 'Progressing' || health === 'Degraded'

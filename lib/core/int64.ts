@@ -16,4 +16,4 @@ export function minBigInt(a: bigint, b: bigint): bigint {
   return a < b ? a : b
 }
 
-export const greatestInt64 = 2n ** 63n - 1n
+export const maxInt64 = 2n ** 63n - 1n

@@ -42,12 +42,12 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
     else if (name !== undefined) steps.push(name.replace(/\\(.)/g, '$1'))
     // In JSON Pointer, "-" is the position after the last list element. It is treated as a wildcard.
     else if (bare === undefined || (isPointer && bare === '-')) steps.push({ every: true })
-    else steps.push(isPointer ? plain(bare).replaceAll('~1', '/').replaceAll('~0', '~') : plain(bare))
+    else steps.push(isPointer ? unescapeName(bare).replaceAll('~1', '/').replaceAll('~0', '~') : unescapeName(bare))
   }
   return steps.length === 0 ? null : steps
 }
 
-const plain = (name: string): string => name.replace(/\\(.)/g, '$1')
+const unescapeName = (name: string): string => name.replace(/\\(.)/g, '$1')
 
 /** Formats a path, such as `spec.users[*].password` or `data['db.url']`. */
 export function pathText(steps: readonly PathStep[]): string {

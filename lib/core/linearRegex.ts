@@ -10,7 +10,7 @@ export interface LinearRegex {
 }
 
 /** The pattern is invalid. The message is a clause that the caller embeds in its own sentence. */
-export class RegexRefusal extends Error {}
+export class InvalidRegexError extends Error {}
 
 /** Throws InvalidRegexError if the pattern is invalid. */
 export function compileLinearRegex(pattern: string): LinearRegex {
@@ -19,19 +19,19 @@ export function compileLinearRegex(pattern: string): LinearRegex {
     return { matches: (text) => regex.matches(text) }
   } catch (error) {
     // RE2JS prepends the flags to the pattern that its message quotes.
-    const told = (said: string) => said.replace('error parsing regexp: ', '').replace('`(?s)', '`')
-    if (error instanceof RE2JSException) throw new RegexRefusal(told(error.message))
+    const cleanMessage = (message: string) => message.replace('error parsing regexp: ', '').replace('`(?s)', '`')
+    if (error instanceof RE2JSException) throw new InvalidRegexError(cleanMessage(error.message))
     throw error
   }
 }
 
 /** Returns the reason why the pattern is invalid, or null if it is valid. */
-export function regexFault(pattern: string): string | null {
+export function regexError(pattern: string): string | null {
   try {
     compileLinearRegex(pattern)
     return null
   } catch (error) {
-    if (error instanceof RegexRefusal) return error.message
+    if (error instanceof InvalidRegexError) return error.message
     throw error
   }
 }

@@ -33,41 +33,47 @@ export function openLog(name: LoggingProcess, as: 'text' | 'json'): void {
     return
   }
   const line: Log = (message, level = 'info') => {
-    const record = { time: new Date().toISOString(), level, process: name, message: sentenceFrom(message, name) }
+    const record = { time: new Date().toISOString(), level, process: name, message: plainMessage(message, name) }
     process.stdout.write(`${JSON.stringify(record)}\n`)
   }
   current = { line, failure: (message) => line(message, 'error') }
   const printer =
     (level: LogLevel) =>
     (...parts: unknown[]) =>
-      line(consoleWords(parts), level)
+      line(formatConsoleArguments(parts), level)
   const [info, warn, error] = [printer('info'), printer('warn'), printer('error')]
   Object.assign(console, { debug: info, log: info, info, warn, error })
-  process.on('uncaughtException', (fault) => {
-    line(faultWords(fault), 'error')
+  process.on('uncaughtException', (thrown) => {
+    line(formatError(thrown), 'error')
     process.exit(1)
   })
 }
 
 /** Removes the colours, column padding and process prefix that are meant for a terminal. */
-function sentenceFrom(message: string, name: LoggingProcess): string {
+function plainMessage(message: string, name: LoggingProcess): string {
   const text = stripVTControlCharacters(message).trim().replace(/ {2,}/g, ' ')
   return text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text
 }
 
-function consoleWords(parts: readonly unknown[]): string {
-  return format(...parts.map((part) => (part instanceof Error ? faultWords(part) : part)))
+function formatConsoleArguments(parts: readonly unknown[]): string {
+  return format(...parts.map((part) => (part instanceof Error ? formatError(part) : part)))
 }
 
 /** The messages of these errors describe code. Other messages may quote input, which may contain a secret. */
-const ownWords: readonly string[] = ['ScopeError', 'TypeError', 'RangeError', 'ReferenceError', 'AssertionError']
+const errorsWithSafeMessages: readonly string[] = [
+  'ScopeError',
+  'TypeError',
+  'RangeError',
+  'ReferenceError',
+  'AssertionError',
+]
 
 /** Formats the type and stack of an error for the log. It never includes stored or transmitted data. */
-function faultWords(error: unknown): string {
+function formatError(error: unknown): string {
   if (!(error instanceof Error)) return `A non-Error value was thrown: ${typeof error}`
   if (error instanceof ScopeError) return error.message
   const code = 'code' in error && typeof error.code === 'string' ? ` ${error.code}` : ''
-  const words = ownWords.includes(error.name) ? `: ${error.message}` : ''
+  const message = errorsWithSafeMessages.includes(error.name) ? `: ${error.message}` : ''
   const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))
-  return [`${error.name}${code}${words}`, ...frames.slice(0, 12)].join('\n')
+  return [`${error.name}${code}${message}`, ...frames.slice(0, 12)].join('\n')
 }

@@ -13,13 +13,13 @@ export function ownerName(): string {
 }
 
 /** True only if the owner ran on this machine and its process has exited. In all other cases it is false. */
-export function isOwnerGone(owner: string, isRunning: (pid: number) => boolean = processRuns): boolean {
+export function isOwnerGone(owner: string, isRunning: (pid: number) => boolean = isProcessRunning): boolean {
   const match = /^(.*):(\d+):[0-9a-f]+$/.exec(owner)
   if (match === null || match[1] !== machine) return false
   return !isRunning(Number(match[2]))
 }
 
-function processRuns(pid: number): boolean {
+function isProcessRunning(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

@@ -16,15 +16,18 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 const isContainer = (value: unknown): boolean => isObject(value) || Array.isArray(value)
 
 function linesOf(value: unknown, indent: number): CodeLine[] {
-  if (Array.isArray(value)) return value.length === 0 ? [one(indent, 'mark', '[]')] : listLines(value, indent)
+  if (Array.isArray(value))
+    return value.length === 0 ? [singleTokenLine(indent, 'mark', '[]')] : listLines(value, indent)
   if (isObject(value)) {
     const entries = Object.entries(value).filter(([, inner]) => inner !== undefined)
-    return entries.length === 0 ? [one(indent, 'mark', '{}')] : entries.flatMap((entry) => entryLines(entry, indent))
+    return entries.length === 0
+      ? [singleTokenLine(indent, 'mark', '{}')]
+      : entries.flatMap((entry) => entryLines(entry, indent))
   }
   return scalarLines(value, indent, indent)
 }
 
-const one = (indent: number, kind: Token[0], text: string): CodeLine => ({ indent, tokens: [[kind, text]] })
+const singleTokenLine = (indent: number, kind: Token[0], text: string): CodeLine => ({ indent, tokens: [[kind, text]] })
 
 function listLines(items: readonly unknown[], indent: number): CodeLine[] {
   return items.flatMap((item) => {
@@ -48,12 +51,12 @@ function entryLines([name, value]: readonly [string, unknown], indent: number): 
 
 /** Lines after the first are indented two spaces more than `parent`. */
 function scalarLines(value: unknown, indent: number, parent: number): CodeLine[] {
-  if (typeof value === 'number') return [one(indent, 'number', numberText(value))]
-  if (typeof value === 'bigint') return [one(indent, 'number', String(value))]
+  if (typeof value === 'number') return [singleTokenLine(indent, 'number', numberText(value))]
+  if (typeof value === 'bigint') return [singleTokenLine(indent, 'number', String(value))]
   if (typeof value !== 'string')
-    return [one(indent, 'word', value === true ? 'true' : value === false ? 'false' : 'null')]
+    return [singleTokenLine(indent, 'word', value === true ? 'true' : value === false ? 'false' : 'null')]
   if (isBlockText(value)) return blockLines(value, indent, parent + 2)
-  return [one(indent, 'string', isPlain(value) ? value : quoted(value))]
+  return [singleTokenLine(indent, 'string', isPlain(value) ? value : quoted(value))]
 }
 
 function numberText(value: number): string {
@@ -75,13 +78,15 @@ function blockLines(text: string, indent: number, inner: number): CodeLine[] {
   const ends = text.length - body.length
   const lines = body.split('\n').concat(Array.from({ length: Math.max(0, ends - 1) }, () => ''))
   return [
-    one(indent, 'mark', `|${/^\s/.test(text) ? 2 : ''}${ends === 0 ? '-' : ends === 1 ? '' : '+'}`),
-    ...lines.map((line): CodeLine => (line === '' ? { indent: 0, tokens: [] } : one(inner, 'string', line))),
+    singleTokenLine(indent, 'mark', `|${/^\s/.test(text) ? 2 : ''}${ends === 0 ? '-' : ends === 1 ? '' : '+'}`),
+    ...lines.map(
+      (line): CodeLine => (line === '' ? { indent: 0, tokens: [] } : singleTokenLine(inner, 'string', line)),
+    ),
   ]
 }
 
 /** Unquoted scalars that YAML 1.1 or 1.2 reads as null, a boolean, a number, a timestamp or a merge key. */
-const notText = [
+const nonStringPatterns = [
   /^(~|null|true|false|yes|no|on|off|y|n|<<|=)$/i,
   /^[-+]?(0b[01_]+|0o?[0-7_]+|0x[\da-f_]+|\d[\d_]*)$/i,
   /^[-+]?(\.\d[\d_]*|\d[\d_]*(\.[\d_]*)?)(e[-+]?\d+)?$/i,
@@ -108,5 +113,5 @@ function isPlain(text: string): boolean {
   if (surelyPlain.test(text)) return true
   if (text === '' || text.trim() !== text || /[\n\t]/.test(text) || !printable.test(text)) return false
   if (/^[,[\]{}#&*!|>'"%@`]|^[-?:]( |$)|^(---|\.\.\.)|: | #|:$/.test(text)) return false
-  return !notText.some((pattern) => pattern.test(text))
+  return !nonStringPatterns.some((pattern) => pattern.test(text))
 }

@@ -7,7 +7,7 @@
  * A parsed value or an error. `fault` completes a sentence that begins with the name of the setting, parameter or
  * field. It never repeats the input, which could be a misplaced password.
  */
-export type Typed<T> = { readonly value: T } | { readonly fault: string }
+export type ParseResult<T> = { readonly value: T } | { readonly fault: string }
 
 const secondMs = 1000
 const minuteMs = 60 * secondMs
@@ -34,37 +34,37 @@ const durationUnits = new Map<string, number>(
 )
 
 const durationExamples = '90s, 5 min, 1h30m or 7d'
-const noDuration = { fault: `must be a duration such as ${durationExamples}` }
+const invalidDuration = { fault: `must be a duration such as ${durationExamples}` }
 const ambiguousComma = 'has an ambiguous comma: use a number such as 1500 or 1.5'
 
 /** Parses `90s`, `5 min`, `1h30m`, `2 days`, `1,5h` or `PT5M` to milliseconds. A number without a unit is rejected. */
-export function readDuration(typed: string): Typed<number> {
-  const text = plainSpaces(typed)
-  if (text.length > 100) return noDuration
+export function readDuration(input: string): ParseResult<number> {
+  const text = normalizeSpaces(input)
+  if (text.length > 100) return invalidDuration
   if (/^0+$/.test(text)) return { value: 0 }
   if (/^[\d.,]+$/.test(text)) return { fault: `has no unit: use a value such as ${durationExamples}` }
-  const spoken = isoParts(text) ?? text
-  if (/\d ?(?:mo|mon|months?)\b/i.test(spoken)) return { fault: 'uses months, which vary in length: use days' }
-  if (/\d ?M(?![A-Za-z])/.test(spoken)) {
+  const normalized = isoParts(text) ?? text
+  if (/\d ?(?:mo|mon|months?)\b/i.test(normalized)) return { fault: 'uses months, which vary in length: use days' }
+  if (/\d ?M(?![A-Za-z])/.test(normalized)) {
     return { fault: 'has the ambiguous unit "M" (minutes or months): use min or d' }
   }
   let [totalMs, finerThanMs, end] = [0, Number.POSITIVE_INFINITY, 0]
-  for (const part of spoken.matchAll(/(\d{1,15}(?:[.,]\d{1,9})?) ?([a-zµμ]+) ?/gi)) {
+  for (const part of normalized.matchAll(/(\d{1,15}(?:[.,]\d{1,9})?) ?([a-zµμ]+) ?/gi)) {
     const unitMs = durationUnits.get((part[2] ?? '').toLowerCase())
     // Each unit may appear once, in descending order. Anything else is probably a typo.
-    if (part.index !== end || unitMs === undefined || unitMs >= finerThanMs) return noDuration
-    const figure = readFigure(part[1] ?? '')
-    if (figure === null) return { fault: ambiguousComma }
-    totalMs += figure * unitMs
+    if (part.index !== end || unitMs === undefined || unitMs >= finerThanMs) return invalidDuration
+    const amount = readDecimal(part[1] ?? '')
+    if (amount === null) return { fault: ambiguousComma }
+    totalMs += amount * unitMs
     finerThanMs = unitMs
     end = part.index + part[0].length
   }
-  return end === 0 || end !== spoken.length ? noDuration : { value: exact(totalMs) }
+  return end === 0 || end !== normalized.length ? invalidDuration : { value: withoutFloatError(totalMs) }
 }
 
 /** Parses a retention period. The value null means forever. */
-export function readAge(typed: string): Typed<number | null> {
-  return /^(for ?ever|unlimited|infinite)$/i.test(plainSpaces(typed)) ? { value: null } : readDuration(typed)
+export function readAge(input: string): ParseResult<number | null> {
+  return /^(for ?ever|unlimited|infinite)$/i.test(normalizeSpaces(input)) ? { value: null } : readDuration(input)
 }
 
 /** Converts ISO 8601 `PT1H30M` to `1h30m`, or returns null. M means months before the T and minutes after it. */
@@ -88,29 +88,29 @@ const sizeUnits = new Map<string, number>([
 const sizeExamples = '500MiB or 50GB'
 
 /** Parses a size to bytes. As in Kubernetes quantities, GB and G are 1000³ bytes, and GiB and Gi are 1024³. */
-export function readSize(typed: string): Typed<number> {
-  const match = /^(\d{1,15}(?:[.,]\d{1,9})?) ?([a-z]*)$/i.exec(plainSpaces(typed))
+export function readSize(input: string): ParseResult<number> {
+  const match = /^(\d{1,15}(?:[.,]\d{1,9})?) ?([a-z]*)$/i.exec(normalizeSpaces(input))
   const unit = (match?.[2] ?? '').toLowerCase()
   if (match !== null && unit === '') return { fault: `has no unit: use a value such as ${sizeExamples}` }
   const factor = sizeUnits.get(unit)
   if (match === null || factor === undefined) {
     return { fault: `must be a size such as ${sizeExamples} (GB: 1000³ bytes, GiB: 1024³)` }
   }
-  const figure = readFigure(match[1] ?? '')
-  return figure === null ? { fault: ambiguousComma } : { value: Math.round(exact(figure * factor)) }
+  const amount = readDecimal(match[1] ?? '')
+  return amount === null ? { fault: ambiguousComma } : { value: Math.round(withoutFloatError(amount * factor)) }
 }
 
 /** Accepts a decimal point or comma. Returns null for `1,500`, where the comma could be a thousands separator. */
-function readFigure(text: string): number | null {
+function readDecimal(text: string): number | null {
   return /^[1-9]\d{0,2},\d{3}$/.test(text) ? null : Number(text.replace(',', '.'))
 }
 
 /** Removes floating-point error, so that 1.1 s is 1100 ms and not 1100.0000000000002. */
-function exact(figure: number): number {
-  return Number(figure.toPrecision(15))
+function withoutFloatError(amount: number): number {
+  return Number(amount.toPrecision(15))
 }
 
 /** Trims the text and replaces each run of whitespace, including Unicode spaces, with one space. */
-export function plainSpaces(typed: string): string {
-  return typed.replace(/[\s\u200b\u2060]+/g, ' ').trim()
+export function normalizeSpaces(input: string): string {
+  return input.replace(/[\s\u200b\u2060]+/g, ' ').trim()
 }

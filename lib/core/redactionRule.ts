@@ -1,11 +1,11 @@
 import type { PathStep } from './jsonPath'
-import type { TypedResource } from './typedNames'
+import type { ResourceSelector } from './typedNames'
 
 /** A rule for data to redact in addition to Secrets. It applies to either a resource or a key prefix. */
 export interface RedactionRule {
   /** The rule as it is written in the configuration. */
   readonly typed: string
-  readonly resource: TypedResource | null
+  readonly resource: ResourceSelector | null
   /** The prefix has no leading slashes. An empty prefix matches every key. */
   readonly keyPrefix: string | null
   /** The field to redact. Null redacts the entire value. */

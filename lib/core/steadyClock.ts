@@ -10,9 +10,9 @@ import { type Clock, systemClock } from './clock'
  */
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */
-const followWithinMs = 1_000
+const maxDriftMs = 1_000
 /** Two NTP polls at the minimum interval of 64 s. By then, NTP has corrected a wrong time. */
-const believeAfterMs = 128_000
+const acceptJumpAfterMs = 128_000
 
 export interface TimeSources {
   /** The system clock in epoch milliseconds. */
@@ -38,7 +38,7 @@ export function createSteadyClock(
   let slept = sleptMs()
   /** Adding this offset to `awakeMs` gives the time of day. */
   let offsetMs = wallMs() - awakeMs()
-  let doubted: { offsetMs: number; readonly sinceMs: number } | null = null
+  let pendingJump: { offsetMs: number; readonly sinceMs: number } | null = null
 
   function nowMs(): number {
     const awake = awakeMs()
@@ -48,34 +48,35 @@ export function createSteadyClock(
       const now = sleptMs()
       offsetMs += now - slept
       slept = now
-      if (!isNear(wall - awake, offsetMs) && !hasStood(wall - awake, awake + slept)) return Math.round(awake + offsetMs)
+      if (!isNear(wall - awake, offsetMs) && !hasPersisted(wall - awake, awake + slept))
+        return Math.round(awake + offsetMs)
     }
     offsetMs = wall - awake
-    doubted = null
+    pendingJump = null
     return wall
   }
 
-  function hasStood(setMs: number, atMs: number): boolean {
-    if (doubted === null || !isNear(setMs, doubted.offsetMs)) {
-      doubted = { offsetMs: setMs, sinceMs: atMs }
+  function hasPersisted(setMs: number, atMs: number): boolean {
+    if (pendingJump === null || !isNear(setMs, pendingJump.offsetMs)) {
+      pendingJump = { offsetMs: setMs, sinceMs: atMs }
       onJump(Math.round(setMs - offsetMs))
     }
-    doubted.offsetMs = setMs
-    return atMs - doubted.sinceMs >= believeAfterMs
+    pendingJump.offsetMs = setMs
+    return atMs - pendingJump.sinceMs >= acceptJumpAfterMs
   }
 
   return {
     nowMs,
     isDoubted() {
       nowMs()
-      return doubted !== null
+      return pendingJump !== null
     },
     sleep: systemClock.sleep,
   }
 }
 
 function isNear(a: number, b: number): boolean {
-  return Math.abs(a - b) <= followWithinMs
+  return Math.abs(a - b) <= maxDriftMs
 }
 
 /** The clock for times that are compared with history. The collector has its own instance, which reports jumps. */

@@ -16,13 +16,13 @@ export interface TimeClaim {
  * there is neither a claim nor a floor.
  */
 export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: number | null): number[] | null {
-  const believed = believedTimes(claims)
-  const first = believed.find((ms) => !Number.isNaN(ms))
+  const accepted = acceptedTimes(claims)
+  const first = accepted.find((ms) => !Number.isNaN(ms))
   let runningMs = floorMs ?? first
   if (runningMs === undefined) return null
   const times: number[] = new Array(claims.length)
   for (let i = 0; i < claims.length; i++) {
-    const ms = believed[i] ?? Number.NaN
+    const ms = accepted[i] ?? Number.NaN
     if (ms > runningMs) runningMs = ms
     times[i] = runningMs
   }
@@ -30,7 +30,7 @@ export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: num
 }
 
 /** Returns the times of the heaviest non-decreasing subsequence, and NaN elsewhere. Earlier times win a tie. */
-export function believedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
+export function acceptedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
   const values = Float64Array.from(new Set(claims.flatMap((claim) => (claim === null ? [] : [claim.ms])))).sort()
   const rankOf = new Map(Array.from(values, (ms, rank) => [ms, rank]))
   // A Fenwick tree over the ranks. Each node stores the last index of the heaviest subsequence that ends in its range.
@@ -45,20 +45,20 @@ export function believedTimes(claims: readonly (TimeClaim | null)[]): Float64Arr
   let end = -1
   claims.forEach((claim, i) => {
     if (claim === null) return
-    const place = (rankOf.get(claim.ms) ?? 0) + 1
+    const position = (rankOf.get(claim.ms) ?? 0) + 1
     let previous = -1
-    for (let node = place; node > 0; node -= node & -node) {
+    for (let node = position; node > 0; node -= node & -node) {
       const candidate = bestEnd[node] ?? -1
       if (candidate !== -1 && isBetter(candidate, previous)) previous = candidate
     }
     before[i] = previous
     weight[i] = claim.weight + (previous === -1 ? 0 : (weight[previous] ?? 0))
-    for (let node = place; node < bestEnd.length; node += node & -node) {
+    for (let node = position; node < bestEnd.length; node += node & -node) {
       if (isBetter(i, bestEnd[node] ?? -1)) bestEnd[node] = i
     }
     if (isBetter(i, end)) end = i
   })
-  const believed = new Float64Array(claims.length).fill(Number.NaN)
-  for (let i = end; i !== -1; i = before[i] ?? -1) believed[i] = claims[i]?.ms ?? Number.NaN
-  return believed
+  const accepted = new Float64Array(claims.length).fill(Number.NaN)
+  for (let i = end; i !== -1; i = before[i] ?? -1) accepted[i] = claims[i]?.ms ?? Number.NaN
+  return accepted
 }

@@ -1,11 +1,11 @@
-import { ScopeError, sentenceOf } from './errors'
+import { errorMessage, ScopeError } from './errors'
 import type { Log } from './log'
 
 /**
  * Logs recurring failures without flooding the log. A failure is logged when it begins, changes and ends. A cause that
  * affects several operations, such as a full disk, is logged once.
  */
-export class Troubles {
+export class FailureLog {
   readonly #log: Log
   /** The current failure message of each failing operation. */
   readonly #open = new Map<string, string>()
@@ -15,36 +15,36 @@ export class Troubles {
   }
 
   /** `operation` is the prefix of the log message. It is omitted for a ScopeError, whose message is self-contained. */
-  failed(part: string, error: unknown): void {
-    const isExplained = error instanceof ScopeError
-    const sentence = isExplained ? error.message : `${part}: ${sentenceOf(error)}`
-    const isSaid = this.#isOpen(sentence)
-    this.#open.set(part, sentence)
-    if (isSaid) return
-    this.#log(sentence, 'warn')
+  failed(operation: string, error: unknown): void {
+    const isExpected = error instanceof ScopeError
+    const message = isExpected ? error.message : `${operation}: ${errorMessage(error)}`
+    const isLogged = this.#isOpen(message)
+    this.#open.set(operation, message)
+    if (isLogged) return
+    this.#log(message, 'warn')
     // The error is unexpected, so its stack is useful.
-    if (!isExplained && error instanceof Error && error.stack !== undefined) this.#log(error.stack, 'warn')
+    if (!isExpected && error instanceof Error && error.stack !== undefined) this.#log(error.stack, 'warn')
   }
 
   /** Call this whenever the operation succeeds. It logs only if the operation was failing. */
-  over(part: string): void {
-    const sentence = this.#open.get(part)
-    if (sentence === undefined) return
-    this.#open.delete(part)
-    if (!this.#isOpen(sentence)) this.#log(`resolved: ${sentence}`)
+  succeeded(operation: string): void {
+    const message = this.#open.get(operation)
+    if (message === undefined) return
+    this.#open.delete(operation)
+    if (!this.#isOpen(message)) this.#log(`resolved: ${message}`)
   }
 
   /** Runs an operation and logs its failure instead of throwing it. */
-  async during(part: string, work: () => Promise<unknown>): Promise<void> {
+  async run(operation: string, work: () => Promise<unknown>): Promise<void> {
     try {
       await work()
-      this.over(part)
+      this.succeeded(operation)
     } catch (error) {
-      this.failed(part, error)
+      this.failed(operation, error)
     }
   }
 
-  #isOpen(sentence: string): boolean {
-    return [...this.#open.values()].includes(sentence)
+  #isOpen(message: string): boolean {
+    return [...this.#open.values()].includes(message)
   }
 }

@@ -4,7 +4,7 @@
  */
 import { unquoted } from './jsonPath'
 
-export interface TypedResource {
+export interface ResourceSelector {
   /** The plural, kind or short name in lower case. `*` matches all resources. */
   readonly name: string
   /** The API group in lower case, without a version. Null matches every group. */
@@ -21,9 +21,9 @@ const validGroup = /^[a-z0-9](?:[-.a-z0-9]*[a-z0-9])?$/
  * Accepts `Token`, `tokens`, `tokens.example.io`, `tokens.v1.example.io`, `example.io/tokens`, `example.io/v1/Token`,
  * `/apis/example.io/v1/tokens` and `example.io/v1, Kind=Token`. Returns null for anything else.
  */
-export function parseResource(text: string): TypedResource | null {
-  const typed = unquoted(text).toLowerCase()
-  const parts = typed
+export function parseResource(text: string): ResourceSelector | null {
+  const input = unquoted(text).toLowerCase()
+  const parts = input
     .replace(/^\/(?:apis?\/|(?=v\w+,))/, '')
     .replace(/,?\s+(?:kind|resource)\s*=\s*/, '/')
     .split('/')
@@ -39,7 +39,7 @@ export function parseResource(text: string): TypedResource | null {
   return resourceOf(second, first)
 }
 
-function resourceOf(name: string, written: string | null): TypedResource | null {
+function resourceOf(name: string, written: string | null): ResourceSelector | null {
   const group = written === null ? null : withoutVersion(written)
   if (!validName.test(name) || (group !== null && !validGroup.test(group))) return null
   return { name, group: group === 'core' ? null : group }

@@ -1,5 +1,5 @@
-import { greatestInt64 } from './int64'
-import { plainSpaces, readDuration, type Typed } from './quantity'
+import { maxInt64 } from './int64'
+import { normalizeSpaces, type ParseResult, readDuration } from './quantity'
 
 /** Parses user-entered times and revisions. */
 
@@ -20,8 +20,8 @@ const example = 'such as 2026-01-31T12:00:00Z, 2026-01-31, "now" or "1h"'
  * - a date with an optional time and zone
  * - a Unix timestamp in s, ms, µs or ns, depending on its length
  */
-export function readTime(typed: string, context: TimeContext): Typed<number> {
-  const text = plainSpaces(typed)
+export function readTime(input: string, context: TimeContext): ParseResult<number> {
+  const text = normalizeSpaces(input)
   if (text.length > 60) return { fault: `must be a time ${example}` }
   const read =
     readRelative(text, context) ??
@@ -29,14 +29,14 @@ export function readTime(typed: string, context: TimeContext): Typed<number> {
     readEpoch(text) ??
     readDate(text, context) ??
     readAgo(text, context)
-  const isFar = 'value' in read && !(Math.abs(read.value) <= furthestMs)
-  return isFar ? { fault: 'must be a time within the supported date range' } : read
+  const isOutOfRange = 'value' in read && !(Math.abs(read.value) <= maxDateMs)
+  return isOutOfRange ? { fault: 'must be a time within the supported date range' } : read
 }
 
 /** The limit of a JavaScript Date. */
-const furthestMs = 8.64e15
+const maxDateMs = 8.64e15
 
-function readRelative(text: string, { nowMs, ...context }: TimeContext): Typed<number> | null {
+function readRelative(text: string, { nowMs, ...context }: TimeContext): ParseResult<number> | null {
   if (/^now$/i.test(text)) return { value: nowMs }
   const day = ['today', 'yesterday'].indexOf(text.toLowerCase())
   if (day !== -1) return { value: startOfDay(nowMs, context.zone, (context.isEnd === true ? 1 : 0) - day) }
@@ -46,20 +46,20 @@ function readRelative(text: string, { nowMs, ...context }: TimeContext): Typed<n
   return 'fault' in read ? read : { value: nowMs + (sign === '-' ? -read.value : read.value) }
 }
 
-function readClock(text: string, { nowMs, zone }: TimeContext): Typed<number> | null {
+function readClock(text: string, { nowMs, zone }: TimeContext): ParseResult<number> | null {
   const [clock, hour, minute, second = 0, fraction] =
     /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,3}))?)?$/.exec(text) ?? []
   if (clock === undefined) return null
   const at = [Number(hour), Number(minute), Number(second), millisecondsOf(fraction)] as const
-  const on = (daysOn: number) => {
-    const day = new Date(startOfDay(nowMs, zone, daysOn))
+  const on = (dayOffset: number) => {
+    const day = new Date(startOfDay(nowMs, zone, dayOffset))
     return zone === 'utc' ? day.setUTCHours(...at) : day.setHours(...at)
   }
   return { value: on(0) <= nowMs ? on(0) : on(-1) }
 }
 
 /** A duration means that long ago. A number without a unit is rejected, because `0` could mean 1970. */
-function readAgo(text: string, { nowMs }: TimeContext): Typed<number> {
+function readAgo(text: string, { nowMs }: TimeContext): ParseResult<number> {
   if (!/^\d.*[a-z]/i.test(text)) return { fault: `must be a time ${example}` }
   const read = readDuration(text.replace(/ ago$/i, ''))
   return 'fault' in read ? read : { value: nowMs - read.value }
@@ -68,12 +68,12 @@ function readAgo(text: string, { nowMs }: TimeContext): Typed<number> {
 /** Milliseconds per unit, by the number of digits of a present-day timestamp. Other lengths are milliseconds. */
 const epochUnitMs: Readonly<Record<number, number>> = { 10: 1000, 16: 1e-3, 19: 1e-6 }
 
-function readEpoch(text: string): Typed<number> | null {
+function readEpoch(text: string): ParseResult<number> | null {
   const [, seconds, fraction] = /^(\d{10})\.(\d{1,9})$/.exec(text) ?? []
   if (seconds !== undefined) return { value: Number(seconds) * 1000 + millisecondsOf(fraction) }
   if (!/^\d{10,19}$/.test(text)) return null
   const ms = Math.floor(Number(text) * (epochUnitMs[text.length] ?? 1))
-  return ms <= furthestMs ? { value: ms } : null
+  return ms <= maxDateMs ? { value: ms } : null
 }
 
 /** Converts the fractional digits of a second. */
@@ -84,12 +84,19 @@ function millisecondsOf(fraction = ''): number {
 const dateAndTime =
   /^(\d{4})([-/])(\d\d?)\2(\d\d?)(?:(?:T| |, )(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?(?: ?(Z|UTC|GMT)| ?([+-])(\d\d):?(\d\d)?)?)?$/i
 
-function readDate(text: string, { zone, isEnd = false }: TimeContext): Typed<number> | null {
+function readDate(text: string, { zone, isEnd = false }: TimeContext): ParseResult<number> | null {
   // In a URL, the unescaped plus sign of a zone offset is decoded as a space.
   const match = dateAndTime.exec(text.replace(/(:\d\d(?:[.,]\d+)?) (\d\d:\d\d)$/, '$1+$2'))
   if (match === null) return null
-  const figure = (index: number) => Number(match[index] ?? 0)
-  const [year, month, day, hour, minute, second] = [figure(1), figure(3), figure(4), figure(5), figure(6), figure(7)]
+  const numberAt = (index: number) => Number(match[index] ?? 0)
+  const [year, month, day, hour, minute, second] = [
+    numberAt(1),
+    numberAt(3),
+    numberAt(4),
+    numberAt(5),
+    numberAt(6),
+    numberAt(7),
+  ]
   const isReal =
     year >= 100 && month >= 1 && month <= 12 && day >= 1 && day <= new Date(Date.UTC(year, month, 0)).getUTCDate()
   if (!isReal) return { fault: 'is not a valid calendar date' }
@@ -105,26 +112,26 @@ function readDate(text: string, { zone, isEnd = false }: TimeContext): Typed<num
     second,
     millisecondsOf(match[8]),
   ] as const
-  const offset = (match[10] === '-' ? -1 : 1) * (figure(11) * 60 + figure(12)) * 60_000
+  const offset = (match[10] === '-' ? -1 : 1) * (numberAt(11) * 60 + numberAt(12)) * 60_000
   const isOwnZone = match[9] === undefined && match[11] === undefined && zone === 'local'
   return { value: isOwnZone ? new Date(...parts).getTime() : Date.UTC(...parts) - offset }
 }
 
-function startOfDay(nowMs: number, zone: TimeContext['zone'], daysOn: number): number {
+function startOfDay(nowMs: number, zone: TimeContext['zone'], dayOffset: number): number {
   const now = new Date(nowMs)
   return zone === 'utc'
-    ? Date.UTC(now.getUTCFullYear(), now.getUTCMonth(), now.getUTCDate() + daysOn)
-    : new Date(now.getFullYear(), now.getMonth(), now.getDate() + daysOn).getTime()
+    ? Date.UTC(now.getUTCFullYear(), now.getUTCMonth(), now.getUTCDate() + dayOffset)
+    : new Date(now.getFullYear(), now.getMonth(), now.getDate() + dayOffset).getTime()
 }
 
 /**
  * Parses a revision to decimal digits, or returns null. It accepts thousands separators (`12,345`, `12 345`, `12_345`,
  * `12.345`) and prefixes (`r123`, `#123`, `revision 123`).
  */
-export function readRevision(typed: string): string | null {
-  const text = plainSpaces(typed)
+export function readRevision(input: string): string | null {
+  const text = normalizeSpaces(input)
   const digits = /^(?:(?:revision|rev\.?|r|#) ?)?(\d{1,3}(?:([ ,._'’])\d{3}(?:\2\d{3})*)|\d{1,19})$/i.exec(text)?.[1]
   if (digits === undefined) return null
   const revision = BigInt(digits.replace(/\D/g, ''))
-  return revision > greatestInt64 ? null : String(revision)
+  return revision > maxInt64 ? null : String(revision)
 }

@@ -1,6 +1,6 @@
 import { logFormat } from '../config/logFormat'
 import { systemClock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { runningDemo, startDemo } from './startDemo'
 
@@ -59,7 +59,7 @@ async function waitForOther(folder: string): Promise<void> {
 main().then(
   () => process.exit(0),
   (error: unknown) => {
-    if (!abort.signal.aborted) report({ type: 'failed', message: sentenceOf(error), permanent: isPermanent(error) })
+    if (!abort.signal.aborted) report({ type: 'failed', message: errorMessage(error), permanent: isPermanent(error) })
     if (!(error instanceof ScopeError)) console.error(error)
     setImmediate(() => process.exit(1))
   },

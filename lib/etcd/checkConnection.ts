@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { ClusterSettings } from '../config/settings'
 import { type ConnectionStep, connectionSteps } from '../contract/words'
 import { type Clock, systemClock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, ScopeError } from '../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { codeOf, connectFailure, securityFailure } from './failureProbe'
 import { probeDeadlineMs } from './limits'
@@ -204,5 +204,5 @@ function failed(error: unknown): Outcome {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
   const called = cause === null ? '' : `${codeOf(cause)} ${cause.message}`
   const remedy = remedies.find(([pattern]) => pattern.test(called))?.[1] ?? null
-  return { outcome: 'failed', detail: sentenceOf(error).replace(/\.$/, ''), remedy }
+  return { outcome: 'failed', detail: errorMessage(error).replace(/\.$/, ''), remedy }
 }

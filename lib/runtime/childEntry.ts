@@ -1,5 +1,5 @@
 import { on } from 'node:events'
-import { isTransient, ScopeError, sentenceOf } from '../core/errors'
+import { errorMessage, isTransient, ScopeError } from '../core/errors'
 import type { ChildReport } from './messages'
 
 /** The argument of a child process's main function. */
@@ -38,7 +38,7 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
       // A database that is down or full recovers without a restart of the whole instance.
       const permanent =
         error instanceof ScopeError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
-      report({ type: 'failed', message: sentenceOf(error), permanent })
+      report({ type: 'failed', message: errorMessage(error), permanent })
       if (!(error instanceof ScopeError)) console.error(error)
       // Wait for the report to be sent before the channel closes.
       setImmediate(() => process.exit(1))

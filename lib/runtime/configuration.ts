@@ -7,7 +7,7 @@ import { type FileContents, withFileContents } from '../config/namedFile'
 import type { Settings } from '../config/settings'
 import type { ConfigurationStatus } from '../contract'
 import type { Clock } from '../core/clock'
-import { isTransient, sentenceOf } from '../core/errors'
+import { errorMessage, isTransient } from '../core/errors'
 import type { Log } from '../core/log'
 import { timeOf } from '../query/common/instant'
 import { checkSettingsRules } from './checkSettingsRules'
@@ -55,7 +55,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
       return await load(input, (reloaded ?? started).srvRecords)
     } catch (error) {
       if (isTransient(error)) retryAtMs = clock.nowMs() + dnsRetryMs
-      status = { ...status, error: sentenceOf(error) }
+      status = { ...status, error: errorMessage(error) }
       log(`The configuration was not reloaded, and the previous one stays in effect: ${status.error}`, 'error')
       return null
     } finally {
@@ -76,7 +76,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
       try {
         await listener(settings, before)
       } catch (error) {
-        log(`A part of the new configuration could not be applied: ${sentenceOf(error)}`, 'error')
+        log(`A part of the new configuration could not be applied: ${errorMessage(error)}`, 'error')
       }
     }
     log(`Configuration reloaded: ${describeChanges(before, settings).join('; ') || 'nothing to apply'}.`)

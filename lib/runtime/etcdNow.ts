@@ -3,7 +3,7 @@ import { etcdctlCluster } from '../config/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
-import { type ErrorCode, ScopeError, sentenceOf } from '../core/errors'
+import { type ErrorCode, errorMessage, ScopeError } from '../core/errors'
 import {
   checkEndpoints,
   connectMember,
@@ -63,7 +63,7 @@ export function createEtcdNow(
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : 'INTERNAL'
         // UNSUPPORTED means a learner or an old version, which is less informative than another member's error.
-        if (problem === '' || code !== 'UNSUPPORTED') problem = sentenceOf(error).replace(/\.$/, '')
+        if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
         if (ofTheUser.has(code)) break
       } finally {
         connection.close()

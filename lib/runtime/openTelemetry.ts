@@ -6,7 +6,7 @@ import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@ope
 import { ScopeError } from '../core/errors'
 import { type LoggingProcess, logLine } from '../core/log'
 import { type SpanOptions, setTracer } from '../core/tracing'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 
 type Protocol = 'http/protobuf' | 'http/json' | 'grpc'
 
@@ -31,7 +31,7 @@ export async function sendSpans(process: LoggingProcess, protocol: Protocol): Pr
   const tracer = provider.getTracer('etcdscope')
 
   setTracer({
-    during(name, { facts = {}, kind, headers }, work) {
+    withSpan(name, { attributes: facts = {}, kind, headers }, work) {
       const parent = headers === undefined ? context.active() : propagator.extract(ROOT_CONTEXT, headers, headerGetter)
       const options = { attributes: facts, kind: kind === undefined ? SpanKind.INTERNAL : kinds[kind] }
       const span = tracer.startSpan(name, options, parent)
@@ -57,12 +57,12 @@ async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
 
 /** Logs export failures, which an exporter would otherwise ignore. */
 function toldOf(exporter: SpanExporter): SpanExporter {
-  const troubles = new Troubles(logLine)
+  const troubles = new FailureLog(logLine)
   const part = 'trace export failed'
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
-        if (result.code === ExportResultCode.SUCCESS) troubles.over(part)
+        if (result.code === ExportResultCode.SUCCESS) troubles.succeeded(part)
         else troubles.failed(part, new ScopeError('UNREACHABLE', `${part}: ${result.error?.message ?? 'no response'}`))
         done(result)
       }),

@@ -1,7 +1,7 @@
 /** How often to check whether the collector has caught up. */
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 import { snapshotOf } from '../query/common/recordedSnapshot'
 import { redactionOf } from '../query/redaction/redaction'
 import type { ClusterRow, RecordReader } from '../store'
@@ -27,7 +27,7 @@ export function tellRedaction({ reader, clusters, clock, log }: Options): () => 
     ruled.map((cluster) => tellOne(cluster, reader, { clock, log, signal: abort.signal })),
   ).catch((error: unknown) => {
     // The failure is not fatal, because the UI shows the same check.
-    if (!abort.signal.aborted) log(`  note      the redaction rules could not be checked: ${sentenceOf(error)}`)
+    if (!abort.signal.aborted) log(`  note      the redaction rules could not be checked: ${errorMessage(error)}`)
   })
   return async () => {
     abort.abort()

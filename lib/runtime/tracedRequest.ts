@@ -12,7 +12,7 @@ export function tracedRequest(request: IncomingMessage, response: ServerResponse
   const options = {
     kind: 'server',
     headers: request.headers,
-    facts: { 'http.request.method': method, ...(route !== null && { 'http.route': route }) },
+    attributes: { 'http.request.method': method, ...(route !== null && { 'http.route': route }) },
   } as const
   let answered = Promise.resolve()
   void traced(route === null ? method : `${method} ${route}`, options, async (span) => {

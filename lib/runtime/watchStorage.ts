@@ -4,7 +4,7 @@ import { type DirectAlert, DirectAlerts } from '../alerts/notify/directAlerts'
 import { loadChannels } from '../alerts/notify/loadChannels'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { sentenceOf } from '../core/errors'
+import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import type { ChannelRow, RecordReader } from '../store'
 import { formatBytes } from '../words/format'
@@ -39,7 +39,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
 
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
-    const cause = await reader.writeTrouble('locks').catch(sentenceOf)
+    const cause = await reader.writeTrouble('locks').catch(errorMessage)
     // Channels from the UI are remembered for the time when they cannot be read.
     if (cause === null) stored = await reader.channels().catch(() => stored)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)
@@ -64,7 +64,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
 
   void (async () => {
     while (!stop.signal.aborted) {
-      await check().catch((error: unknown) => log(`The storage check failed: ${sentenceOf(error)}`, 'warn'))
+      await check().catch((error: unknown) => log(`The storage check failed: ${errorMessage(error)}`, 'warn'))
       await clock.sleep(checkEveryMs, stop.signal)
     }
   })()

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
 import type { HealthRule } from '../core/healthRule'
 import { maxBigInt, minBigInt } from '../core/int64'
-import { Troubles } from '../core/troubles'
+import { FailureLog } from '../core/troubles'
 import { noisyResources, workloadResources } from '../kubernetes/kinds/kinds'
 import type {
   ClusterRef,
@@ -31,7 +31,7 @@ export interface DeriverContext {
   readonly signal: AbortSignal
   readonly log: (message: string) => void
   /** The cluster's failure log. By default, the deriver creates a separate one. */
-  readonly troubles?: Troubles
+  readonly troubles?: FailureLog
   readonly healthRules?: readonly HealthRule[] | undefined
 }
 
@@ -77,7 +77,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     .digest('base64url')
     .slice(0, 12)
   const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources, rules }
-  const troubles = context.troubles ?? new Troubles(log)
+  const troubles = context.troubles ?? new FailureLog(log)
   const part = `failed to derive the workloads of ${cluster.name}`
   let at: Position | null = null
   let writtenAtMs = Number.NEGATIVE_INFINITY
@@ -230,7 +230,7 @@ export function createDeriver(context: DeriverContext): Deriver {
             at.derivation.advance(untilMs)
             await write(at, at.through)
           }
-          troubles.over(part)
+          troubles.succeeded(part)
         } catch (error) {
           at = null
           // Recording is not affected. If another collector took over the cluster, it continues the derivation.

@@ -9,7 +9,7 @@ import { type CollectorStatus, createCollectorStatus } from '../../lib/collector
 import { superviseRecording } from '../../lib/collector/superviseRecording'
 import type { KubernetesSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
-import { Troubles } from '../../lib/core/troubles'
+import { FailureLog } from '../../lib/core/troubles'
 import { type ClusterRef, openReader, openWriter, type RecordReader, type RecordWriter } from '../../lib/store'
 import { clusterSettings, testClusterName } from './collectorHarness'
 import { until } from './until'
@@ -113,7 +113,7 @@ export async function createApiRecording(
         clock: systemClock,
         signal: abort.signal,
         log: (message: string) => void log.push(message),
-        failureLog: new Troubles((message) => log.push(message)),
+        failureLog: new FailureLog((message) => log.push(message)),
       }
       const limits = { ...quickLimits, ...options.limits }
       const source = createApiSource({ ...recording, settings, kubernetes, view, limits })

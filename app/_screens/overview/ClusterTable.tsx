@@ -13,7 +13,7 @@ import { QuotaBar } from '@/app/_ui/QuotaBar'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertsHref, screenHref } from '@/lib/contract/plain'
-import { labelWords } from '@/lib/core/clusterLabels'
+import { labelCaptions } from '@/lib/core/clusterLabels'
 import { clusterHealth } from '@/lib/words/clusterHealth'
 import { quotaWords, recordWords, workloadWords } from '@/lib/words/clusterWords'
 import { gravest, severityTone } from '@/lib/words/severity'
@@ -79,7 +79,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
         <a className="cluster-name" href={screenHref(cluster.name, 'overview', {}, search)}>
           <b>{cluster.name}</b>
           <small>
-            {[sourceWords(cluster), cluster.demo ? 'demo' : '', ...labelWords(cluster.labels)]
+            {[sourceWords(cluster), cluster.demo ? 'demo' : '', ...labelCaptions(cluster.labels)]
               .filter((part) => part !== '')
               .join(', ')}
           </small>

@@ -34,7 +34,10 @@ export function CodeView({ lines, label }: { lines: readonly CodeLine[]; label: 
               className="code-line"
               style={{ transform: `translateY(${item.start}px)` }}
             >
-              <i style={{ width: `${digits}ch` }} data-number={line.goesOn === true ? '' : numbers[item.index]} />
+              <i
+                style={{ width: `${digits}ch` }}
+                data-number={line.isContinuation === true ? '' : numbers[item.index]}
+              />
               <Tokens line={line} />
             </div>
           )
@@ -61,5 +64,5 @@ function Tokens({ line }: { line: CodeLine }) {
 
 function lineNumbers(lines: readonly CodeLine[]): readonly number[] {
   let number = 0
-  return lines.map((line) => (line.goesOn === true ? number : ++number))
+  return lines.map((line) => (line.isContinuation === true ? number : ++number))
 }

@@ -19,7 +19,7 @@ function pieces(line: CodeLine, longest: number): CodeLine[] {
   let tokens: Token[] = []
   let room = longest
   const close = () => {
-    found.push(found.length === 0 ? { indent: line.indent, tokens } : { indent: 0, tokens, goesOn: true })
+    found.push(found.length === 0 ? { indent: line.indent, tokens } : { indent: 0, tokens, isContinuation: true })
     tokens = []
     room = longest
   }

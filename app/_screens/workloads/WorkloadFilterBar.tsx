@@ -9,7 +9,7 @@ import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { Segmented } from '@/app/_ui/Segmented'
 import { screenHref } from '@/lib/contract/plain'
-import { healthWords } from '@/lib/core/healthRule'
+import { healthStatuses } from '@/lib/core/healthRule'
 import { notConverged } from '@/lib/words/clusterWords'
 import type { FilterActions } from './useWorkloadFilters'
 import { activeFilters, type ListFilter, statuses, type View, viewOf } from './workloadFilters'
@@ -52,7 +52,11 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
         dimensions={[
           { id: 'namespace', words: 'namespace', body: () => <Counted {...{ cluster, actions }} name="namespace" /> },
           { id: 'kind', words: 'kind', body: () => <Counted {...{ cluster, actions }} name="kind" /> },
-          { id: 'health', words: 'health', body: () => <Fixed actions={actions} name="health" values={healthWords} /> },
+          {
+            id: 'health',
+            words: 'health',
+            body: () => <Fixed actions={actions} name="health" values={healthStatuses} />,
+          },
           { id: 'status', words: 'kstatus', body: () => <Fixed actions={actions} name="status" values={statuses} /> },
         ]}
       />

@@ -1,5 +1,5 @@
 import type { Query } from '@/app/_client/api'
-import { healthWords } from '@/lib/core/healthRule'
+import { healthStatuses } from '@/lib/core/healthRule'
 
 /** Converts workload filters to and from URL parameters. Invalid values are ignored. */
 
@@ -27,7 +27,7 @@ export function parseFilters(params: URLSearchParams): WorkloadFilters {
     lists: {
       kind: list('kind'),
       namespace: list('namespace'),
-      health: list('health').filter((one) => healthWords.some((word) => word === one)),
+      health: list('health').filter((one) => healthStatuses.some((word) => word === one)),
       status: list('status').filter((one) => known.includes(one)),
     },
   }

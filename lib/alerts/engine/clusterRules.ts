@@ -1,4 +1,4 @@
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import type { AlertInput, AlertStepInput, ClusterRef, RuleFault } from '../../store'
 import { evaluateRule, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
@@ -89,7 +89,7 @@ export class ClusterRules {
         const last = this.#open.get(effective.id)
         if (last !== undefined) open.set(effective.id, last)
         const sinceMs = this.#failingSinceMs.get(effective.id) ?? nowMs
-        faults.push({ ruleId: effective.id, clusterId: this.cluster.id, error: sentenceOf(error), sinceMs })
+        faults.push({ ruleId: effective.id, clusterId: this.cluster.id, error: errorMessage(error), sinceMs })
       }
       if (performance.now() < yieldAtMs) continue
       await new Promise(setImmediate)

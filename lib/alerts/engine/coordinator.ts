@@ -1,5 +1,5 @@
-import { ScopeError, sentenceOf } from '../../core/errors'
-import type { Troubles } from '../../core/troubles'
+import { errorMessage, ScopeError } from '../../core/errors'
+import type { FailureLog } from '../../core/troubles'
 import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
 import type { ClusterShare } from './clusterShare'
@@ -12,7 +12,7 @@ import { endedAlert, transitionRow } from './outcome'
  */
 
 export interface CoordinatorOptions extends EngineOptions {
-  readonly failureLog: Troubles
+  readonly failureLog: FailureLog
   readonly share: ClusterShare
   readonly report: () => EvaluationReport
   /** Called once the configured rules are stored, or when another process is the coordinator. */
@@ -67,7 +67,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
     const evaluatedMs = ownReport.evaluatedMs === null ? null : Math.min(...times)
     const error = reports.find((report) => report.error !== null)?.error ?? null
     await store.reportEngine(ownership, { evaluatedMs, error, ttlMs: leaseTtlMs })
-    options.failureLog.over(evaluationFailure)
+    options.failureLog.succeeded(evaluationFailure)
     await syncConfiguration()
   }
 
@@ -108,7 +108,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
     for (const result of results) if (result.status === 'rejected') throw result.reason
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
-    log(sentenceOf(error))
+    log(errorMessage(error))
   } finally {
     await store.releaseAlerts(ownership)
   }

@@ -1,4 +1,4 @@
-import { Troubles } from '../../core/troubles'
+import { FailureLog } from '../../core/troubles'
 import type { EvaluationReport } from '../../store'
 import { ClusterShare } from './clusterShare'
 import { evaluationFailure, runCoordinator } from './coordinator'
@@ -18,7 +18,7 @@ const newClusterCheckMs = 500
 /** Evaluates the rules of this process's share of the clusters. Resolves after the signal, when all leases are released. */
 export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const { clock, signal } = options
-  const failureLog = new Troubles(options.log)
+  const failureLog = new FailureLog(options.log)
   const share = new ClusterShare(options)
   const ruleCache = new RuleCache(options.reader, options.builtins)
   const evaluatedMs = new Map<RuleGroup, number>()
@@ -27,7 +27,7 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
     evaluatedMs: evaluatedMs.size < 2 ? null : Math.min(...evaluatedMs.values()),
     error: [...errors.values()][0] ?? null,
   })
-  const renew = () => failureLog.during(evaluationFailure, async () => void (await share.renew(leaseTtlMs, report())))
+  const renew = () => failureLog.run(evaluationFailure, async () => void (await share.renew(leaseTtlMs, report())))
 
   async function renewLeases() {
     while (!signal.aborted) {
@@ -54,5 +54,5 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   await Promise.race([rulesStored, coordinating])
   await renew()
   await Promise.all([coordinating, renewLeases(), loop('events'), loop('measures')])
-  await failureLog.during(evaluationFailure, () => share.release())
+  await failureLog.run(evaluationFailure, () => share.release())
 }

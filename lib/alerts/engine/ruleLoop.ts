@@ -1,6 +1,6 @@
 import type { StreamTopic } from '../../contract'
-import { ScopeError, sentenceOf } from '../../core/errors'
-import type { Troubles } from '../../core/troubles'
+import { errorMessage, ScopeError } from '../../core/errors'
+import type { FailureLog } from '../../core/troubles'
 import { maxStepOf } from '../evaluation/step'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { ClusterRules } from './clusterRules'
@@ -23,7 +23,7 @@ export interface LoopOptions extends EngineOptions {
   readonly group: RuleGroup
   /** Called after each cycle over all clusters, with its start time or its error. */
   readonly onCycle: (outcome: { evaluatedMs: number } | { error: string }) => void
-  readonly failureLog: Troubles
+  readonly failureLog: FailureLog
 }
 
 /** Unchanged open alerts are rewritten this often, so that the UI shows their current value. */
@@ -51,11 +51,11 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
     try {
       await evaluateAll(options, entries)
       options.onCycle({ evaluatedMs: startedMs })
-      failureLog.over(failureMessage)
+      failureLog.succeeded(failureMessage)
     } catch (error) {
       if (signal.aborted) return
       failureLog.failed(failureMessage, error)
-      options.onCycle({ error: sentenceOf(error) })
+      options.onCycle({ error: errorMessage(error) })
       await clock.sleep(retryAfterMs, signal)
       continue
     }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import type { Log } from '../../core/log'
-import { Troubles } from '../../core/troubles'
+import { FailureLog } from '../../core/troubles'
 import type { NotifyWriter, Ownership, RecordReader } from '../../store'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
@@ -45,7 +45,7 @@ const silencesKeptMs = 30 * 86_400_000
 /** Runs the planner, and one worker per channel that sends its messages. */
 export function startNotifier(options: NotifierOptions): Notifier {
   const { writer, clock, ownership, log } = options
-  const failureLog = new Troubles(log)
+  const failureLog = new FailureLog(log)
   const failureMessage = 'cannot queue notifications'
   const stop = new AbortController()
   const newPlanner = () =>
@@ -99,7 +99,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
       let waitMs: number
       try {
         waitMs = await runCycle()
-        failureLog.over(failureMessage)
+        failureLog.succeeded(failureMessage)
       } catch (error) {
         const expected = error instanceof ScopeError && error.code === 'NOT_OWNER'
         if (!expected) failureLog.failed(failureMessage, error)

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../contract'
-import type { Troubles } from '../../core/troubles'
+import type { FailureLog } from '../../core/troubles'
 import { clusterOf } from '../../query/common/scope'
 import { clusterItem } from '../../query/service/clusters'
 import type { RecordReader } from '../../store'
@@ -20,7 +20,7 @@ const readTimeoutMs = 15_000
  * is queued, so they are current for a repeat or a resolution too. A part that cannot be read in time is omitted,
  * because a notification without context is better than none.
  */
-export function contextAt(reader: RecordReader, nowMs: number, failureLog: Troubles): WithContext {
+export function contextAt(reader: RecordReader, nowMs: number, failureLog: FailureLog): WithContext {
   const scope = { reader, nowMs, version: '' }
   // A cycle can contain hundreds of alerts of the same rule and cluster.
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
@@ -52,7 +52,7 @@ function healthLine(cluster: Cluster, nowMs: number): string {
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */
-function bestEffort<T>(failureLog: Troubles, failure: string) {
+function bestEffort<T>(failureLog: FailureLog, failure: string) {
   const results = new Map<string, Promise<T | null>>()
   const attempt = async (read: () => Promise<T>): Promise<T | null> => {
     let timer: NodeJS.Timeout | undefined
@@ -60,7 +60,7 @@ function bestEffort<T>(failureLog: Troubles, failure: string) {
       timer = setTimeout(() => reject(new Error('the database did not respond in time')), readTimeoutMs)
     })
     let value: T | null = null
-    await failureLog.during(failure, async () => {
+    await failureLog.run(failure, async () => {
       value = await Promise.race([read(), timeout])
     })
     clearTimeout(timer)

@@ -1,6 +1,6 @@
 import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { regexFault } from '../../core/linearRegex'
+import { regexError } from '../../core/linearRegex'
 import { expressionOf } from './expressionOf'
 import { unknownPlaceholder } from './template'
 import { windowedStates } from './words'
@@ -128,7 +128,7 @@ function checkMetric(
   const known = metricCatalogue.get(metric)
   if (known === undefined && !recorded.has(metric)) reject(`${path}.metric`, `${metric} is not a recorded metric`)
   for (const [at, { op, value }] of node.where.entries()) {
-    const error = op === '=~' || op === '!~' ? regexFault(value) : null
+    const error = op === '=~' || op === '!~' ? regexError(value) : null
     if (error !== null) reject(`${path}.where.${at}.value`, error)
   }
   const field = path.endsWith('expression') || path.includes('expression.') ? 'fn' : 'agg'

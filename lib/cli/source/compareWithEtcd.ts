@@ -1,7 +1,7 @@
 import { compareState } from '../../collector'
 import { Membership } from '../../collector/etcd/membership'
 import type { ClusterSettings } from '../../config/settings'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import { connectMember, linearizableRead } from '../../etcd'
 import { scopeFilter } from '../../kubernetes'
 import { keyFieldsOf } from '../../query/common/keyBytes'
@@ -34,7 +34,7 @@ export async function compareWithEtcd(settings: ClusterSettings, reader: RecordR
       const difference = firstDifference && { ...keyFieldsOf(firstDifference.key), reason: firstDifference.reason }
       return { revision: String(revision), keys, difference }
     } catch (error) {
-      failure = sentenceOf(error)
+      failure = errorMessage(error)
     } finally {
       connection.close()
     }

@@ -2,7 +2,7 @@ import { alerts } from '../../alerts/answers/alerts'
 import type { Settings } from '../../config/settings'
 import type { InputOf, ResponseOf } from '../../contract'
 import { systemClock } from '../../core/clock'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import { LiveHub } from '../../live'
 import { allChanges } from '../../query/allClusters/allChanges'
 import { changes } from '../../query/changes/changes'
@@ -87,7 +87,7 @@ export async function openDatabaseSource(options: {
         const [found] = (await discoverEndpoints({ clusters: ofCluster })).clusters
         return found === undefined ? null : await compareWithEtcd(found, reader)
       } catch (error) {
-        return { failure: sentenceOf(error) }
+        return { failure: errorMessage(error) }
       }
     },
     async close() {

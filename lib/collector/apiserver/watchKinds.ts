@@ -2,7 +2,7 @@ import { type ApiLimits, apiLimits, createApiClient, discover } from '../../apis
 import type { KubernetesSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
-import { Troubles } from '../../core/troubles'
+import { FailureLog } from '../../core/troubles'
 import { recordedResource } from '../../kubernetes'
 import type { ClusterRef, Ownership, RecordWriter } from '../../store'
 
@@ -25,7 +25,7 @@ export async function watchKinds(context: KindsContext): Promise<void> {
   const { clock, signal, limits = apiLimits, cluster } = context
   const client = createApiClient({ settings: context.kubernetes, clock, limits })
   let known = ''
-  const failureLog = new Troubles((message, level) => context.log(`${cluster.name}: ${message}`, level))
+  const failureLog = new FailureLog((message, level) => context.log(`${cluster.name}: ${message}`, level))
   const failureMessage = 'failed to discover resource kinds'
   while (!signal.aborted) {
     try {
@@ -40,7 +40,7 @@ export async function watchKinds(context: KindsContext): Promise<void> {
       const text = JSON.stringify(rows)
       if (text !== known) await context.writer.saveApiResources(cluster, context.ownership(), rows)
       known = text
-      failureLog.over(failureMessage)
+      failureLog.succeeded(failureMessage)
     } catch (error) {
       if (!signal.aborted) failureLog.failed(failureMessage, error)
     }

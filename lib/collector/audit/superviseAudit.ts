@@ -3,7 +3,7 @@ import { clusterDefaults } from '../../config/clusterDefaults'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
-import { Troubles } from '../../core/troubles'
+import { FailureLog } from '../../core/troubles'
 import type { AsyncReader, AuditStore, ClusterRef } from '../../store'
 import { followLog } from './followLog'
 
@@ -28,7 +28,7 @@ const retryMs = 10_000
 
 /** Resolves when the signal aborts. */
 export async function superviseAudit(options: AuditOptions): Promise<void> {
-  const failureLogOf = (name: string) => new Troubles((message, level) => options.log(`${name}: ${message}`, level))
+  const failureLogOf = (name: string) => new FailureLog((message, level) => options.log(`${name}: ${message}`, level))
   await Promise.all([
     attributeUnwatched(options, failureLogOf),
     ...options.clusters.flatMap((cluster) => {
@@ -43,8 +43,8 @@ export async function superviseAudit(options: AuditOptions): Promise<void> {
 const attributionFailed = 'failed to match audit events to changes'
 
 /** An upgrade can reopen the requests of imported and retired clusters. */
-async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: string) => Troubles): Promise<void> {
-  await failureLogOf('audit').during(attributionFailed, async () => {
+async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: string) => FailureLog): Promise<void> {
+  await failureLogOf('audit').run(attributionFailed, async () => {
     for (const cluster of await options.reader.clusters()) {
       if (!options.clusters.some(({ name }) => name === cluster.name))
         await createAttributor({ ...options, cluster }).run()
@@ -54,7 +54,7 @@ async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: st
 
 async function attributeContinuously(
   settings: ClusterSettings,
-  failureLog: Troubles,
+  failureLog: FailureLog,
   options: AuditOptions,
 ): Promise<void> {
   const { store, reader, clock, signal } = options
@@ -63,7 +63,7 @@ async function attributeContinuously(
   let droppedMs = Number.NEGATIVE_INFINITY
   while (!signal.aborted) {
     let pauseMs = attributeEveryMs
-    await failureLog.during(attributionFailed, async () => {
+    await failureLog.run(attributionFailed, async () => {
       known ??= await reader.cluster(settings.name)
       if (known === null) return
       attributor ??= createAttributor({ ...options, cluster: known })
@@ -72,7 +72,7 @@ async function attributeContinuously(
       const tookMs = performance.now() - startedMs
       pauseMs = isDone ? Math.min(maxPauseMs, Math.max(attributeEveryMs, tookMs * pauseFactor)) : tookMs
     })
-    await failureLog.during('failed to delete expired audit events', async () => {
+    await failureLog.run('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
       await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
@@ -82,10 +82,10 @@ async function attributeContinuously(
   }
 }
 
-async function follow(name: string, file: string, failureLog: Troubles, options: AuditOptions): Promise<void> {
+async function follow(name: string, file: string, failureLog: FailureLog, options: AuditOptions): Promise<void> {
   const { store, reader, clock, signal } = options
   while (!signal.aborted) {
-    await failureLog.during(`failed to read the audit log ${file}`, async () => {
+    await failureLog.run(`failed to read the audit log ${file}`, async () => {
       const cluster = await reader.cluster(name)
       if (cluster === null) return
       const span = await reader.auditSpan(cluster)

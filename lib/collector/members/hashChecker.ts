@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import type { Log } from '../../core/log'
 import {
   disagrees,
@@ -75,7 +75,7 @@ export class HashChecker {
       this.#applyRound(round)
       return round.hashes.size === 0 ? round.compactedAt : null
     } catch (error) {
-      this.#log(`the hash check failed: ${sentenceOf(error)}`, 'warn')
+      this.#log(`the hash check failed: ${errorMessage(error)}`, 'warn')
       return null
     }
   }
@@ -107,7 +107,8 @@ export class HashChecker {
       const values = [...round.hashes].map(([id, hash]) => `${id} has ${hash.value} at revision ${hash.revision}`)
       this.#log(`the members have different keyspace hashes: ${values.join(', ')}`, 'error')
     }
-    for (const [id, error] of round.failures) this.#log(`failed to get the hash of member ${id}: ${sentenceOf(error)}`)
+    for (const [id, error] of round.failures)
+      this.#log(`failed to get the hash of member ${id}: ${errorMessage(error)}`)
     const compacted = round.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
     // A member that did not respond keeps its previous hash and revision.

@@ -1,4 +1,4 @@
-import type { Troubles } from '../../core/troubles'
+import type { FailureLog } from '../../core/troubles'
 import type { ClusterRef, LeaderChangeInput, MemberStateInput, RecordWriter } from '../../store'
 
 /**
@@ -21,7 +21,7 @@ export class MemberRecorder {
   readonly #cluster: ClusterRef
   readonly #writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>
   readonly #pausedAfterMs: number
-  readonly #failureLog: Troubles
+  readonly #failureLog: FailureLog
   readonly #polls: PolledStates[] = []
   readonly #changes: LeaderChangeInput[] = []
   /** The last poll that was queued, and the latest later poll with the same states. */
@@ -33,7 +33,7 @@ export class MemberRecorder {
     cluster: ClusterRef,
     writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>,
     pausedAfterMs: number,
-    failureLog: Troubles,
+    failureLog: FailureLog,
   ) {
     this.#cluster = cluster
     this.#writer = writer
@@ -93,7 +93,7 @@ export class MemberRecorder {
 
   /** A failed write is retried at the next poll. */
   #drain(): Promise<void> {
-    return this.#failureLog.during('failed to store member states', async () => {
+    return this.#failureLog.run('failed to store member states', async () => {
       for (let change = this.#changes[0]; change !== undefined; change = this.#changes[0]) {
         await this.#writer.recordLeaderChange(this.#cluster, change)
         this.#changes.shift()

@@ -4,7 +4,7 @@ import type { Restriction } from '../../contract'
 import { v2InUseMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
-import { Troubles } from '../../core/troubles'
+import { FailureLog } from '../../core/troubles'
 import type { ClusterRef, RecordWriter, SampleInput } from '../../store'
 import type { Membership } from '../etcd/membership'
 import type { ReadLatency } from '../holdBack'
@@ -57,7 +57,7 @@ export interface MemberWatchOptions {
   readonly clock: Clock
   readonly log: Log
   /** The cluster's failure log. Defaults to a new one. */
-  readonly failureLog?: Troubles
+  readonly failureLog?: FailureLog
   readonly membership?: Membership
   readonly onView: (view: MembersView) => void
   /** Called when samples are stored, so that other pending writes can share the commit. */
@@ -92,7 +92,7 @@ const maxPendingSamples = 120
 export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { settings, cluster, writer, clock, onView, membership } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
-  const failureLog = options.failureLog ?? new Troubles(log)
+  const failureLog = options.failureLog ?? new FailureLog(log)
   const stallDetector = new StallDetector(clock)
   const timing: Timing = {
     nowMs: () => clock.nowMs(),
@@ -149,7 +149,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         applyPoll(result)
         const samples = samplesOf(result)
         if (hasHealthChanged(samples)) store(samples)
-        failureLog.over(pollFailed)
+        failureLog.succeeded(pollFailed)
       } catch (error) {
         failureLog.failed(pollFailed, error)
       }
@@ -277,7 +277,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   function store(samples: readonly SampleInput[], atMs = clock.nowMs()): void {
     if (samples.length === 0 || storing.size >= maxPendingSamples) return
     options.onWrite?.()
-    const stored = failureLog.during('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
+    const stored = failureLog.run('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
     storing.add(stored)
     void stored.finally(() => storing.delete(stored))
   }
@@ -292,7 +292,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   async function scrapeOnce(result: PollResult): Promise<void> {
-    await failureLog.during('failed to scrape metrics', async () => {
+    await failureLog.run('failed to scrape metrics', async () => {
       const members = result.observed.members.filter((m) => m.name !== '' && !m.isForeign)
       const scraped = await scraper.scrapeAll(members, signal)
       store([...samplesOf(latest ?? result), ...scraped])

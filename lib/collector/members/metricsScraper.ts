@@ -1,4 +1,4 @@
-import { ScopeError, sentenceOf } from '../../core/errors'
+import { errorMessage, ScopeError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import type { SampleInput } from '../../store'
 import { type MemberAlarm, uniqueAlarms } from './alarms'
@@ -113,7 +113,7 @@ export class MetricsScraper {
       return families
     } catch (error) {
       if (error instanceof ScopeError && error.subject === 'metricsUrls') this.#misconfigured.set(url, error.message)
-      if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${sentenceOf(error)}`)
+      if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${errorMessage(error)}`)
       return null
     }
   }

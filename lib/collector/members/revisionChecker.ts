@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import type { Log } from '../../core/log'
 import {
   areIdleAndEqual,
@@ -70,7 +70,7 @@ export class RevisionChecker {
         const readings = await readRevisions(this.#targets(), signal)
         if (!signal.aborted) this.applyRound(readings)
       } catch (error) {
-        this.#log(`comparing revisions failed: ${sentenceOf(error)}`)
+        this.#log(`comparing revisions failed: ${errorMessage(error)}`)
       }
     }
   }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import { ScopeError, sentenceOf } from '../../core/errors'
+import { errorMessage, ScopeError } from '../../core/errors'
 import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
 import type { MemberStatus } from './memberTransport'
 
@@ -147,7 +147,7 @@ function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId
       request.outcome = { status, latencyMs }
     },
     (error: unknown) => {
-      route.lastError = sentenceOf(error)
+      route.lastError = errorMessage(error)
       route.failures++
       if (!route.configured && route.memberId === null && route.failures >= unreachableAfterFailures) {
         route.skipUntilMs = timing.awakeMs() + unreachableRetryMs
@@ -242,7 +242,7 @@ export async function probeQuorum(route: Route, deadlineMs: number, timing: Timi
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
     // The collector stalled during the read, so the quorum is unknown.
     if (timing.stallCount() !== stallCount) return null
-    return outcome(false, sentenceOf(error))
+    return outcome(false, errorMessage(error))
   } finally {
     read.catch(() => undefined)
   }

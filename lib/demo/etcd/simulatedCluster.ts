@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import { areFree, freePorts } from '../../core/freePorts'
 import { simulatedVersion } from '../../core/simulatedEtcd'
 import { readPast, startSimulatedEtcd } from '../../simulation'
@@ -36,7 +36,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     token,
     past,
     folder,
-    onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${sentenceOf(error)}`),
+    onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${errorMessage(error)}`),
     keptMs: keptMinutes * 60_000,
     quotaBytes,
   })

@@ -1,6 +1,6 @@
 import { Etcd3 } from 'etcd3'
 import type { Clock } from '../../core/clock'
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import type { LocalCluster } from '../etcd/localCluster'
 import type { Random } from '../random'
 
@@ -58,7 +58,7 @@ export async function runClusterEpisodes(options: {
         return
       } catch (error) {
         if (tries === triesEach) {
-          log(`demo: the ${episode} scenario failed: ${sentenceOf(error)}`)
+          log(`demo: the ${episode} scenario failed: ${errorMessage(error)}`)
           return
         }
         await clock.sleep(1000, signal)

@@ -3,7 +3,7 @@
  * object's apiVersion and kind. A name without a group matches in every group. Plurals follow the regular naming rules,
  * so a kind with an irregular plural matches only through the object's kind.
  */
-import { parseResource, type TypedResource } from '../../core/typedNames'
+import { parseResource, type ResourceSelector } from '../../core/typedNames'
 import type { ObjectType } from './objectType'
 import { isBuiltIn } from './storagePrefix'
 
@@ -51,7 +51,7 @@ export function shortNameOf(resource: string): string {
 }
 
 /** `resource` is the name that changes are stored with. */
-export function meansResource(typed: TypedResource, resource: string): boolean {
+export function meansResource(typed: ResourceSelector, resource: string): boolean {
   const word = resource.replace(/^\//, '').toLowerCase()
   const dot = word.indexOf('.')
   return dot < 0 ? means(typed, word, '') : means(typed, word.slice(0, dot), word.slice(dot + 1))
@@ -64,12 +64,12 @@ export function resourcesTyped(text: string, known: readonly string[]): readonly
   return meant.length === 0 ? [text] : meant
 }
 
-export function meansType(typed: TypedResource, { apiVersion, kind }: ObjectType): boolean {
+export function meansType(typed: ResourceSelector, { apiVersion, kind }: ObjectType): boolean {
   const slash = apiVersion.indexOf('/')
   return means(typed, kind.toLowerCase(), slash < 0 ? '' : apiVersion.slice(0, slash).toLowerCase())
 }
 
-function means(typed: TypedResource, name: string, group: string): boolean {
+function means(typed: ResourceSelector, name: string, group: string): boolean {
   if (typed.group !== null && typed.group !== group && !(isBuiltIn(typed.group) && isBuiltIn(group))) return false
   return typed.name === '*' || shortNames[typed.name] === name || sameName(typed.name, name)
 }

@@ -2,7 +2,7 @@ import { nearestName } from '../../config/nearestName'
 import type { InputOf, RedactionRuleItem, ResponseOf } from '../../contract'
 import { pathText } from '../../core/jsonPath'
 import type { RedactionRule } from '../../core/redactionRule'
-import type { TypedResource } from '../../core/typedNames'
+import type { ResourceSelector } from '../../core/typedNames'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
@@ -84,7 +84,7 @@ const none: Meant = { resources: [], nearest: null }
 async function resourcesMeant(
   scope: Scope,
   cluster: ClusterRow,
-  typed: TypedResource,
+  typed: ResourceSelector,
   known: readonly string[],
   prefixes: readonly string[],
 ): Promise<Meant> {

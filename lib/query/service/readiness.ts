@@ -1,4 +1,4 @@
-import { sentenceOf } from '../../core/errors'
+import { errorMessage } from '../../core/errors'
 import { servingIfProvided } from './serving'
 
 /**
@@ -12,6 +12,6 @@ export async function readiness(): Promise<{ ready: boolean; text: string }> {
     await serving.reader.pulses()
     return { ready: true, text: 'ready\n' }
   } catch (error) {
-    return { ready: false, text: `not ready: the database is not responding: ${sentenceOf(error)}\n` }
+    return { ready: false, text: `not ready: the database is not responding: ${errorMessage(error)}\n` }
   }
 }

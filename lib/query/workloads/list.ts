@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { HealthCounts, InputOf, ResponseOf, StatusCounts, WorkloadHealth, WorkloadStatus } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { healthWords } from '../../core/healthRule'
+import { healthStatuses } from '../../core/healthRule'
 import type { ClusterRow } from '../../store/store'
 import type { TrackedRow } from '../../store/workloadStore'
 import { parseInstant, timeOf } from '../common/instant'
@@ -107,11 +107,11 @@ function statusesOf(words: readonly string[] | undefined): ReadonlySet<WorkloadS
 }
 
 function healthsOf(words: readonly string[] = []): readonly WorkloadHealth[] {
-  if (words.length === 0) return healthWords
+  if (words.length === 0) return healthStatuses
   return words.map((word) => {
-    const known = healthWords.find((health) => health.toLowerCase() === word.trim().toLowerCase())
+    const known = healthStatuses.find((health) => health.toLowerCase() === word.trim().toLowerCase())
     if (known !== undefined) return known
-    const message = `health: ${JSON.stringify(word)} is not valid. Use one of ${healthWords.join(', ')}.`
+    const message = `health: ${JSON.stringify(word)} is not valid. Use one of ${healthStatuses.join(', ')}.`
     throw new ScopeError('BAD_REQUEST', message, { subject: 'health' })
   })
 }

@@ -54,7 +54,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
     engine,
     read: (work) => use(({ prisma }) => work(prisma)),
     write: (work) =>
-      traced('store transaction', { facts: { 'db.system.name': engine } }, () =>
+      traced('store transaction', { attributes: { 'db.system.name': engine } }, () =>
         use(({ prisma, preamble }) =>
           prisma.$transaction(async (db) => {
             if (preamble !== null) await db.$executeRawUnsafe(preamble)

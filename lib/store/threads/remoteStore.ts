@@ -16,7 +16,7 @@ export async function remoteStore<Store>(databaseUrl: string, store: StoreName, 
     const call = (...args: unknown[]) => caller.call({ store, method, actor }, args)
     if (store === 'reader' || store === 'access') return call
     const facts = { 'db.system.name': system, 'db.operation.name': method }
-    return (...args: unknown[]) => traced('store transaction', { facts }, () => call(...args))
+    return (...args: unknown[]) => traced('store transaction', { attributes: facts }, () => call(...args))
   }
   return (actor?: string | null) =>
     ({

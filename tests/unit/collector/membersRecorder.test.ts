@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { MemberRecorder } from '@/lib/collector/members/memberRecorder'
 import { ScopeError } from '@/lib/core/errors'
-import { Troubles } from '@/lib/core/troubles'
+import { FailureLog } from '@/lib/core/troubles'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 import { createFakeWriter } from '../../support/fakeWriter'
 
@@ -26,7 +26,7 @@ function recorder() {
     { id: 1, name: 'c' },
     writer,
     5_000,
-    new Troubles((message) => logs.push(message)),
+    new FailureLog((message) => logs.push(message)),
   )
   return { writer, logs, recorder: memberRecorder }
 }

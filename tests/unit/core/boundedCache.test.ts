@@ -6,21 +6,21 @@ describe('createBoundedCache', () => {
   it('returns only the latest value of a key, regardless of evictions', () => {
     const random = seededRandom(3)
     const cache = createBoundedCache<number, number>(20_000)
-    const truth = new Map<number, number>()
+    const expected = new Map<number, number>()
     let hits = 0
     for (let step = 0; step < 20_000; step++) {
       const key = Math.floor(random() * 100)
-      const dice = random()
-      if (dice < 0.4) {
+      const roll = random()
+      if (roll < 0.4) {
         cache.set(key, step, Math.floor(random() * 400))
-        truth.set(key, step)
-      } else if (dice < 0.5) {
+        expected.set(key, step)
+      } else if (roll < 0.5) {
         cache.delete(key)
-        truth.delete(key)
+        expected.delete(key)
       } else {
         const found = cache.get(key)
         if (found !== undefined) {
-          expect(found).toBe(truth.get(key))
+          expect(found).toBe(expected.get(key))
           hits++
         }
       }

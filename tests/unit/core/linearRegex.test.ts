@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compileLinearRegex, regexFault } from '@/lib/core/linearRegex'
+import { compileLinearRegex, regexError } from '@/lib/core/linearRegex'
 import { seededRandom } from '../../support/seededRandom'
 
 describe('linear regular expressions', () => {
@@ -51,7 +51,7 @@ describe('linear regular expressions', () => {
     ['a\\', 'trailing backslash'],
     ['('.repeat(100), 'missing closing'],
   ])('rejects %s with a reason', (pattern, reason) => {
-    expect(regexFault(pattern)).toContain(reason)
+    expect(regexError(pattern)).toContain(reason)
   })
 
   it('agrees with RegExp on random patterns and texts', () => {
@@ -66,8 +66,12 @@ describe('linear regular expressions', () => {
     for (let i = 0; i < 2_000; i++) {
       const pattern = part(0)
       const text = Array.from({ length: Math.floor(random() * 7) }, () => pick(['a', 'b', 'c'])).join('')
-      const told = compileLinearRegex(pattern).matches(text)
-      expect({ pattern, text, told }).toEqual({ pattern, text, told: new RegExp(`^(?:${pattern})$`, 's').test(text) })
+      const matches = compileLinearRegex(pattern).matches(text)
+      expect({ pattern, text, told: matches }).toEqual({
+        pattern,
+        text,
+        told: new RegExp(`^(?:${pattern})$`, 's').test(text),
+      })
     }
   })
 

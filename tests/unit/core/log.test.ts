@@ -2,25 +2,25 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
 import { logFailure, logLine, openLog } from '@/lib/core/log'
 
-const own = { ...console }
+const originalConsole = { ...console }
 const handlers = process.listeners('uncaughtException')
 afterEach(() => {
   vi.restoreAllMocks()
-  Object.assign(console, own)
+  Object.assign(console, originalConsole)
   for (const added of process.listeners('uncaughtException')) {
     if (!handlers.includes(added)) process.off('uncaughtException', added)
   }
   openLog('web', 'text')
 })
 
-function written(stream: 'stdout' | 'stderr'): string[] {
+function captureWrites(stream: 'stdout' | 'stderr'): string[] {
   const lines: string[] = []
   vi.spyOn(process[stream], 'write').mockImplementation((text) => lines.push(String(text)) > 0)
   return lines
 }
 
 it('writes all output as JSON lines and omits error messages that may quote input', () => {
-  const lines = written('stdout')
+  const lines = captureWrites('stdout')
   openLog('collector', 'json')
   logLine('  watching  prod: http://127.0.0.1:2379')
   logLine('collector: prod: no endpoint answers', 'warn')
@@ -42,7 +42,7 @@ it('writes all output as JSON lines and omits error messages that may quote inpu
 })
 
 it('prefixes text lines with the name of a child process', () => {
-  const lines = written('stdout')
+  const lines = captureWrites('stdout')
   openLog('alerts', 'text')
   logLine('another process evaluates the rules, standing by', 'warn')
   expect(lines).toEqual(['alerts: another process evaluates the rules, standing by\n'])

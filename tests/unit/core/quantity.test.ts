@@ -39,8 +39,8 @@ describe('durations', () => {
     ['P2W', 14 * d],
     ['0', 0],
     ['0 s', 0],
-  ])('parses %s', (typed, ms) => {
-    expect(readDuration(typed)).toEqual({ value: ms })
+  ])('parses %s', (input, ms) => {
+    expect(readDuration(input)).toEqual({ value: ms })
   })
 
   it.each([
@@ -63,12 +63,12 @@ describe('durations', () => {
     ['x5m', /must be a duration/],
     ['5m!', /must be a duration/],
     [`${'9'.repeat(400)}s`, /must be a duration/],
-  ])('rejects %j with a reason', (typed, fault) => {
-    expect(readDuration(typed)).toEqual({ fault: expect.stringMatching(fault) })
+  ])('rejects %j with a reason', (input, fault) => {
+    expect(readDuration(input)).toEqual({ fault: expect.stringMatching(fault) })
   })
 
   it('accepts "forever" as a retention period', () => {
-    for (const typed of ['forever', 'for ever', 'Forever', 'unlimited']) expect(readAge(typed)).toEqual({ value: null })
+    for (const input of ['forever', 'for ever', 'Forever', 'unlimited']) expect(readAge(input)).toEqual({ value: null })
     expect(readAge('30 days')).toEqual({ value: 30 * d })
     expect(readAge('never')).toHaveProperty('fault')
   })
@@ -87,8 +87,8 @@ describe('sizes', () => {
     ['1,5TB', 1.5e12],
     ['64 kB', 64_000],
     ['512 bytes', 512],
-  ])('parses %s', (typed, bytes) => {
-    expect(readSize(typed)).toEqual({ value: bytes })
+  ])('parses %s', (input, bytes) => {
+    expect(readSize(input)).toEqual({ value: bytes })
   })
 
   it.each([
@@ -98,7 +98,7 @@ describe('sizes', () => {
     ['', /must be a size/],
     ['-1GB', /must be a size/],
     ['much', /must be a size/],
-  ])('rejects %j with a reason', (typed, fault) => {
-    expect(readSize(typed)).toEqual({ fault: expect.stringMatching(fault) })
+  ])('rejects %j with a reason', (input, fault) => {
+    expect(readSize(input)).toEqual({ fault: expect.stringMatching(fault) })
   })
 })

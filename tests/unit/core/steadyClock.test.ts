@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { createSteadyClock } from '@/lib/core/steadyClock'
 
 /** A fake machine whose time can pass, be suspended and be set. */
-function machine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
-  const is = { wallMs: startMs, awakeMs: 5_000, uptimeMs: 9_000 }
+function fakeMachine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
+  const time = { wallMs: startMs, awakeMs: 5_000, uptimeMs: 9_000 }
   const jumps: number[] = []
-  const sources = { wallMs: () => is.wallMs, awakeMs: () => is.awakeMs, uptimeMs: () => is.uptimeMs }
+  const sources = { wallMs: () => time.wallMs, awakeMs: () => time.awakeMs, uptimeMs: () => time.uptimeMs }
   const clock = createSteadyClock(sources, (byMs) => jumps.push(byMs))
   return {
     startMs,
@@ -13,16 +13,16 @@ function machine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
     now: () => clock.nowMs() - startMs,
     isDoubted: () => clock.isDoubted?.(),
     pass(ms: number) {
-      is.wallMs += ms
-      is.awakeMs += ms
-      is.uptimeMs += ms
+      time.wallMs += ms
+      time.awakeMs += ms
+      time.uptimeMs += ms
     },
     sleep(ms: number) {
-      is.wallMs += ms
-      is.uptimeMs += ms
+      time.wallMs += ms
+      time.uptimeMs += ms
     },
     set(byMs: number) {
-      is.wallMs += byMs
+      time.wallMs += byMs
     },
   }
 }
@@ -30,62 +30,62 @@ function machine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
 const [second, minute, day] = [1_000, 60_000, 86_400_000]
 
 it('ignores a jump of two days that lasts ten seconds', () => {
-  const its = machine()
-  its.pass(minute)
-  its.set(2 * day)
+  const machine = fakeMachine()
+  machine.pass(minute)
+  machine.set(2 * day)
   for (let i = 1; i <= 10; i++) {
-    its.pass(second)
-    expect([its.now(), its.isDoubted()]).toEqual([minute + i * second, true])
+    machine.pass(second)
+    expect([machine.now(), machine.isDoubted()]).toEqual([minute + i * second, true])
   }
-  its.set(-2 * day)
-  its.pass(second)
-  expect([its.now(), its.isDoubted()]).toEqual([minute + 11 * second, false])
-  expect(its.jumps).toEqual([2 * day])
+  machine.set(-2 * day)
+  machine.pass(second)
+  expect([machine.now(), machine.isDoubted()]).toEqual([minute + 11 * second, false])
+  expect(machine.jumps).toEqual([2 * day])
 })
 
 it.each([
   ['forward', 3 * 60 * minute],
   ['back', -3 * 60 * minute],
 ])('accepts a jump %s after it has persisted for two NTP polls', (_, byMs) => {
-  const its = machine()
-  its.set(byMs)
-  expect(its.now()).toBe(0)
-  its.pass(2 * minute)
-  expect(its.now()).toBe(2 * minute)
-  its.pass(8 * second)
-  expect(its.now()).toBe(2 * minute + 8 * second + byMs)
-  its.pass(second)
-  expect(its.now()).toBe(2 * minute + 9 * second + byMs)
+  const machine = fakeMachine()
+  machine.set(byMs)
+  expect(machine.now()).toBe(0)
+  machine.pass(2 * minute)
+  expect(machine.now()).toBe(2 * minute)
+  machine.pass(8 * second)
+  expect(machine.now()).toBe(2 * minute + 8 * second + byMs)
+  machine.pass(second)
+  expect(machine.now()).toBe(2 * minute + 9 * second + byMs)
 })
 
 it('follows time spent suspended, even while a jump is pending', () => {
-  const its = machine()
-  its.sleep(8 * 60 * minute)
-  expect(its.now()).toBe(8 * 60 * minute)
-  its.set(day)
-  expect(its.now()).toBe(8 * 60 * minute)
-  its.sleep(minute)
-  expect(its.now()).toBe(8 * 60 * minute + minute)
+  const machine = fakeMachine()
+  machine.sleep(8 * 60 * minute)
+  expect(machine.now()).toBe(8 * 60 * minute)
+  machine.set(day)
+  expect(machine.now()).toBe(8 * 60 * minute)
+  machine.sleep(minute)
+  expect(machine.now()).toBe(8 * 60 * minute + minute)
 })
 
 it('follows a clock that NTP slews', () => {
-  const its = machine()
+  const machine = fakeMachine()
   for (let i = 1; i <= 600; i++) {
-    its.pass(second)
-    its.set(80)
-    expect(its.now()).toBe(i * (second + 80))
+    machine.pass(second)
+    machine.set(80)
+    expect(machine.now()).toBe(i * (second + 80))
   }
 })
 
 it('restarts the waiting period if the clock jumps again', () => {
-  const its = machine()
-  its.set(day)
+  const machine = fakeMachine()
+  machine.set(day)
   for (let i = 0; i < 2; i++) {
-    expect(its.now()).toBe(i * minute)
-    its.pass(minute)
-    its.set(day)
+    expect(machine.now()).toBe(i * minute)
+    machine.pass(minute)
+    machine.set(day)
   }
-  expect(its.now()).toBe(2 * minute)
-  its.pass(2 * minute)
-  expect(its.now()).toBe(4 * minute)
+  expect(machine.now()).toBe(2 * minute)
+  machine.pass(2 * minute)
+  expect(machine.now()).toBe(4 * minute)
 })

@@ -34,8 +34,8 @@ describe('readTime', () => {
     ['1772366400000', '2026-03-01T12:00:00Z'],
     ['1772366400000000', '2026-03-01T12:00:00Z'],
     ['1772366400000000000', '2026-03-01T12:00:00Z'],
-  ])('parses %s', (typed, expected) => {
-    const read = readTime(typed, utc)
+  ])('parses %s', (input, expected) => {
+    const read = readTime(input, utc)
     expect('value' in read ? iso(read.value) : read.fault).toBe(expected)
   })
 
@@ -44,8 +44,8 @@ describe('readTime', () => {
     ['yesterday', '2026-03-01T00:00:00Z'],
     ['today', '2026-03-02T00:00:00Z'],
     ['2026-02-28T10:00Z', '2026-02-28T10:00:00Z'],
-  ])('includes the whole day at the end of a range: %s', (typed, expected) => {
-    expect(readTime(typed, { ...utc, isEnd: true })).toEqual({ value: Date.parse(expected) })
+  ])('includes the whole day at the end of a range: %s', (input, expected) => {
+    expect(readTime(input, { ...utc, isEnd: true })).toEqual({ value: Date.parse(expected) })
   })
 
   it('reads a time without a zone as local time in the UI', () => {
@@ -69,8 +69,8 @@ describe('readTime', () => {
     ['-1', /no unit/],
     ['now-1M', /minutes or months/],
     ['2026-02-28 10:30 30', /must be a time/],
-  ])('rejects %j with a reason', (typed, fault) => {
-    expect(readTime(typed, utc)).toEqual({ fault: expect.stringMatching(fault) })
+  ])('rejects %j with a reason', (input, fault) => {
+    expect(readTime(input, utc)).toEqual({ fault: expect.stringMatching(fault) })
   })
 })
 
@@ -89,14 +89,14 @@ describe('readRevision', () => {
     ['#123', '123'],
     ['revision 1,234', '1234'],
     ['9223372036854775807', '9223372036854775807'],
-  ])('parses %s', (typed, revision) => {
-    expect(readRevision(typed)).toBe(revision)
+  ])('parses %s', (input, revision) => {
+    expect(readRevision(input)).toBe(revision)
   })
 
   it.each(['', 'now', '12,34', '12,345.678', '1234,567', '-5', '1.5', '9223372036854775808', '2026-01-31', '1h'])(
     'rejects %j',
-    (typed) => {
-      expect(readRevision(typed)).toBeNull()
+    (input) => {
+      expect(readRevision(input)).toBeNull()
     },
   )
 })

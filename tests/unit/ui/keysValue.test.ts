@@ -98,7 +98,7 @@ describe('long lines', () => {
   it('splits long lines for display but copies them whole', () => {
     const text = `short\n${'x'.repeat(25)}\n`
     const lines = breakLong(textLines(text), 10)
-    expect(lines.map((line) => [lineText(line), line.goesOn ?? false])).toEqual([
+    expect(lines.map((line) => [lineText(line), line.isContinuation ?? false])).toEqual([
       ['short', false],
       ['xxxxxxxxxx', false],
       ['xxxxxxxxxx', true],

@@ -1,5 +1,5 @@
 import { formatMetric } from '@/app/_client/format'
-import { readDuration, readSize, type Typed } from '@/lib/core/quantity'
+import { type ParseResult, readDuration, readSize } from '@/lib/core/quantity'
 
 /**
  * Parses and formats thresholds such as "500 ms", "8 GiB", "95 %" and "5". Values are kept in the API's unit: seconds,
@@ -7,7 +7,7 @@ import { readDuration, readSize, type Typed } from '@/lib/core/quantity'
  */
 
 /** Parsers for values with a suffix, by API unit. */
-const readers: Readonly<Record<string, (text: string) => Typed<number>>> = {
+const readers: Readonly<Record<string, (text: string) => ParseResult<number>>> = {
   seconds: readDuration,
   bytes: readSize,
   'bytes/s': (text) => (text.endsWith('/s') ? readSize(text.slice(0, -2)) : { fault: 'must end in /s' }),

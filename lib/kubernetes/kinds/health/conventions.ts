@@ -1,4 +1,4 @@
-import type { HealthWord } from '../../../core/healthRule'
+import type { HealthStatus } from '../../../core/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../fields'
 import type { Figures } from '../kind'
@@ -47,7 +47,7 @@ const summaryTypes = /^(Ready|Available|Healthy|Succeeded)$/i
 const requiredTypes = /^(Accepted|Programmed|Admitted|Synced|Synchronized|Reconciled|Established|Valid|Validated)$/i
 const transitionalReasons = /Not(Ready|Running|Available|Complete|Yet)|DoesNotExist|Unavailable$/
 
-function conditionHealth({ type, status, reason }: StatusCondition): HealthWord | null {
+function conditionHealth({ type, status, reason }: StatusCondition): HealthStatus | null {
   const ofReason = meaningOf(reason)
   if (summaryTypes.test(type) || requiredTypes.test(type)) {
     if (status === 'True') return 'Healthy'
@@ -151,7 +151,7 @@ export function conventionalHealth(
     return !hasFailed && isWorking ? { ...one, health: 'Progressing' } : one
   })
   const all = [...signals, ...phases, ...(counts === null ? [] : [counts])]
-  const first = (health: HealthWord) => all.find((one) => one.health === health)
+  const first = (health: HealthStatus) => all.find((one) => one.health === health)
   const problem = first('Degraded') ?? first('Suspended') ?? first('Progressing')
   if (problem !== undefined) return problem
   // One successful step does not mean that the other steps succeeded.

@@ -1,8 +1,8 @@
 import type { InsightKind } from '../../../contract'
-import type { HealthWord } from '../../../core/healthRule'
+import type { HealthStatus } from '../../../core/healthRule'
 
 export interface Verdict {
-  readonly health: HealthWord
+  readonly health: HealthStatus
   /** One word, because each distinct reason is stored. Null if the object is healthy. */
   readonly reason: string | null
   readonly message: string | null
@@ -12,7 +12,7 @@ export const healthy: Verdict = { health: 'Healthy', reason: null, message: null
 
 /** Uses the first of `reasons` that is a single word. */
 export function verdict(
-  health: HealthWord,
+  health: HealthStatus,
   reasons: readonly (string | null | undefined)[],
   message: string | null = null,
 ): Verdict {

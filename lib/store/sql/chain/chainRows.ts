@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import { greatestInt64 } from '@/lib/core/int64'
+import { maxInt64 } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
 import { leaseColumn } from '../changes/changeReader'
 import { describeKey } from '../changes/keys'
@@ -133,7 +133,7 @@ export function readingAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
       (row) => row.describedUntil !== null && Number(row.describedUntil) <= link.seq,
     )
     if (read === null || !reaches || !goesOn || isDescribedAnew) {
-      read = { link, after, rows: inOrder(link, after, wholeOf(greatestInt64)) }
+      read = { link, after, rows: inOrder(link, after, wholeOf(maxInt64)) }
     }
     return read.rows.filter((row) => isBehind(row, after) && !isBehind(row, through))
   }

@@ -1,4 +1,4 @@
-import { sentenceOf } from '@/lib/core/errors'
+import { errorMessage } from '@/lib/core/errors'
 import { bytesAChecksum, type ChainedChange, createLinkHasher, firstPrevious } from '../../chain/linkHasher'
 import { type LinkedRow, locate } from '../../chain/locate'
 import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
@@ -214,7 +214,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
 }
 
 function damageOf(error: unknown): string {
-  if (!(error instanceof TypeError || error instanceof RangeError)) return sentenceOf(error)
+  if (!(error instanceof TypeError || error instanceof RangeError)) return errorMessage(error)
   return `this change was altered after it was stored: ${error.message}`
 }
 

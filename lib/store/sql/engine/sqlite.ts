@@ -30,7 +30,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       for (const [statement, ...values] of queries) yield statement.all(...values)
     },
     immediately: (work) =>
-      traced('store transaction', { facts: { 'db.system.name': 'sqlite' } }, () => {
+      traced('store transaction', { attributes: { 'db.system.name': 'sqlite' } }, () => {
         db.exec('BEGIN IMMEDIATE')
         try {
           const result = work()

@@ -1,4 +1,4 @@
-import { sentenceOf } from '@/lib/core/errors'
+import { errorMessage } from '@/lib/core/errors'
 import { createLinkHasher } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
 import { type ChainPosition, type ChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
@@ -109,7 +109,7 @@ function readOr<T>(read: () => T, link: RunLink, revision: bigint): T {
   try {
     return read()
   } catch (error) {
-    throw new Unproven(`hash chain link ${link.seq}, revision ${revision}: ${sentenceOf(error)}`)
+    throw new Unproven(`hash chain link ${link.seq}, revision ${revision}: ${errorMessage(error)}`)
   }
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { greatestInt64, maxBigInt, minBigInt } from '@/lib/core/int64'
+import { maxBigInt, maxInt64, minBigInt } from '@/lib/core/int64'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 
@@ -46,7 +46,7 @@ export function declareStretches(
     'DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision >= ? AND before_revision <= ?',
   )
   const taken = statements.each(keys, ({ keyId, removed, kept }) =>
-    kept.length === 0 ? [take, keyId, epochId, 0n, greatestInt64] : [take, keyId, epochId, removed[0], kept.at(-1)],
+    kept.length === 0 ? [take, keyId, epochId, 0n, maxInt64] : [take, keyId, epochId, removed[0], kept.at(-1)],
   )
   const insert = statements.inserter(stretchRows)
   let sum = before

@@ -1,4 +1,4 @@
-import { greatestInt64 } from '@/lib/core/int64'
+import { maxInt64 } from '@/lib/core/int64'
 import { packSummaries } from '../../summary/page'
 import { dropFilter, filteredColumns, putFilter } from '../changes/summaryFilters'
 import { pageStart, unpacked } from '../changes/summaryReader'
@@ -22,7 +22,7 @@ export function thinSummaries(statements: Statements, epochId: number, removed: 
     if (revision <= done) continue
     const page = covering.get(epochId, revision)
     // No page covers the remaining revisions yet. A future page will include only the changes that are left.
-    done = page?.through ?? greatestInt64
+    done = page?.through ?? maxInt64
     if (page !== undefined) thinPage(statements, epochId, page)
   }
 }

@@ -1,5 +1,5 @@
-import { ScopeError, sentenceOf } from '@/lib/core/errors'
-import { greatestInt64, minBigInt } from '@/lib/core/int64'
+import { errorMessage, ScopeError } from '@/lib/core/errors'
+import { maxInt64, minBigInt } from '@/lib/core/int64'
 import type { RecordReader, ValueRow } from '../../store'
 import {
   changeColumns,
@@ -38,7 +38,7 @@ export function createValueAt(parts: {
   return gathered((calls: readonly Parameters<RecordReader['valueAt']>[]) => {
     const changes = calls.map(
       ([{ id }, epoch, key, revision]) =>
-        [select, id, key, id, epoch, minBigInt(revision, greatestInt64), id, epoch] as const,
+        [select, id, key, id, epoch, minBigInt(revision, maxInt64), id, epoch] as const,
     )
     const epochs = new Map(calls.map(([{ id }, epoch]) => [`${id} ${epoch}`, [bounds, id, epoch] as const]))
     const [found, epochRows] = statements.batches(changes, [...epochs.values()])
@@ -63,7 +63,7 @@ export function createValueAt(parts: {
     } catch (error) {
       throw new ScopeError(
         'INTERNAL',
-        `The value at revision ${change.revision} cannot be read: ${sentenceOf(error)}`,
+        `The value at revision ${change.revision} cannot be read: ${errorMessage(error)}`,
         {
           cause: error,
         },

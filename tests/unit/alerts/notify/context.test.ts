@@ -11,7 +11,7 @@ import { contextAt } from '@/lib/alerts/notify/withContext'
 import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
-import { Troubles } from '@/lib/core/troubles'
+import { FailureLog } from '@/lib/core/troubles'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakeReader'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
 import { fakeChannel, minuteMs } from './notifyFixture'
@@ -116,7 +116,7 @@ function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf()
   return contextAt(
     { ...fakeReader(record), leaderChanges, alertRules: async () => rules },
     nowMs,
-    new Troubles((line) => logged.push(line)),
+    new FailureLog((line) => logged.push(line)),
   )({ ...alert, ...overrides })
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { ScopeError, sentenceOf } from '@/lib/core/errors'
+import { errorMessage, ScopeError } from '@/lib/core/errors'
 import type { Settings } from './messages'
 
 /** Client options of libpq and Prisma. The driver would send them to the server, which rejects them as unknown settings. */
@@ -28,7 +28,7 @@ export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings
     try {
       if (path !== 'system') readFileSync(path)
     } catch (error) {
-      throw invalid(`the ${name} file cannot be read: ${sentenceOf(error)}.`)
+      throw invalid(`the ${name} file cannot be read: ${errorMessage(error)}.`)
     }
   }
   if (!hasMode && !Object.keys(fileVariables).some((name) => search.has(name))) search.set('sslmode', 'prefer')

@@ -211,7 +211,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     together,
     exec,
     immediately: (work, scope) =>
-      traced('store transaction', { facts: { 'db.system.name': 'postgresql' } }, () => {
+      traced('store transaction', { attributes: { 'db.system.name': 'postgresql' } }, () => {
         inTransaction = true
         try {
           // Each statement must see what was committed while this transaction waited for its locks.
