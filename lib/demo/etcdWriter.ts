@@ -18,7 +18,7 @@ interface Write {
   readonly onWritten: OnWritten | undefined
 }
 
-const callWithinMs = 6000
+const callTimeoutMs = 6000
 const retryAfterMs = 250
 
 /**
@@ -34,7 +34,7 @@ export function createEtcdWriter(options: {
   const { clock, signal } = options
   const client = new Etcd3({
     hosts: [...options.endpoints],
-    defaultCallOptions: () => ({ deadline: Date.now() + callWithinMs }),
+    defaultCallOptions: () => ({ deadline: Date.now() + callTimeoutMs }),
   })
   const waiting: Write[] = []
   let busy: Promise<void> | null = null

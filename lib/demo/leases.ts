@@ -30,13 +30,13 @@ export function keepLease(options: {
   const { calls, ttlSeconds, renewMs, clock, signal } = options
   const endsMs = new Map<string, number>()
   let current: string | undefined
-  const note = (id: string) => endsMs.set(id, clock.nowMs() + ttlSeconds * 1_000)
+  const trackExpiry = (id: string) => endsMs.set(id, clock.nowMs() + ttlSeconds * 1_000)
   void (async () => {
     while (!signal.aborted) {
       try {
-        if (current === undefined) for (const id of await calls.granted()) note(id)
+        if (current === undefined) for (const id of await calls.granted()) trackExpiry(id)
         current = await calls.grant(ttlSeconds)
-        note(current)
+        trackExpiry(current)
         for (const [id, endMs] of endsMs) {
           if (endMs > clock.nowMs()) continue
           await calls.revoke(id)

@@ -26,10 +26,11 @@ async function main(): Promise<void> {
   const folder = process.env.ETCDSCOPE_DEMO_DIR
   if (folder === undefined)
     throw new ScopeError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR is not set. Set it to the demo data directory.')
-  await waitForOther(folder)
+  await waitForOtherDemo(folder)
   if (abort.signal.aborted) return
-  const wished = Number(process.env.ETCDSCOPE_DEMO_SEED ?? '')
-  const seed = Number.isInteger(wished) && wished > 0 ? wished : Math.floor(Math.random() * 1_000_000) + 1
+  const requestedSeed = Number(process.env.ETCDSCOPE_DEMO_SEED ?? '')
+  const seed =
+    Number.isInteger(requestedSeed) && requestedSeed > 0 ? requestedSeed : Math.floor(Math.random() * 1_000_000) + 1
   const demo = await startDemo({ folder, seed, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
   log(`  demo      ${etcd} of three members with a sample shop workload (seed ${seed})`)
@@ -42,15 +43,15 @@ async function main(): Promise<void> {
 }
 
 /** If another demo is running in this folder, uses its cluster and waits to take it over. */
-async function waitForOther(folder: string): Promise<void> {
-  let told = false
+async function waitForOtherDemo(folder: string): Promise<void> {
+  let hasReported = false
   for (;;) {
     const other = await runningDemo(folder)
     if (other === null || abort.signal.aborted) return
-    if (!told) {
+    if (!hasReported) {
       log(`  demo      already running in process ${other.pid}; using that cluster`)
       report({ type: 'ready', endpoints: other.endpoints })
-      told = true
+      hasReported = true
     }
     await systemClock.sleep(1000, abort.signal)
   }

@@ -3,7 +3,7 @@ export interface Random {
   /** Returns a number in [0, 1). */
   next(): number
   /** Returns an integer in [from, to]. */
-  whole(from: number, to: number): number
+  integer(from: number, to: number): number
   pick<T>(items: readonly [T, ...T[]] | readonly T[]): T
   chance(probability: number): boolean
   /** Returns `length` characters from the alphabet of Kubernetes name suffixes. */
@@ -22,19 +22,19 @@ export function createRandom(seed: number): Random {
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296
   }
-  const whole = (from: number, to: number) => from + Math.floor(next() * (to - from + 1))
-  const hex = (length: number) => Array.from({ length }, () => whole(0, 15).toString(16)).join('')
+  const integer = (from: number, to: number) => from + Math.floor(next() * (to - from + 1))
+  const hex = (length: number) => Array.from({ length }, () => integer(0, 15).toString(16)).join('')
   return {
     next,
-    whole,
+    integer,
     pick(items) {
-      const item = items[whole(0, items.length - 1)]
+      const item = items[integer(0, items.length - 1)]
       if (item === undefined) throw new RangeError('cannot pick from an empty list')
       return item
     },
     chance: (probability) => next() < probability,
-    suffix: (length) => Array.from({ length }, () => suffixAlphabet[whole(0, suffixAlphabet.length - 1)]).join(''),
-    uuid: () => `${hex(8)}-${hex(4)}-4${hex(3)}-${'89ab'[whole(0, 3)]}${hex(3)}-${hex(12)}`,
+    suffix: (length) => Array.from({ length }, () => suffixAlphabet[integer(0, suffixAlphabet.length - 1)]).join(''),
+    uuid: () => `${hex(8)}-${hex(4)}-4${hex(3)}-${'89ab'[integer(0, 3)]}${hex(3)}-${hex(12)}`,
   }
 }
 

@@ -4,7 +4,7 @@ import { areFree } from '../core/freePorts'
 import { adoptObjects } from './adoptObjects'
 import { type AuditLog, openAuditLog } from './audit/auditLog'
 import { createReaders } from './audit/readers'
-import { requestBehind } from './audit/requestBehind'
+import { requestForWrite } from './audit/requestBehind'
 import { EventRecorder } from './controllers/eventRecorder'
 import { Timers } from './controllers/timers'
 import type { World } from './controllers/world'
@@ -58,18 +58,18 @@ export async function runningDemo(folder: string): Promise<{ pid: number; endpoi
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { clock = systemClock } = options
   const cluster = await startLocalCluster({ ...options, clock })
-  const ending = new AbortController()
-  const signal = AbortSignal.any([options.signal, ending.signal])
+  const shutdown = new AbortController()
+  const signal = AbortSignal.any([options.signal, shutdown.signal])
   const audit = openAuditLog(auditLogIn(options.folder), () => clock.nowMs())
-  const story = tellStory(cluster, audit, { ...options, clock, signal })
+  const workload = runWorkload(cluster, audit, { ...options, clock, signal })
 
   let stopped: Promise<void> | null = null
   const stop = () => {
     stopped ??= (async () => {
-      ending.abort()
+      shutdown.abort()
       // Stop the members first, so that any pending request of the workload fails instead of hanging.
       await cluster.stop()
-      await story
+      await workload
     })()
     return stopped
   }
@@ -77,7 +77,7 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
   return { isSimulated: cluster.isSimulated, endpoints: cluster.endpoints, stop }
 }
 
-async function tellStory(
+async function runWorkload(
   cluster: LocalCluster,
   audit: AuditLog,
   options: Required<Pick<DemoOptions, 'clock' | 'log' | 'signal' | 'seed'>> & Pick<DemoOptions, 'schedule'>,
@@ -92,7 +92,7 @@ async function tellStory(
     nowMs,
     // Typical audit policies exclude Lease renewals.
     onWritten(write, written) {
-      if (write.kind !== 'Lease') audit.add(requestBehind(write, written))
+      if (write.kind !== 'Lease') audit.add(requestForWrite(write, written))
     },
   })
   const readers = createReaders(audit, objects, nowMs)
@@ -105,7 +105,7 @@ async function tellStory(
     const director = createDirector(world)
     const adopted = cluster.resumed ? await adoptObjects(cluster.endpoints, objects) : 0
     const application = createApplicationKeys({ writer, random, timers, nowMs })
-    if (adopted === 0) await director.opening((ms) => clock.sleep(ms, signal))
+    if (adopted === 0) await director.seedCluster((ms) => clock.sleep(ms, signal))
     while (!signal.aborted) {
       if (writer.backlog < maxBacklog) {
         director.step()

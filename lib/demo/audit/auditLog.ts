@@ -23,19 +23,19 @@ export interface AuditLog {
   add(request: DemoRequest): void
 }
 
-const longestBytes = 8 * 1024 * 1024
+const maxFileBytes = 8 * 1024 * 1024
 
 /** Writes an audit log in the API server's format, with one event per line. A full file is rotated. */
 export function openAuditLog(file: string, nowMs: () => number): AuditLog {
   if (!existsSync(file)) writeFileSync(file, '')
   let bytes = statSync(file).size
-  const full = file.replace(/\.log$/, '-before.log')
+  const rotatedFile = file.replace(/\.log$/, '-before.log')
   return {
     add(request) {
       const line = `${JSON.stringify(eventOf(request, nowMs()))}\n`
-      if (bytes + line.length > longestBytes) {
-        rmSync(full, { force: true })
-        renameSync(file, full)
+      if (bytes + line.length > maxFileBytes) {
+        rmSync(rotatedFile, { force: true })
+        renameSync(file, rotatedFile)
         bytes = 0
       }
       appendFileSync(file, line)

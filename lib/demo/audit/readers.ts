@@ -12,17 +12,20 @@ const exporter: Requester = {
 }
 const builder: Requester = { ...exporter, user: 'system:serviceaccount:ci:builder', agent: 'deploy-bot/2.0' }
 
-interface Habit {
+interface PeriodicRequest {
   readonly everyMs: number
-  ask(objects: ObjectStore): DemoRequest
+  build(objects: ObjectStore): DemoRequest
 }
 
 const pods = { resource: 'pods', group: '' }
-const habits: readonly Habit[] = [
-  { everyMs: 3_000, ask: () => ({ ...pods, by: exporter, verb: 'list', uri: '/api/v1/pods', code: 200, tookMs: 18 }) },
+const periodicRequests: readonly PeriodicRequest[] = [
+  {
+    everyMs: 3_000,
+    build: () => ({ ...pods, by: exporter, verb: 'list', uri: '/api/v1/pods', code: 200, tookMs: 18 }),
+  },
   {
     everyMs: 50_000,
-    ask: () => ({
+    build: () => ({
       by: builder,
       verb: 'create',
       resource: 'deployments',
@@ -35,7 +38,7 @@ const habits: readonly Habit[] = [
   },
   {
     everyMs: 80_000,
-    ask(objects) {
+    build(objects) {
       const secret = objects.list('Secret')[0]?.metadata
       const named = { namespace: secret?.namespace, name: secret?.name }
       return { ...named, by: person('ben', kubectl), verb: 'get', resource: 'secrets', group: '', code: 200, tookMs: 3 }
@@ -43,7 +46,7 @@ const habits: readonly Habit[] = [
   },
   {
     everyMs: 140_000,
-    ask(objects) {
+    build(objects) {
       const pod = objects.list('Pod')[0]?.metadata
       const uri = `/api/v1/namespaces/${pod?.namespace}/pods/${pod?.name}/exec?command=sh&stdin=true&tty=true`
       const named = { namespace: pod?.namespace, name: pod?.name, subresource: 'exec' }
@@ -54,10 +57,10 @@ const habits: readonly Habit[] = [
 
 export function createReaders(log: AuditLog, objects: ObjectStore, nowMs: () => number): { step(): void } {
   const startedMs = nowMs()
-  const dueMs = habits.map(({ everyMs }) => startedMs + everyMs / 4)
+  const dueMs = periodicRequests.map(({ everyMs }) => startedMs + everyMs / 4)
   return {
     step() {
-      for (const [index, { everyMs, ask }] of habits.entries()) {
+      for (const [index, { everyMs, build: ask }] of periodicRequests.entries()) {
         if (nowMs() < (dueMs[index] ?? 0)) continue
         dueMs[index] = nowMs() + everyMs
         log.add(ask(objects))

@@ -11,7 +11,7 @@ const plurals: Readonly<Record<string, string>> = {
 }
 
 /** Builds the audit request for a write that etcd has committed. */
-export function requestBehind(
+export function requestForWrite(
   { verb, object, kind, actor }: ObjectWrite,
   { revision, tookMs }: Parameters<OnWritten>[0],
 ): DemoRequest {
@@ -20,10 +20,10 @@ export function requestBehind(
   const { namespace, name } = object.metadata
   const by = requesterOf(actor, object)
   // The API server sets the deletion timestamp itself, in response to a delete request.
-  const isMark = actor.manager === 'kube-apiserver'
+  const startsDeletion = actor.manager === 'kube-apiserver'
   return {
     by,
-    verb: isMark ? 'delete' : verb,
+    verb: startsDeletion ? 'delete' : verb,
     resource: plurals[path] ?? path,
     group,
     ...(actor.subresource === undefined ? {} : { subresource: actor.subresource }),

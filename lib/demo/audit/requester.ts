@@ -70,6 +70,6 @@ export function requesterOf({ manager, subresource }: Actor, object: KubeObject)
 
 function nodeOf(object: KubeObject): string {
   const spec: unknown = 'spec' in object ? object.spec : null
-  const isPlaced = typeof spec === 'object' && spec !== null && 'nodeName' in spec
-  return isPlaced ? String(spec.nodeName) : object.metadata.name
+  const isScheduled = typeof spec === 'object' && spec !== null && 'nodeName' in spec
+  return isScheduled ? String(spec.nodeName) : object.metadata.name
 }

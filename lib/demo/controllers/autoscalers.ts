@@ -19,7 +19,7 @@ function sync(world: World, autoscaler: Autoscaler): void {
   if (workload === null) return
   const current = workload.spec.replicas
   const wave = 0.5 + 0.5 * Math.sin((2 * Math.PI * world.nowMs()) / waveMs)
-  const work = 130 + 300 * wave + random.whole(0, 20)
+  const work = 130 + 300 * wave + random.integer(0, 20)
   const utilization = Math.round(work / current)
   const wanted = Math.ceil((current * utilization) / target)
   // The real autoscaler does not scale within 10% of its target.

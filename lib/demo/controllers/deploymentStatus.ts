@@ -19,13 +19,13 @@ export function reportDeployment(world: World, deployment: Deployment, newestNam
   const time = objects.time()
   const before = deployment.status
   const conditions: Condition[] = structuredClone(before.conditions ?? [])
-  const moved =
+  const hasProgressed =
     before.updatedReplicas !== (updated || undefined) ||
     before.replicas !== (replicas || undefined) ||
     before.availableReplicas !== (available || undefined)
   const complete = updated === desired && replicas === desired && available === desired
   set(conditions, availability(available, desired), time)
-  set(conditions, progress(world, deployment, newestName, { complete, moved }), time)
+  set(conditions, progress(world, deployment, newestName, { complete, hasProgressed }), time)
   objects.replace<'Deployment', 'status'>(deployment, managers.controllerStatus, 'status', {
     observedGeneration: deployment.metadata.generation ?? 1,
     ...(replicas > 0 ? { replicas } : {}),
@@ -60,7 +60,7 @@ function progress(
   world: World,
   deployment: Deployment,
   newestName: string,
-  state: { complete: boolean; moved: boolean },
+  state: { complete: boolean; hasProgressed: boolean },
 ): Next {
   const deadline = `${deployment.metadata.uid}/deadline`
   const quoted = `ReplicaSet "${newestName}"`
@@ -70,7 +70,7 @@ function progress(
     const message = `${quoted} has successfully progressed.`
     return { type: 'Progressing', status: 'True', reason: 'NewReplicaSetAvailable', message }
   }
-  if (state.moved) world.timers.forget(deadline)
+  if (state.hasProgressed) world.timers.forget(deadline)
   else if (present?.reason === 'ProgressDeadlineExceeded' && present.message?.startsWith(quoted)) return { ...present }
   // The deadline ignores the faster startup pace. Otherwise the first rollouts would time out on a busy machine.
   if (world.timers.due(deadline, (deployment.spec.progressDeadlineSeconds * 1000) / world.timers.pace)) {

@@ -79,9 +79,9 @@ function roll(world: World, deployment: Deployment, newest: ReplicaSet): void {
     return
   }
   if (newest.spec.replicas < desired) {
-    const room = Math.max(0, desired + (old.length > 0 ? surge : 0) - total)
-    if (room > 0)
-      scale(world, deployment, newest, newest.spec.replicas + Math.min(room, desired - newest.spec.replicas))
+    const headroom = Math.max(0, desired + (old.length > 0 ? surge : 0) - total)
+    if (headroom > 0)
+      scale(world, deployment, newest, newest.spec.replicas + Math.min(headroom, desired - newest.spec.replicas))
   }
   // Scale down only as far as the availability budget allows. Unavailable pods do not count against it.
   const available = sets.reduce((sum, set) => sum + (set.status.availableReplicas ?? 0), 0)

@@ -8,9 +8,9 @@ export interface EventLeases {
   current(): string | undefined
 }
 
-const kept = 200
+const maxRecentEvents = 200
 
-interface Known {
+interface RecentEvent {
   readonly name: string
   readonly uid: string
   readonly firstTimestamp: string
@@ -22,7 +22,7 @@ interface Known {
  * repeated event increments the count of the existing Event.
  */
 export class EventRecorder {
-  readonly #known = new Map<string, Known>()
+  readonly #known = new Map<string, RecentEvent>()
   readonly #options: {
     objects: ObjectStore
     queue: WriteQueue
@@ -44,16 +44,16 @@ export class EventRecorder {
   record(about: KubeObject, component: string, type: 'Normal' | 'Warning', reason: string, message: string): void {
     const { objects, queue, random, leases, nowMs } = this.#options
     const namespace = about.metadata.namespace ?? 'default'
-    const sameness = `${about.metadata.uid}/${reason}/${message}`
+    const dedupKey = `${about.metadata.uid}/${reason}/${message}`
     const now = objects.time()
-    const known: Known = this.#known.get(sameness) ?? {
-      name: `${about.metadata.name}.${BigInt(nowMs()).toString(16)}${random.whole(0, 0xfffff).toString(16).padStart(5, '0')}`,
+    const known: RecentEvent = this.#known.get(dedupKey) ?? {
+      name: `${about.metadata.name}.${BigInt(nowMs()).toString(16)}${random.integer(0, 0xfffff).toString(16).padStart(5, '0')}`,
       uid: random.uuid(),
       firstTimestamp: now,
       count: 0,
     }
     known.count += 1
-    this.#remember(sameness, known)
+    this.#remember(dedupKey, known)
     const event = {
       apiVersion: 'v1',
       kind: 'Event',
@@ -77,10 +77,10 @@ export class EventRecorder {
     queue.put(`/registry/events/${namespace}/${known.name}`, encodeObject(event), leases.current())
   }
 
-  #remember(sameness: string, known: Known): void {
-    this.#known.delete(sameness)
-    this.#known.set(sameness, known)
+  #remember(dedupKey: string, known: RecentEvent): void {
+    this.#known.delete(dedupKey)
+    this.#known.set(dedupKey, known)
     const oldest = this.#known.keys().next().value
-    if (this.#known.size > kept && oldest !== undefined) this.#known.delete(oldest)
+    if (this.#known.size > maxRecentEvents && oldest !== undefined) this.#known.delete(oldest)
   }
 }

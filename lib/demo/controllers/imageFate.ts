@@ -2,7 +2,7 @@
 export const badTags = { missing: '-rcl', crashing: '-debug' } as const
 
 /** Returns how a container with this image behaves. */
-export function imageFate(image: string): 'fine' | 'missing' | 'crashing' {
+export function imageBehaviour(image: string): 'fine' | 'missing' | 'crashing' {
   if (image.endsWith(badTags.missing)) return 'missing'
   if (image.endsWith(badTags.crashing)) return 'crashing'
   return 'fine'

@@ -22,7 +22,7 @@ function schedule(world: World, cron: CronJob): void {
   const last = cron.status.lastScheduleTime
   const scheduled = objects.time(minute * minuteMs)
   if (minute % every !== 0 || (last !== undefined && last >= scheduled)) {
-    tidy(world, cron)
+    cleanUp(world, cron)
     return
   }
   const job = createJob(world, cron, name)
@@ -103,7 +103,7 @@ function advance(world: World, job: Job): void {
 }
 
 /** Updates the CronJob's status after its Jobs finish, and deletes the oldest Jobs with their pods. */
-function tidy(world: World, cron: CronJob): void {
+function cleanUp(world: World, cron: CronJob): void {
   const { objects } = world
   const owned = objects.ownedBy('Job', cron)
   const done = owned

@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../kube/objects'
 import { stableSuffix } from '../random'
 import { setCondition } from './conditions'
-import { imageFate } from './imageFate'
+import { imageBehaviour } from './imageFate'
 import { isFinished, isReady, isTerminating } from './podState'
 import { type Controller, managers, type World } from './world'
 
@@ -18,7 +18,7 @@ export const kubelet: Controller = (world) => {
 function terminate(world: World, pod: Pod): void {
   const { uid } = pod.metadata
   if (pod.spec.nodeName !== undefined && pod.status.containerStatuses?.some((status) => status.state.running)) {
-    if (!world.timers.due(`${uid}/term`, 700 + world.random.whole(0, 900))) return
+    if (!world.timers.due(`${uid}/term`, 700 + world.random.integer(0, 900))) return
     setStatus(world, pod, false, (status, time) => {
       const startedAt = status.state.running?.startedAt ?? time
       status.state = { terminated: { exitCode: 0, reason: 'Completed', startedAt, finishedAt: time } }
@@ -31,7 +31,7 @@ function terminate(world: World, pod: Pod): void {
 }
 
 function admit(world: World, pod: Pod): void {
-  if (!world.timers.due(`${pod.metadata.uid}/admit`, 300 + world.random.whole(0, 300))) return
+  if (!world.timers.due(`${pod.metadata.uid}/admit`, 300 + world.random.integer(0, 300))) return
   const { objects } = world
   const address = objects.get('Node', undefined, pod.spec.nodeName ?? '')?.status.addresses[0]?.address
   objects.update<'Pod'>(pod, managers.kubeletStatus, (draft) => {
@@ -59,11 +59,11 @@ function advance(world: World, pod: Pod): void {
   const { timers, random, events } = world
   const status = pod.status.containerStatuses?.[0]
   if (status === undefined) return
-  const fate = imageFate(pod.spec.containers[0]?.image ?? '')
+  const behaviour = imageBehaviour(pod.spec.containers[0]?.image ?? '')
   const { waiting, running } = status.state
   if (waiting?.reason === 'ContainerCreating') {
-    if (!timers.due(`${uid}/create`, 900 + random.whole(0, 1800))) return
-    if (fate === 'missing') failPull(world, pod, 'ErrImagePull')
+    if (!timers.due(`${uid}/create`, 900 + random.integer(0, 1800))) return
+    if (behaviour === 'missing') failPull(world, pod, 'ErrImagePull')
     else start(world, pod)
   } else if (waiting?.reason === 'ErrImagePull') {
     if (timers.due(`${uid}/pull`, 4000)) failPull(world, pod, 'ImagePullBackOff')
@@ -72,15 +72,15 @@ function advance(world: World, pod: Pod): void {
   } else if (waiting?.reason === 'CrashLoopBackOff') {
     // The backoff doubles like the kubelet's, but starts at 4 s instead of 10 s to keep the demo short.
     if (timers.due(`${uid}/restart`, Math.min(60_000, 4000 * 2 ** status.restartCount))) start(world, pod)
-  } else if (running !== undefined && fate === 'crashing') {
+  } else if (running !== undefined && behaviour === 'crashing') {
     if (!timers.due(`${uid}/crash`, 1500)) return
     crash(world, pod)
     const message = `Back-off restarting failed container ${status.name} in pod ${pod.metadata.name}`
     events.record(pod, 'kubelet', 'Warning', 'BackOff', message)
   } else if (running !== undefined && pod.spec.restartPolicy === 'OnFailure') {
-    if (timers.due(`${uid}/finish`, 4000 + random.whole(0, 6000))) finish(world, pod)
+    if (timers.due(`${uid}/finish`, 4000 + random.integer(0, 6000))) finish(world, pod)
   } else if (running !== undefined && !isReady(pod)) {
-    if (timers.due(`${uid}/ready`, 1000 + random.whole(0, 2000))) setStatus(world, pod, true, (own) => void own)
+    if (timers.due(`${uid}/ready`, 1000 + random.integer(0, 2000))) setStatus(world, pod, true, (own) => void own)
   }
 }
 
@@ -138,14 +138,14 @@ function setStatus(
     const finished = status.state.terminated !== undefined && draft.spec.restartPolicy !== 'Always'
     if (finished) draft.status.phase = 'Succeeded'
     else if (status.state.running !== undefined || status.restartCount > 0) draft.status.phase = 'Running'
-    if (draft.status.phase === 'Running' && draft.status.podIP === undefined) giveAddress(world, draft)
+    if (draft.status.phase === 'Running' && draft.status.podIP === undefined) assignPodIp(world, draft)
     markReadiness(draft, ready, time, finished)
   })
 }
 
-function giveAddress(world: World, draft: Pod): void {
+function assignPodIp(world: World, draft: Pod): void {
   const index = world.objects.list('Node').findIndex((node) => node.metadata.name === draft.spec.nodeName)
-  const ip = `10.244.${Math.max(0, index)}.${world.random.whole(2, 250)}`
+  const ip = `10.244.${Math.max(0, index)}.${world.random.integer(2, 250)}`
   draft.status.podIP = ip
   draft.status.podIPs = [{ ip }]
 }

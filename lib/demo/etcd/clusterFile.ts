@@ -44,9 +44,9 @@ export function readClusterFile(path: string): ClusterFile | null {
 /** Replaces the file atomically by renaming a temporary one. */
 export function writeClusterFile(path: string, content: ClusterFile): void {
   mkdirSync(dirname(path), { recursive: true })
-  const draft = `${path}.${process.pid}`
-  writeFileSync(draft, `${JSON.stringify(content, null, 2)}\n`)
-  renameSync(draft, path)
+  const temporaryPath = `${path}.${process.pid}`
+  writeFileSync(temporaryPath, `${JSON.stringify(content, null, 2)}\n`)
+  renameSync(temporaryPath, path)
 }
 
 export function endpointsOf(content: ClusterFile): string[] {

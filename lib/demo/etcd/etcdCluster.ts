@@ -14,7 +14,7 @@ interface Options extends LocalClusterOptions {
   readonly etcd: string
 }
 
-const bootWithinMs = 30_000
+const bootTimeoutMs = 30_000
 /** A stopping leader first transfers leadership, which can take seconds if the other members are stopping too. */
 const killAfterMs = 1500
 
@@ -50,31 +50,31 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
 async function boot(options: Options, plan: ClusterFile, resumed: boolean): Promise<LocalCluster | null> {
   const { etcd, folder, clock, signal, log } = options
   const running = new Map<number, MemberProcess>()
-  const ending = new AbortController()
+  const shutdown = new AbortController()
   const write = () => {
     const owner = { pid: process.pid, commandLine: commandLineOf(process.pid) ?? '' }
     const members = plan.members.map((member, i) => ({ ...member, pid: running.get(i)?.pid ?? null }))
     writeClusterFile(clusterFilePath(folder), { ...plan, owner, members })
   }
   /** Members that were stopped on purpose. Any other member is restarted when it exits. */
-  const away = new Set<number>()
+  const stoppedOnPurpose = new Set<number>()
   const start = (index: number) => {
     const member = plan.members[index]
-    if (member === undefined || ending.signal.aborted) return
-    away.delete(index)
+    if (member === undefined || shutdown.signal.aborted) return
+    stoppedOnPurpose.delete(index)
     const child = startMember(etcd, folder, member, plan.members)
     running.set(index, child)
     void child.exited.then(async () => {
       if (running.get(index) === child) running.delete(index)
-      if (away.has(index) || ending.signal.aborted) return
+      if (stoppedOnPurpose.has(index) || shutdown.signal.aborted) return
       log(`The demo member ${member.name} exited unexpectedly. Restarting it.`)
-      await clock.sleep(2000, ending.signal)
+      await clock.sleep(2000, shutdown.signal)
       start(index)
     })
     write()
   }
   const stop = async () => {
-    ending.abort()
+    shutdown.abort()
     await Promise.all([...running.values()].map((child) => child.stop(killAfterMs)))
     writeClusterFile(clusterFilePath(folder), {
       ...plan,
@@ -84,7 +84,7 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
   }
   write()
   for (const index of plan.members.keys()) start(index)
-  if (!(await answers(endpointsOf(plan), clock, signal))) {
+  if (!(await waitUntilReady(endpointsOf(plan), clock, signal))) {
     await stop()
     return null
   }
@@ -94,12 +94,12 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
     names: plan.members.map((member) => member.name),
     seed: plan.seed,
     resumed,
-    async bounce(index, how, awayMs) {
+    async restartMember(index, how, downtimeMs) {
       const child = running.get(index)
       if (child === undefined) return
-      away.add(index)
+      stoppedOnPurpose.add(index)
       await (how === 'stopped' ? child.stop(10_000) : child.kill())
-      await clock.sleep(awayMs, ending.signal)
+      await clock.sleep(downtimeMs, shutdown.signal)
       start(index)
     },
     stop,
@@ -107,16 +107,16 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
 }
 
 /** Waits for a linearizable read to succeed, which requires a quorum and a leader. */
-async function answers(endpoints: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
-  const deadlineMs = clock.nowMs() + bootWithinMs
+async function waitUntilReady(endpoints: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
+  const deadlineMs = clock.nowMs() + bootTimeoutMs
   const client = new Etcd3({ hosts: [...endpoints], defaultCallOptions: () => ({ deadline: Date.now() + 2000 }) })
   try {
     while (clock.nowMs() < deadlineMs && !signal.aborted) {
-      const answered = await client.kv.range({ key: Buffer.from('\0'), limit: 1 }).then(
+      const succeeded = await client.kv.range({ key: Buffer.from('\0'), limit: 1 }).then(
         () => true,
         () => false, // The cluster is not up yet.
       )
-      if (answered) return true
+      if (succeeded) return true
       await clock.sleep(150, signal)
     }
     return false

@@ -9,7 +9,7 @@ export interface LocalCluster {
   /** True if the data of an earlier run was reused. */
   readonly resumed: boolean
   /** Stops one member and restarts it after `downtimeMs`. */
-  bounce(index: number, how: 'stopped' | 'killed', awayMs: number): Promise<void>
+  restartMember(index: number, how: 'stopped' | 'killed', downtimeMs: number): Promise<void>
   stop(): Promise<void>
 }
 
@@ -24,6 +24,6 @@ export interface LocalClusterOptions {
 
 export const memberNames = ['demo-1', 'demo-2', 'demo-3']
 /** The compaction retention. etcd keeps at most twice this much history. */
-export const keptMinutes = 10
+export const retentionMinutes = 10
 /** Well above what the demo writes in that time, but small enough that quota usage is visible in the UI. */
 export const quotaBytes = 64 * 1024 * 1024

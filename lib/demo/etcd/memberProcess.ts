@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../core/clock'
 import { withoutEtcdVariables } from '../../core/withoutEtcdVariables'
-import { keptMinutes, quotaBytes } from './localCluster'
+import { quotaBytes, retentionMinutes } from './localCluster'
 
 export interface MemberAddress {
   readonly name: string
@@ -43,7 +43,7 @@ export function startMember(
     '--snapshot-count=5000',
     '--max-wals=2',
     '--auto-compaction-mode=periodic',
-    `--auto-compaction-retention=${keptMinutes}m`,
+    `--auto-compaction-retention=${retentionMinutes}m`,
     '--metrics=extensive',
     '--logger=zap',
     '--log-level=warn',
@@ -73,13 +73,13 @@ function memberProcess(child: ChildProcess): MemberProcess {
     kill,
     async stop(killAfterMs) {
       child.kill('SIGTERM')
-      const patience = new AbortController()
-      const impatient = systemClock.sleep(killAfterMs, patience.signal).then(() => {
-        if (!patience.signal.aborted) child.kill('SIGKILL')
+      const cancelKill = new AbortController()
+      const killTimer = systemClock.sleep(killAfterMs, cancelKill.signal).then(() => {
+        if (!cancelKill.signal.aborted) child.kill('SIGKILL')
       })
       await exited
-      patience.abort()
-      await impatient
+      cancelKill.abort()
+      await killTimer
     },
   }
 }

@@ -6,7 +6,7 @@ import { areFree, freePorts } from '../../core/freePorts'
 import { simulatedVersion } from '../../core/simulatedEtcd'
 import { readPast, startSimulatedEtcd } from '../../simulation'
 import { clusterFilePath, readClusterFile, writeClusterFile } from './clusterFile'
-import { keptMinutes, type LocalCluster, type LocalClusterOptions, memberNames, quotaBytes } from './localCluster'
+import { type LocalCluster, type LocalClusterOptions, memberNames, quotaBytes, retentionMinutes } from './localCluster'
 import { commandLineOf } from './processes'
 
 /**
@@ -16,16 +16,16 @@ import { commandLineOf } from './processes'
 export async function startSimulatedCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { folder, clock, log } = options
   const earlier = readClusterFile(clusterFilePath(folder))
-  const past = earlier?.simulated ? await readPast(memberNames.map((name) => join(folder, name))) : null
-  if (past === null) {
+  const savedState = earlier?.simulated ? await readPast(memberNames.map((name) => join(folder, name))) : null
+  if (savedState === null) {
     if (earlier !== null) log('Cannot reuse the demo cluster from the last run. Creating a new one.')
     rmSync(folder, { recursive: true, force: true })
   }
-  const seed = past === null ? options.seed : (earlier?.seed ?? options.seed)
-  const token = (past === null ? null : earlier?.simulated?.token) ?? randomUUID()
-  const earlierPorts = past === null ? [] : (earlier?.members ?? []).map(({ clientPort }) => clientPort)
-  const areOurs = earlierPorts.length === memberNames.length && (await areFree(earlierPorts))
-  const ports = areOurs ? earlierPorts : await freePorts(memberNames.length)
+  const seed = savedState === null ? options.seed : (earlier?.seed ?? options.seed)
+  const token = (savedState === null ? null : earlier?.simulated?.token) ?? randomUUID()
+  const earlierPorts = savedState === null ? [] : (earlier?.members ?? []).map(({ clientPort }) => clientPort)
+  const canReusePorts = earlierPorts.length === memberNames.length && (await areFree(earlierPorts))
+  const ports = canReusePorts ? earlierPorts : await freePorts(memberNames.length)
 
   const etcd = await startSimulatedEtcd({
     names: memberNames,
@@ -34,13 +34,13 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     random: Math.random,
     version: simulatedVersion,
     token,
-    past,
+    past: savedState,
     folder,
     onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${errorMessage(error)}`),
-    keptMs: keptMinutes * 60_000,
+    keptMs: retentionMinutes * 60_000,
     quotaBytes,
   })
-  const ending = new AbortController()
+  const shutdown = new AbortController()
   const write = (owner: { pid: number; commandLine: string } | null) => {
     const members = memberNames.map((name, i) => ({ name, clientPort: ports[i] ?? 0, peerPort: 0, pid: null }))
     writeClusterFile(clusterFilePath(folder), { version: 1, seed, simulated: { token }, owner, members })
@@ -51,16 +51,16 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     endpoints: etcd.endpoints,
     names: memberNames,
     seed,
-    resumed: past !== null,
-    async bounce(index, how, awayMs) {
+    resumed: savedState !== null,
+    async restartMember(index, how, downtimeMs) {
       const member = etcd.cluster.members[index]
       if (member === undefined) return
       etcd.stop(member, how === 'stopped' ? 'asked' : 'killed')
-      await clock.sleep(awayMs, ending.signal)
-      if (!ending.signal.aborted) etcd.start(member)
+      await clock.sleep(downtimeMs, shutdown.signal)
+      if (!shutdown.signal.aborted) etcd.start(member)
     },
     async stop() {
-      ending.abort()
+      shutdown.abort()
       await etcd.close()
       write(null)
     },

@@ -25,9 +25,9 @@ export function encodeObject(object: { apiVersion: string; kind: string }): Buff
 type Fields = Record<string, unknown>
 
 function writeMessage(writer: protobuf.Writer, message: string, value: unknown): void {
-  const special = specials[message]
-  if (special !== undefined) {
-    special(writer, value)
+  const customEncoder = customEncoders[message]
+  if (customEncoder !== undefined) {
+    customEncoder(writer, value)
     return
   }
   if (!isFields(value)) throw new TypeError(`${message} needs an object`)
@@ -83,7 +83,7 @@ function writeOne(writer: protobuf.Writer, id: number, type: string, value: unkn
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
 /** Encoders for messages with a custom JSON form. */
-const specials: Readonly<Record<string, (writer: protobuf.Writer, value: unknown) => void>> = {
+const customEncoders: Readonly<Record<string, (writer: protobuf.Writer, value: unknown) => void>> = {
   [`${meta}.Time`]: writeTime,
   [`${meta}.MicroTime`]: writeTime,
   [`${meta}.FieldsV1`]: (writer, value) => writer.uint32(tag(1, 2)).bytes(Buffer.from(JSON.stringify(value))),

@@ -11,17 +11,22 @@ export interface Actor {
  * Computes managedFields after a write. Changed fields move to the actor, and removed fields lose their owner.
  * Timestamps have one-second precision, as in the API server.
  */
-export function ownFields(before: KubeObject | null, after: KubeObject, actor: Actor, time: string): ManagedFields[] {
+export function managedFieldsAfterWrite(
+  before: KubeObject | null,
+  after: KubeObject,
+  actor: Actor,
+  time: string,
+): ManagedFields[] {
   const old = before === null ? new Map<string, string>() : leavesOf(before)
   const now = leavesOf(after)
   const changed = new Set([...now].filter(([path, value]) => old.get(path) !== value).map(([path]) => path))
   const operation = actor.operation ?? 'Update'
   const entries: ManagedFields[] = []
-  let own: Set<string> = changed
+  let actorPaths: Set<string> = changed
   for (const entry of before?.metadata.managedFields ?? []) {
     const paths = pathsOf(entry.fieldsV1).filter((path) => now.has(path))
     if (entry.manager === actor.manager && entry.operation === operation && entry.subresource === actor.subresource) {
-      own = new Set([...paths, ...changed])
+      actorPaths = new Set([...paths, ...changed])
       if (changed.size === 0) entries.push(entry)
       continue
     }
@@ -35,7 +40,7 @@ export function ownFields(before: KubeObject | null, after: KubeObject, actor: A
     apiVersion: after.apiVersion,
     time,
     fieldsType: 'FieldsV1',
-    fieldsV1: treeOf(own),
+    fieldsV1: treeOf(actorPaths),
   }
   return [...entries, actor.subresource === undefined ? entry : { ...entry, subresource: actor.subresource }]
 }

@@ -1,6 +1,6 @@
 import type { Random } from '../random'
 import { encodeObject } from './encodeObject'
-import { type Actor, ownFields } from './fieldOwnership'
+import { type Actor, managedFieldsAfterWrite } from './fieldOwnership'
 import { isKind, keyOf, kinds } from './kinds'
 import type { Kind, KindTable, KubeObject, ObjectMeta, OwnerReference } from './objects'
 
@@ -149,7 +149,7 @@ export class ObjectStore {
   }
 
   #write(before: KubeObject | null, object: KubeObject, actor: Actor): void {
-    const managedFields = ownFields(before, object, actor, this.time())
+    const managedFields = managedFieldsAfterWrite(before, object, actor, this.time())
     if (managedFields.length > 0) object.metadata.managedFields = managedFields
     this.#keep(object)
     const write = { verb: before === null ? 'create' : 'update', object, kind: narrowKind(object), actor } as const

@@ -23,7 +23,7 @@ export function createApplicationKeys(options: {
   const { writer, random, timers, nowMs } = options
   const configs = new Map(services.map((name) => [name, firstConfig(name, random)]))
   const flagState = new Map(flags.map((name) => [name, random.chance(0.5)]))
-  let orders = 1000 + random.whole(0, 500)
+  let orders = 1000 + random.integer(0, 500)
 
   const putConfig = (name: string) =>
     writer.put(`/app/config/${name}.json`, `${JSON.stringify(configs.get(name), null, 2)}\n`)
@@ -46,11 +46,11 @@ export function createApplicationKeys(options: {
   return {
     step() {
       if (timers.due('app/order', 15_000)) {
-        orders += random.whole(1, 4)
+        orders += random.integer(1, 4)
         writer.put('/app/counters/orders', String(orders))
       }
       if (timers.due('app/report', 10_000)) {
-        const number = Math.floor(nowMs() / 10_000) % reportsKept
+        const number = Math.floor(nowMs() / 10_000) % maxReports
         writer.put(`/reports/${String(number).padStart(4, '0')}`, reportOf(orders))
       }
       if (timers.due('app/config', 11_000)) {
@@ -67,12 +67,12 @@ export function createApplicationKeys(options: {
       if (timers.due('app/hot-loop', 2_500)) putConfig('search')
       if (timers.due('app/session', 12_000)) {
         const id = random.uuid()
-        const session = { user: `shopper-${random.whole(1, 400)}`, since: new Date(nowMs()).toISOString() }
+        const session = { user: `shopper-${random.integer(1, 400)}`, since: new Date(nowMs()).toISOString() }
         putLeased(`/app/sessions/${id}`, JSON.stringify(session), 20)
       }
       if (timers.due('app/lock', 12_000)) {
         const name = random.pick(lockNames)
-        const holder = `worker-${random.whole(1, 4)}`
+        const holder = `worker-${random.integer(1, 4)}`
         putLeased(`/locks/${name}`, JSON.stringify({ holder, token: random.suffix(8) }), 10)
       }
       if (timers.due('app/motd', 90_000)) {
@@ -80,14 +80,14 @@ export function createApplicationKeys(options: {
       }
       // A bloom filter provides a value that is neither text nor JSON.
       if (timers.due('app/bloom', 40_000)) {
-        writer.put('/app/cache/seen.bloom', Buffer.from(Array.from({ length: 256 }, () => random.whole(0, 255))))
+        writer.put('/app/cache/seen.bloom', Buffer.from(Array.from({ length: 256 }, () => random.integer(0, 255))))
       }
     },
   }
 }
 
 /** At 80 KiB each, the reports use two thirds of the demo's quota. */
-const reportsKept = 540
+const maxReports = 540
 const reportLines = 1_650
 
 function reportOf(orders: number): string {
@@ -106,19 +106,19 @@ interface Config {
 function firstConfig(service: string, random: Random): Config {
   return {
     service,
-    pool: { min: 2, max: random.whole(8, 20) },
-    timeoutMs: random.whole(4, 20) * 250,
+    pool: { min: 2, max: random.integer(8, 20) },
+    timeoutMs: random.integer(4, 20) * 250,
     features: ['search', 'wishlist'],
-    rates: { perSecond: random.whole(20, 80), burst: 200 },
+    rates: { perSecond: random.integer(20, 80), burst: 200 },
   }
 }
 
 function editConfig(config: Config | undefined, random: Random): void {
   if (config === undefined) return
-  const edit = random.whole(0, 3)
-  if (edit === 0) config.pool.max = random.whole(8, 40)
-  else if (edit === 1) config.timeoutMs = random.whole(4, 20) * 250
-  else if (edit === 2) config.rates.perSecond = random.whole(20, 120)
+  const edit = random.integer(0, 3)
+  if (edit === 0) config.pool.max = random.integer(8, 40)
+  else if (edit === 1) config.timeoutMs = random.integer(4, 20) * 250
+  else if (edit === 2) config.rates.perSecond = random.integer(20, 120)
   else {
     const feature = random.pick(['wishlist', 'reviews', 'gift-cards'])
     config.features = config.features.includes(feature)

@@ -44,10 +44,10 @@ export async function runClusterEpisodes(options: {
   await attempt('move')
   await clock.sleep(schedule.firstMemberStopMs - schedule.firstLeaderMoveMs, signal)
   await attempt('stop-follower')
-  const turns: readonly Episode[] = ['stop-leader', 'move', 'kill-leader', 'move', 'stop-follower']
-  for (let turn = 0; !signal.aborted; turn++) {
+  const rotation: readonly Episode[] = ['stop-leader', 'move', 'kill-leader', 'move', 'stop-follower']
+  for (let round = 0; !signal.aborted; round++) {
     await clock.sleep(schedule.everyMs * (0.75 + random.next() / 2), signal)
-    if (!signal.aborted) await attempt(turns[turn % turns.length] ?? 'move')
+    if (!signal.aborted) await attempt(rotation[round % rotation.length] ?? 'move')
   }
 
   /** Retries because the leader can be briefly unknown, during an election or on a busy machine. */
@@ -57,7 +57,7 @@ export async function runClusterEpisodes(options: {
         await play(options, episode)
         return
       } catch (error) {
-        if (tries === triesEach) {
+        if (tries === maxAttempts) {
           log(`demo: the ${episode} scenario failed: ${errorMessage(error)}`)
           return
         }
@@ -67,7 +67,7 @@ export async function runClusterEpisodes(options: {
   }
 }
 
-const triesEach = 8
+const maxAttempts = 8
 
 async function play(options: Parameters<typeof runClusterEpisodes>[0], episode: Episode): Promise<void> {
   const { cluster, schedule, random, log } = options
@@ -83,7 +83,7 @@ async function play(options: Parameters<typeof runClusterEpisodes>[0], episode: 
   const target = episode === 'stop-follower' ? follower : leader.index
   const how = episode === 'kill-leader' ? 'killed' : 'stopped'
   log(`demo: ${nameOf(target)} is ${how} for ${schedule.awayMs / 1000} s`)
-  await cluster.bounce(target, how, schedule.awayMs)
+  await cluster.restartMember(target, how, schedule.awayMs)
 }
 
 /** Returns the index of the leader and every member's ID. Rejects if there is no leader. */

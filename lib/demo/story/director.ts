@@ -5,20 +5,20 @@ import { createInitialWorld } from './initialWorld'
 
 export interface Director {
   /** Seeds an empty cluster, and fast-forwards through its first minutes, which adds a few hundred revisions. */
-  opening(sleep: (ms: number) => Promise<void>): Promise<void>
+  seedCluster(sleep: (ms: number) => Promise<void>): Promise<void>
   /** Runs every controller once, and every episode that is due. */
   step(): void
 }
 
 /** During seeding, delays of seconds shrink to milliseconds. */
-const hurriedPace = 0.02
-const openingWithinMs = 6_000
+const seedingPace = 0.02
+const seedingTimeoutMs = 6_000
 
 export function createDirector(world: World): Director {
   const startedMs = world.nowMs()
   const dueMs = new Map<Episode, number>(episodes.map((episode) => [episode, startedMs + episode.firstMs]))
-  const later: { atMs: number; action: () => void }[] = []
-  const arrange = (delayMs: number, action: () => void) => later.push({ atMs: world.nowMs() + delayMs, action })
+  const scheduled: { atMs: number; action: () => void }[] = []
+  const schedule = (delayMs: number, action: () => void) => scheduled.push({ atMs: world.nowMs() + delayMs, action })
 
   const runControllers = () => {
     for (const controller of allControllers) controller(world)
@@ -28,10 +28,10 @@ export function createDirector(world: World): Director {
     for (const [episode, atMs] of dueMs) {
       if (nowMs < atMs) continue
       dueMs.set(episode, nowMs + episode.everyMs * (0.7 + world.random.next() * 0.6))
-      episode.run(world, arrange)
+      episode.run(world, schedule)
     }
-    for (const one of later.filter(({ atMs }) => nowMs >= atMs)) {
-      later.splice(later.indexOf(one), 1)
+    for (const one of scheduled.filter(({ atMs }) => nowMs >= atMs)) {
+      scheduled.splice(scheduled.indexOf(one), 1)
       one.action()
     }
   }
@@ -42,14 +42,14 @@ export function createDirector(world: World): Director {
     } while (world.nowMs() < deadlineMs && !isSettled(world))
   }
   return {
-    async opening(sleep) {
-      world.timers.pace = hurriedPace
-      const deadlineMs = world.nowMs() + openingWithinMs
+    async seedCluster(sleep) {
+      world.timers.pace = seedingPace
+      const deadlineMs = world.nowMs() + seedingTimeoutMs
       createInitialWorld(world)
       await settle(sleep, deadlineMs)
       for (let release = 0; release < 3; release++) {
         for (const episode of episodes) {
-          if (['release', 'edit', 'rotate'].includes(episode.name)) episode.run(world, arrange)
+          if (['release', 'edit', 'rotate'].includes(episode.name)) episode.run(world, schedule)
         }
         await settle(sleep, deadlineMs)
       }

@@ -2,7 +2,7 @@ import { badTags } from '../controllers/imageFate'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
 import type { Deployment } from '../kube/objects'
-import { argo, madeUp } from './initialWorld'
+import { argo, fakeSecretValue } from './initialWorld'
 
 /** An action that a user or tool performs on the cluster. Some episodes schedule a follow-up action. */
 export interface Episode {
@@ -10,27 +10,32 @@ export interface Episode {
   /** The delay before the first run. Later runs are about `everyMs` apart. */
   readonly firstMs: number
   readonly everyMs: number
-  run(world: World, later: Later): void
+  run(world: World, schedule: ScheduleAction): void
 }
 
 /** Runs `action` once, `delayMs` from now. */
-export type Later = (delayMs: number, action: () => void) => void
+export type ScheduleAction = (delayMs: number, action: () => void) => void
 
 export const episodes: readonly Episode[] = [
   { name: 'release', firstMs: 6_000, everyMs: 30_000, run: release },
   { name: 'scale', firstMs: 14_000, everyMs: 70_000, run: scale },
-  { name: 'typo', firstMs: 22_000, everyMs: 200_000, run: (world, later) => badRelease(world, later, 'missing') },
-  { name: 'crash', firstMs: 100_000, everyMs: 260_000, run: (world, later) => badRelease(world, later, 'crashing') },
+  { name: 'typo', firstMs: 22_000, everyMs: 200_000, run: (world, schedule) => badRelease(world, schedule, 'missing') },
+  {
+    name: 'crash',
+    firstMs: 100_000,
+    everyMs: 260_000,
+    run: (world, schedule) => badRelease(world, schedule, 'crashing'),
+  },
   { name: 'edit', firstMs: 4_000, everyMs: 15_000, run: editConfig },
   { name: 'rotate', firstMs: 9_000, everyMs: 45_000, run: rotateSecret },
   { name: 'database', firstMs: 60_000, everyMs: 240_000, run: upgradeDatabase },
   { name: 'agents', firstMs: 130_000, everyMs: 420_000, run: upgradeAgents },
-  { name: 'drain', firstMs: 170_000, everyMs: 360_000, run: troubleNode },
+  { name: 'drain', firstMs: 170_000, everyMs: 360_000, run: disruptNode },
 ]
 
 /** Picks a Deployment that is fully rolled out and available. */
-function quietDeployment(world: World): Deployment | null {
-  const quiet = world.objects
+function stableDeployment(world: World): Deployment | null {
+  const stable = world.objects
     .list('Deployment')
     .filter(
       ({ spec, status, metadata }) =>
@@ -38,11 +43,11 @@ function quietDeployment(world: World): Deployment | null {
         status.updatedReplicas === spec.replicas &&
         status.observedGeneration === metadata.generation,
     )
-  return quiet.length === 0 ? null : world.random.pick(quiet)
+  return stable.length === 0 ? null : world.random.pick(stable)
 }
 
 function release(world: World): void {
-  const deployment = quietDeployment(world)
+  const deployment = stableDeployment(world)
   if (deployment === null) return
   world.objects.update<'Deployment'>(deployment, argo, (draft) => {
     const container = draft.spec.template.spec.containers[0]
@@ -56,7 +61,7 @@ export function nextVersion(image: string): string {
 }
 
 function scale(world: World): void {
-  const deployment = quietDeployment(world)
+  const deployment = stableDeployment(world)
   if (deployment === null || deployment.metadata.name === 'storefront') return
   world.objects.update<'Deployment'>(deployment, { manager: 'kubectl', subresource: 'scale' }, (draft) => {
     const up = draft.spec.replicas < 3 || (draft.spec.replicas < 6 && world.random.chance(0.4))
@@ -65,15 +70,15 @@ function scale(world: World): void {
 }
 
 /** Deploys a release that cannot start, and rolls it back after about a minute. */
-function badRelease(world: World, later: Later, fate: keyof typeof badTags): void {
-  const deployment = quietDeployment(world)
+function badRelease(world: World, schedule: ScheduleAction, behaviour: keyof typeof badTags): void {
+  const deployment = stableDeployment(world)
   if (deployment === null) return
   const before = structuredClone(deployment.spec.template)
   world.objects.update<'Deployment'>(deployment, { manager: 'kubectl-set' }, (draft) => {
     const container = draft.spec.template.spec.containers[0]
-    if (container !== undefined) container.image = `${nextVersion(container.image)}${badTags[fate]}`
+    if (container !== undefined) container.image = `${nextVersion(container.image)}${badTags[behaviour]}`
   })
-  later(55_000 + world.random.whole(0, 30_000), () => {
+  schedule(55_000 + world.random.integer(0, 30_000), () => {
     const present = world.objects.get('Deployment', deployment.metadata.namespace, deployment.metadata.name)
     if (present === null) return
     world.objects.update<'Deployment'>(present, { manager: 'kubectl-rollout' }, (draft) => {
@@ -85,22 +90,22 @@ function badRelease(world: World, later: Later, fate: keyof typeof badTags): voi
 function editConfig(world: World): void {
   const { objects, random } = world
   const config = random.pick(objects.list('ConfigMap'))
-  const byHand = random.chance(0.4)
-  objects.update<'ConfigMap'>(config, byHand ? { manager: 'kubectl-edit' } : argo, (draft) => {
+  const isManual = random.chance(0.4)
+  objects.update<'ConfigMap'>(config, isManual ? { manager: 'kubectl-edit' } : argo, (draft) => {
     const yaml = draft.data['app.yaml'] ?? ''
-    const edit = random.whole(0, 2)
-    if (edit === 0) draft.data['app.yaml'] = yaml.replace(/timeoutMs: \d+/, `timeoutMs: ${random.whole(2, 12) * 250}`)
+    const edit = random.integer(0, 2)
+    if (edit === 0) draft.data['app.yaml'] = yaml.replace(/timeoutMs: \d+/, `timeoutMs: ${random.integer(2, 12) * 250}`)
     else if (edit === 1) {
       const level = yaml.includes('logLevel: info') ? 'debug' : 'info'
       draft.data['app.yaml'] = yaml.replace(/logLevel: \w+/, `logLevel: ${level}`)
-    } else draft.data['app.yaml'] = yaml.replace(/retries: \d+/, `retries: ${random.whole(1, 6)}`)
+    } else draft.data['app.yaml'] = yaml.replace(/retries: \d+/, `retries: ${random.integer(1, 6)}`)
   })
 }
 
 function rotateSecret(world: World): void {
   const { objects, random } = world
   objects.update<'Secret'>(random.pick(objects.list('Secret')), { manager: 'external-secrets' }, (draft) => {
-    draft.data.password = madeUp(`not-a-real-password-${random.suffix(8)}`)
+    draft.data.password = fakeSecretValue(`not-a-real-password-${random.suffix(8)}`)
     draft.metadata.annotations = { ...draft.metadata.annotations, 'external-secrets.io/rotated-at': objects.time() }
   })
 }
@@ -123,8 +128,8 @@ function upgradeAgents(world: World): void {
 }
 
 /** Makes a worker NotReady and cordons it for 30 seconds. */
-function troubleNode(world: World, later: Later): void {
-  const name = `worker-${world.random.whole(1, 4)}`
+function disruptNode(world: World, schedule: ScheduleAction): void {
+  const name = `worker-${world.random.integer(1, 4)}`
   const cordon = (unschedulable: boolean) => {
     const node = world.objects.get('Node', undefined, name)
     if (node === null) return
@@ -135,5 +140,5 @@ function troubleNode(world: World, later: Later): void {
     })
   }
   cordon(true)
-  later(30_000, () => cordon(false))
+  schedule(30_000, () => cordon(false))
 }

@@ -56,7 +56,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
     {
       metadata: { name: configMap, namespace, labels },
       data: {
-        'app.yaml': `logLevel: info\ntimeoutMs: ${random.whole(2, 9) * 250}\nretries: 3\nupstreams:\n  - http://api-gateway.platform\n`,
+        'app.yaml': `logLevel: info\ntimeoutMs: ${random.integer(2, 9) * 250}\nretries: 3\nupstreams:\n  - http://api-gateway.platform\n`,
         GREETING: `Welcome to ${name}`,
       },
     },
@@ -67,7 +67,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
     {
       metadata: { name: secret, namespace, labels },
       type: 'Opaque',
-      data: { username: madeUp(name), password: madeUp(`not-a-real-password-${random.suffix(8)}`) },
+      data: { username: fakeSecretValue(name), password: fakeSecretValue(`not-a-real-password-${random.suffix(8)}`) },
     },
     { manager: 'external-secrets' },
   )
@@ -107,12 +107,12 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
 }
 
 /** Secret values are clearly marked as fake, in case one is ever exposed. */
-export function madeUp(text: string): string {
+export function fakeSecretValue(text: string): string {
   return Buffer.from(`demo-${text}`).toString('base64')
 }
 
 function address(world: World): { clusterIP: string; clusterIPs: string[] } {
-  const clusterIP = `10.96.${world.random.whole(0, 15)}.${world.random.whole(2, 250)}`
+  const clusterIP = `10.96.${world.random.integer(0, 15)}.${world.random.integer(2, 250)}`
   return { clusterIP, clusterIPs: [clusterIP] }
 }
 

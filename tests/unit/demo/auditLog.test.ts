@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { requestOf } from '@/lib/audit/requestOf'
 import { openAuditLog } from '@/lib/demo/audit/auditLog'
 import { createReaders } from '@/lib/demo/audit/readers'
-import { requestBehind } from '@/lib/demo/audit/requestBehind'
+import { requestForWrite } from '@/lib/demo/audit/requestBehind'
 import { createDirector } from '@/lib/demo/story/director'
 import { createDemoWorld } from '../../support/demoWorld'
 import { temporaryFolder } from '../store/recordFixture'
@@ -13,10 +13,10 @@ describe('the demo’s audit log', () => {
   it('names the user of every object write, and includes read-only requests', async () => {
     const file = path.join(temporaryFolder(), 'audit.log')
     const log = openAuditLog(file, () => demo.world.nowMs())
-    const demo = createDemoWorld(20260115, (write, written) => log.add(requestBehind(write, written)))
+    const demo = createDemoWorld(20260115, (write, written) => log.add(requestForWrite(write, written)))
     const readers = createReaders(log, demo.world.objects, demo.world.nowMs)
     const director = createDirector(demo.world)
-    await director.opening(async (ms) => demo.pass(ms))
+    await director.seedCluster(async (ms) => demo.pass(ms))
     for (let step = 0; step < 2 * 240; step++) {
       demo.pass(250)
       director.step()
@@ -32,13 +32,15 @@ describe('the demo’s audit log', () => {
     expect(writing.filter(({ code }) => code > 101)).toHaveLength(ofObjects.length)
     expect(requests.filter(({ user, agent }) => user === '' || agent === '')).toEqual([])
 
-    const who = (resource: string, verb: string) =>
+    const usersOf = (resource: string, verb: string) =>
       new Set(requests.filter((one) => one.resource === resource && one.verb === verb).map(({ user }) => user))
-    expect(who('replicasets', 'create')).toEqual(new Set(['system:serviceaccount:kube-system:deployment-controller']))
-    expect(who('configmaps', 'update')).toEqual(
+    expect(usersOf('replicasets', 'create')).toEqual(
+      new Set(['system:serviceaccount:kube-system:deployment-controller']),
+    )
+    expect(usersOf('configmaps', 'update')).toEqual(
       new Set(['ben@shop.example', 'system:serviceaccount:argocd:argocd-application-controller']),
     )
-    expect(who('pods', 'list')).toEqual(new Set(['system:serviceaccount:monitoring:pod-exporter']))
+    expect(usersOf('pods', 'list')).toEqual(new Set(['system:serviceaccount:monitoring:pod-exporter']))
     expect(requests.some(({ code }) => code === 403)).toBe(true)
   })
 

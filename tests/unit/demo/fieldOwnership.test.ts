@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { ownFields } from '@/lib/demo/kube/fieldOwnership'
+import { managedFieldsAfterWrite } from '@/lib/demo/kube/fieldOwnership'
 import type { ConfigMap, KubeObject } from '@/lib/demo/kube/objects'
 
 const time = '2026-01-15T12:00:00Z'
@@ -11,7 +11,12 @@ function configMap(data: Record<string, string>): ConfigMap {
 }
 
 function owned(object: ConfigMap): ConfigMap {
-  object.metadata.managedFields = ownFields(null, object, { manager: 'argocd-controller', operation: 'Apply' }, time)
+  object.metadata.managedFields = managedFieldsAfterWrite(
+    null,
+    object,
+    { manager: 'argocd-controller', operation: 'Apply' },
+    time,
+  )
   return object
 }
 
@@ -32,7 +37,7 @@ describe('managedFields', () => {
   })
 
   it('moves a changed field to the manager that changed it', () => {
-    const entries = ownFields(
+    const entries = managedFieldsAfterWrite(
       owned(configMap({ a: '1', b: '2' })),
       configMap({ a: '1', b: '3' }),
       { manager: 'kubectl-edit' },
@@ -45,18 +50,23 @@ describe('managedFields', () => {
   })
 
   it('drops removed fields, and managers that own no fields', () => {
-    const entries = ownFields(owned(configMap({ a: '1' })), configMap({ b: '1' }), { manager: 'kubectl-edit' }, later)
+    const entries = managedFieldsAfterWrite(
+      owned(configMap({ a: '1' })),
+      configMap({ b: '1' }),
+      { manager: 'kubectl-edit' },
+      later,
+    )
     expect(entries.map(({ manager }) => manager)).toEqual(['kubectl-edit'])
   })
 
   it('keeps the timestamps if a write changes nothing', () => {
     const before = owned(configMap({ a: '1' }))
     const actor = { manager: 'argocd-controller', operation: 'Apply' as const }
-    expect(ownFields(before, configMap({ a: '1' }), actor, later)).toEqual(before.metadata.managedFields)
+    expect(managedFieldsAfterWrite(before, configMap({ a: '1' }), actor, later)).toEqual(before.metadata.managedFields)
   })
 
   it('tracks each condition separately, and names the subresource', () => {
-    const [entry] = ownFields(
+    const [entry] = managedFieldsAfterWrite(
       null,
       withStatus({ conditions: [{ type: 'Ready', status: 'True' }] }),
       { manager: 'kubelet', subresource: 'status' },

@@ -4,7 +4,7 @@ import { FakeClock } from '../../support/fakeReaderClock'
 
 it('revokes overdue leases, including those of an earlier run, even if etcd never expires them', async () => {
   const clock = new FakeClock()
-  const ending = new AbortController()
+  const shutdown = new AbortController()
   const alive = new Set(['earlier'])
   let granted = 0
   const calls = {
@@ -18,12 +18,12 @@ it('revokes overdue leases, including those of an earlier run, even if etcd neve
     },
     granted: async () => [...alive],
   }
-  const lease = keepLease({ calls, ttlSeconds: 600, renewMs: 60_000, clock, signal: ending.signal })
+  const lease = keepLease({ calls, ttlSeconds: 600, renewMs: 60_000, clock, signal: shutdown.signal })
   await clock.advance(590_000)
   expect(alive).toContain('earlier')
   await clock.advance(24 * 3_600_000)
   expect(alive).toContain(lease.current())
   expect(alive).not.toContain('earlier')
   expect(alive.size).toBeLessThanOrEqual(11)
-  ending.abort()
+  shutdown.abort()
 })

@@ -9,31 +9,31 @@ import { createDemoWorld } from '../../support/demoWorld'
 const seed = 20260115
 
 /** Seeds the cluster, and then simulates the given number of minutes in steps of 250 ms. */
-async function live(minutes: number, each: (at: ReturnType<typeof createDemoWorld>) => void = () => {}) {
+async function simulate(minutes: number, each: (at: ReturnType<typeof createDemoWorld>) => void = () => {}) {
   const demo = createDemoWorld(seed)
   const director = createDirector(demo.world)
-  await director.opening(async (ms) => demo.pass(ms))
-  const opening = demo.writes.length
+  await director.seedCluster(async (ms) => demo.pass(ms))
+  const seedWrites = demo.writes.length
   for (let step = 0; step < minutes * 240; step++) {
     demo.pass(250)
     director.step()
     each(demo)
   }
-  return { ...demo, opening }
+  return { ...demo, opening: seedWrites }
 }
 
 describe(`the demo workload (seed ${seed})`, () => {
   it('starts with a few hundred revisions and every workload available', async () => {
-    const { world, opening } = await live(0)
-    expect(opening).toBeGreaterThan(300)
-    expect(opening).toBeLessThan(2000)
+    const { world, opening: seedWrites } = await simulate(0)
+    expect(seedWrites).toBeGreaterThan(300)
+    expect(seedWrites).toBeLessThan(2000)
     for (const { spec, status } of world.objects.list('Deployment')) {
       expect(status.availableReplicas).toBe(spec.replicas)
     }
   })
 
   it('writes values that decode to objects with consistent metadata', async () => {
-    const { writes } = await live(1)
+    const { writes } = await simulate(1)
     const generations = new Map<string, number>()
     for (const { key, value, leaseId } of writes) {
       if (value === null) continue
@@ -52,7 +52,7 @@ describe(`the demo workload (seed ${seed})`, () => {
   })
 
   it('replaces every pod in a release, within the limits of the rollout strategy', async () => {
-    const demo = await live(0)
+    const demo = await simulate(0)
     const { objects } = demo.world
     const deployment = objects.get('Deployment', 'shop', 'checkout')
     if (deployment === null) throw new Error('the shop has no checkout')
@@ -76,7 +76,7 @@ describe(`the demo workload (seed ${seed})`, () => {
   })
 
   it('includes failed releases, rollbacks and every kind of change', async () => {
-    const { writes, world } = await live(6)
+    const { writes, world } = await simulate(6)
     const texts = writes.map(({ key, value }) => `${key} ${value?.toString('latin1') ?? ''}`)
     for (const sign of [
       'ImagePullBackOff',
@@ -99,7 +99,7 @@ describe(`the demo workload (seed ${seed})`, () => {
   })
 
   it('produces the same writes for the same seed', async () => {
-    const keys = async () => (await live(1)).writes.map(({ key }) => key)
+    const keys = async () => (await simulate(1)).writes.map(({ key }) => key)
     expect(await keys()).toEqual(await keys())
   })
 })
