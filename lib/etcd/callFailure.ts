@@ -26,7 +26,7 @@ interface Failure {
   readonly clock?: Clock
 }
 
-export function noAnswer({ authority }: Endpoint, deadlineMs: number): ScopeError {
+export function noResponseError({ authority }: Endpoint, deadlineMs: number): ScopeError {
   return new ScopeError('UNREACHABLE', `No response from ${authority} within ${deadlineMs / 1000} s.`)
 }
 
@@ -76,10 +76,10 @@ export function needsNoLogin({ details }: Pick<ServiceError, 'details'>): boolea
 export async function explainFailure(failure: Failure): Promise<ScopeError> {
   const { endpoint, settings, error } = failure
   const at = endpoint.authority
-  const fromServer = explainAnswer(failure)
+  const fromServer = explainErrorResponse(failure)
   if (fromServer) return fromServer
   // A probe of a server that does not respond would only time out again.
-  if (error.code === code.DEADLINE_EXCEEDED) return noAnswer(endpoint, failure.deadlineMs)
+  if (error.code === code.DEADLINE_EXCEEDED) return noResponseError(endpoint, failure.deadlineMs)
   const asSocket = socketError(endpoint, new Error(error.details))
   if (asSocket && !/ECONNRESET|EPIPE/.test(error.details)) return asSocket
   const found = await probeFailure(endpoint, settings.tls, failure.clock ?? systemClock)
@@ -96,7 +96,7 @@ export async function explainFailure(failure: Failure): Promise<ScopeError> {
 }
 
 /** Explains an error response or a rejected watch. Returns null if the failure is in the transport. */
-export function explainAnswer({
+export function explainErrorResponse({
   endpoint,
   settings,
   method,

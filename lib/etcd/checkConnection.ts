@@ -108,7 +108,7 @@ async function checkEndpoint(
 ): Promise<CheckedStep[]> {
   const endpoint = parseEndpoint(endpointUrl)
   const connection = connectMember(endpointUrl, settings, clock)
-  const tries: Readonly<Record<ConnectionStep, () => Promise<Outcome>>> = {
+  const checks: Readonly<Record<ConnectionStep, () => Promise<Outcome>>> = {
     name: () => checkName(endpoint, clock),
     tcp: async () => outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} accepts connections`),
     tls: () => checkTls(endpoint, settings, clock),
@@ -121,7 +121,7 @@ async function checkEndpoint(
   try {
     for (const step of connectionSteps) {
       const isTried = checked.every(({ outcome }) => outcome !== 'failed')
-      const found = isTried ? await tries[step]() : { outcome: 'not-tried' as const, detail: '' }
+      const found = isTried ? await checks[step]() : { outcome: 'not-tried' as const, detail: '' }
       checked.push({ step, remedy: null, ...found })
     }
   } finally {
@@ -132,9 +132,9 @@ async function checkEndpoint(
 
 async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
   if (isIP(host) !== 0) return { outcome: 'not-needed', detail: `${host} is an IP address` }
-  const answered = new AbortController()
+  const finished = new AbortController()
   try {
-    const slow = clock.sleep(probeDeadlineMs, answered.signal).then(() => {
+    const slow = clock.sleep(probeDeadlineMs, finished.signal).then(() => {
       throw Object.assign(new Error('DNS lookup timed out'), { code: 'EAI_AGAIN' })
     })
     const found = await Promise.race([lookup(host, { all: true }), slow])
@@ -142,7 +142,7 @@ async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
   } catch (error) {
     return failed(new ScopeError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }))
   } finally {
-    answered.abort()
+    finished.abort()
   }
 }
 
@@ -202,7 +202,7 @@ const outcomeOf = (failure: ScopeError | null, passed: string): Outcome =>
 
 function failed(error: unknown): Outcome {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
-  const called = cause === null ? '' : `${codeOf(cause)} ${cause.message}`
-  const remedy = remedies.find(([pattern]) => pattern.test(called))?.[1] ?? null
+  const causeText = cause === null ? '' : `${codeOf(cause)} ${cause.message}`
+  const remedy = remedies.find(([pattern]) => pattern.test(causeText))?.[1] ?? null
   return { outcome: 'failed', detail: errorMessage(error).replace(/\.$/, ''), remedy }
 }

@@ -15,8 +15,8 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
   } catch (error) {
     if (!(error instanceof RevisionCompactedError)) throw error
   }
-  const answered = new AbortController()
-  const signal = call.signal ? AbortSignal.any([call.signal, answered.signal]) : answered.signal
+  const finished = new AbortController()
+  const signal = call.signal ? AbortSignal.any([call.signal, finished.signal]) : finished.signal
   return await new Promise<bigint>((resolve, reject) => {
     const opening = connection.openWatch({
       onResponse: (response) => {
@@ -26,14 +26,14 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
       onEnd: (error) => done(() => reject(error)),
     })
     const done = (settle: () => void) => {
-      answered.abort()
+      finished.abort()
       opening.then((stream) => stream.close(), reject)
       settle()
     }
     void connection.clock.sleep(call.deadlineMs ?? watchOpenDeadlineMs, signal).then(() => {
-      if (answered.signal.aborted) return
-      const sentence = `${connection.endpoint} did not report its compact revision in time.`
-      done(() => reject(new ScopeError('UNREACHABLE', sentence)))
+      if (finished.signal.aborted) return
+      const message = `${connection.endpoint} did not report its compact revision in time.`
+      done(() => reject(new ScopeError('UNREACHABLE', message)))
     })
     opening.then((stream) => {
       stream.send({

@@ -10,29 +10,29 @@ export interface FragmentPlan {
   /** The initial setting for the watchers of a connection. If null, it depends on how far behind they are. */
   readonly fragment: boolean | null
   /** The multiplier for the stall timeout. */
-  readonly patience: number
+  readonly timeoutFactor: number
 }
 
-export const usualFragments: FragmentPlan = { fragment: null, patience: 1 }
-export const noFragments: FragmentPlan = { fragment: false, patience: 1 }
+export const defaultFragmentPlan: FragmentPlan = { fragment: null, timeoutFactor: 1 }
+export const noFragments: FragmentPlan = { fragment: false, timeoutFactor: 1 }
 
 /** This many revisions with values of the maximum size fit into one unfragmented response. */
-export const wholeWithinRevisions = 32n
+export const maxUnfragmentedRevisions = 32n
 /** A live watcher that receives a larger batch has fallen behind. */
-export const wholeBytes = 4 * 1024 * 1024
+export const maxUnfragmentedBytes = 4 * 1024 * 1024
 
-const mostPatience = 64
+const maxTimeoutFactor = 64
 /** etcd needs about 100 ms to build a fragment of this many events. That many fit if the events are this small. */
-const [crowdedEvents, crowdedEventBytes] = [4_000, 512]
+const [manyEvents, smallEventBytes] = [4_000, 512]
 
 /** True for a batch of many small events, as large transactions produce. Such batches should not be fragmented. */
-export const isCrowded = ({ events, sizeBytes }: WatchResponse): boolean =>
-  events.length >= crowdedEvents && sizeBytes < events.length * crowdedEventBytes
+export const hasManySmallEvents = ({ events, sizeBytes }: WatchResponse): boolean =>
+  events.length >= manyEvents && sizeBytes < events.length * smallEventBytes
 
 /** Switches fragmentation if it may have caused the failure. If fragments are required, extends the timeout instead. */
-export function fragmentsAfter(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
-  if (detail?.tooLarge === true) return { fragment: true, patience: 4 }
+export function planAfterFailure(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
+  if (detail?.tooLarge === true) return { fragment: true, timeoutFactor: 4 }
   if (detail?.standsStill !== true) return plan
   if (plan.fragment !== true) return noFragments
-  return { fragment: true, patience: Math.min(mostPatience, 4 * plan.patience) }
+  return { fragment: true, timeoutFactor: Math.min(maxTimeoutFactor, 4 * plan.timeoutFactor) }
 }

@@ -16,12 +16,12 @@ import type { ResponseHeader } from './wire/header'
  */
 
 /** Returns null for an empty list. */
-export function revisionOfMost(revisions: readonly bigint[]): bigint | null {
+export function majorityRevision(revisions: readonly bigint[]): bigint | null {
   const newestFirst = revisions.toSorted((a, b) => (a < b ? 1 : a > b ? -1 : 0))
   return newestFirst[Math.floor(revisions.length / 2)] ?? null
 }
 
-export interface Others {
+export interface MajorityOptions {
   readonly settings: ClusterSettings
   readonly endpoints: readonly string[]
   readonly clock: Clock
@@ -35,46 +35,54 @@ export interface Others {
 }
 
 /** Recording blocks for at most this long. A healthy majority responds within milliseconds, which ends the wait. */
-const othersWaitMs = 1_000
+const confirmTimeoutMs = 1_000
 
 /** True if no majority confirms the endpoint's history up to the header's revision. False if no other responds. */
-export async function isHeldAlone(header: ResponseHeader, endpoint: string, others: Others): Promise<boolean> {
-  const { endpoints, headRevision, hasDiverged } = others
-  const asked = endpoints.filter((other) => other !== endpoint)
+export async function isUnconfirmed(
+  header: ResponseHeader,
+  endpoint: string,
+  options: MajorityOptions,
+): Promise<boolean> {
+  const { endpoints, headRevision, hasDiverged } = options
+  const otherEndpoints = endpoints.filter((other) => other !== endpoint)
   // Without a majority, all members may be marked as diverged. There is then no better member to switch to.
-  const better = hasDiverged?.(endpoint) ? asked.filter((other) => !hasDiverged(other)) : []
+  const better = hasDiverged?.(endpoint) ? otherEndpoints.filter((other) => !hasDiverged(other)) : []
   if (better.length > 0) {
     // The others may have reached the same revision by now, which proves nothing. Any response from them is enough.
-    const { holding, lacking } = await ask(header, better, others)
+    const { holding, lacking } = await countConfirmations(header, better, options)
     if (holding + lacking > 1) return true
   }
-  if (asked.length === 0 || header.revision <= (headRevision?.() ?? 0n)) return false
-  const { holding, lacking } = await ask(header, asked, others)
+  if (otherEndpoints.length === 0 || header.revision <= (headRevision?.() ?? 0n)) return false
+  const { holding, lacking } = await countConfirmations(header, otherEndpoints, options)
   return lacking >= holding
 }
 
 /** The error that explains why the endpoint is skipped. */
-export function heldAlone({ revision }: ResponseHeader, endpoint: string): ScopeError {
+export function unconfirmedError({ revision }: ResponseHeader, endpoint: string): ScopeError {
   const { authority } = parseEndpoint(endpoint)
-  const sentence = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`
-  return new ScopeError('UNREACHABLE', sentence)
+  const message = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`
+  return new ScopeError('UNREACHABLE', message)
 }
 
 /** Counts members and not endpoints, because several endpoints may lead to one member. */
-async function ask(header: ResponseHeader, endpoints: readonly string[], { settings, clock, signal }: Others) {
+async function countConfirmations(
+  header: ResponseHeader,
+  endpoints: readonly string[],
+  { settings, clock, signal }: MajorityOptions,
+) {
   const done = new AbortController()
   const until = signal ? AbortSignal.any([signal, done.signal]) : done.signal
-  const holds = new Map([[header.memberId, true]])
+  const hasRevision = new Map([[header.memberId, true]])
   const count = () => {
-    const holding = [...holds.values()].filter((one) => one).length
-    return { holding, lacking: holds.size - holding }
+    const holding = [...hasRevision.values()].filter((one) => one).length
+    return { holding, lacking: hasRevision.size - holding }
   }
-  const answers = endpoints.map(async (endpoint) => {
+  const reads = endpoints.map(async (endpoint) => {
     const connection = connectMember(endpoint, settings, clock)
     try {
       const { clusterId, memberId, revision } = await linearizableRead(connection, { signal: until })
       if (clusterId !== header.clusterId || memberId === header.memberId || done.signal.aborted) return
-      holds.set(memberId, revision >= header.revision)
+      hasRevision.set(memberId, revision >= header.revision)
       const { holding, lacking } = count()
       if (Math.max(holding, lacking) * 2 > endpoints.length + 1) done.abort()
     } catch (error) {
@@ -83,7 +91,7 @@ async function ask(header: ResponseHeader, endpoints: readonly string[], { setti
       connection.close()
     }
   })
-  await Promise.race([Promise.all(answers), clock.sleep(othersWaitMs, until)])
+  await Promise.race([Promise.all(reads), clock.sleep(confirmTimeoutMs, until)])
   done.abort()
   return count()
 }

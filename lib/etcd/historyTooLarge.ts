@@ -19,16 +19,18 @@ export async function historyTooLarge(
   limitBytes = historyLimitBytes,
   call: CallOptions = {},
 ): Promise<{ readonly through: bigint; readonly bytes: number } | null> {
-  const statusBytes = await toldByStatus(connection, call)
+  const statusBytes = await sizeFromStatus(connection, call)
   if (statusBytes !== null && statusBytes <= limitBytes) return null
   const { count, header } = await connection.range({ ...connection.ranges[0], countOnly: true }, call)
   const revisions = Number(header.revision - after)
-  if (revisions * largestBytes <= limitBytes) return null
-  const databaseBytes = statusBytes ?? (await toldByMetrics(connection, settings))
+  if (revisions * maxRequestBytes <= limitBytes) return null
+  const databaseBytes = statusBytes ?? (await sizeFromMetrics(connection, settings))
   // A lower bound for the number of stored versions: one per revision since the compaction, or one per key.
   const versions = Math.max(Number(header.revision - compacted), Number(count), 1)
   const bytesEach =
-    databaseBytes === null ? await guessedBytes(connection, limitBytes / revisions, call) : databaseBytes / versions
+    databaseBytes === null
+      ? await estimateValueBytes(connection, limitBytes / revisions, call)
+      : databaseBytes / versions
   const bytes = revisions * bytesEach
   if (bytes <= limitBytes) return null
   return { through: header.revision - BigInt(Math.floor(limitBytes / 2 / bytesEach)), bytes }
@@ -38,7 +40,7 @@ type Sizes = Pick<StatusResponse, 'dbSizeBytes' | 'dbSizeInUseBytes'>
 const usedOf = ({ dbSizeBytes, dbSizeInUseBytes }: Sizes) => (dbSizeInUseBytes > 0 ? dbSizeInUseBytes : dbSizeBytes)
 
 /** Returns null if Status requires the root role. */
-async function toldByStatus(connection: MemberConnection, call: CallOptions): Promise<number | null> {
+async function sizeFromStatus(connection: MemberConnection, call: CallOptions): Promise<number | null> {
   try {
     return usedOf(await connection.status(call))
   } catch (error) {
@@ -55,30 +57,34 @@ const wanted: ReadonlySet<string> = new Set([sizeMetric, usedMetric])
 const metricsDeadlineMs = 2_000
 
 /** Returns the largest reported size, because any member may be watched next. Null if no member reports one. */
-async function toldByMetrics(
+async function sizeFromMetrics(
   { endpoint, clock }: MemberConnection,
   { tls, metricsUrls }: Pick<ClusterSettings, 'tls' | 'metricsUrls'>,
 ): Promise<number | null> {
-  const told = (metricsUrls.length > 0 ? metricsUrls : [endpoint]).map(async (url) => {
+  const sizes = (metricsUrls.length > 0 ? metricsUrls : [endpoint]).map(async (url) => {
     // The regular metrics scraper reports scrape failures.
     const families = await scrapeMetrics(url, tls, { wanted, clock, deadlineMs: metricsDeadlineMs }).catch(() => [])
     const sizeIn = (name: string) => families.find((family) => family.name === name)?.series[0]?.value ?? 0
     return usedOf({ dbSizeBytes: sizeIn(sizeMetric), dbSizeInUseBytes: sizeIn(usedMetric) })
   })
-  return Math.max(...(await Promise.all(told))) || null
+  return Math.max(...(await Promise.all(sizes))) || null
 }
 
 /** etcd's default maximum request size. */
-const largestBytes = 1.5 * 1024 ** 2
+const maxRequestBytes = 1.5 * 1024 ** 2
 /** A typical upper bound for the size of a Kubernetes object. */
-const usualBytes = 4_096
+const typicalObjectBytes = 4_096
 
 /** Estimates the value size without a database size. Samples a page only if the typical size exceeds the budget. */
-async function guessedBytes(connection: MemberConnection, enoughBytes: number, call: CallOptions): Promise<number> {
-  if (usualBytes <= enoughBytes) return usualBytes
+async function estimateValueBytes(
+  connection: MemberConnection,
+  budgetBytes: number,
+  call: CallOptions,
+): Promise<number> {
+  if (typicalObjectBytes <= budgetBytes) return typicalObjectBytes
   for await (const { kvs } of readKeyspace(connection, { revision: 0n, ...call })) {
     const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
-    return Math.min(usualBytes, Math.max(1, bytes / Math.max(1, kvs.length)))
+    return Math.min(typicalObjectBytes, Math.max(1, bytes / Math.max(1, kvs.length)))
   }
-  return usualBytes
+  return typicalObjectBytes
 }

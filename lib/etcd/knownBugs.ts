@@ -171,16 +171,16 @@ export interface KnownBug {
 }
 
 /** Caches results by version, because members report the same version every second for months. */
-const found = new Map<string, readonly KnownBug[]>()
-const versionsKept = 100
+const cache = new Map<string, readonly KnownBug[]>()
+const maxCachedVersions = 100
 
 /** The bugs that a server of this version still has, most severe first. */
 export function knownBugs(version: string): readonly KnownBug[] {
-  const known = found.get(version)
+  const known = cache.get(version)
   if (known !== undefined) return known
   const bugs = bugsOf(version)
-  if (found.size >= versionsKept) found.clear()
-  found.set(version, bugs)
+  if (cache.size >= maxCachedVersions) cache.clear()
+  cache.set(version, bugs)
   return bugs
 }
 

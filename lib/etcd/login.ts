@@ -8,9 +8,9 @@ import { isTransient } from '../core/errors'
  */
 export interface Login {
   /** The cached token. Null if there is none yet, or none is needed. */
-  readonly known: string | null
+  readonly cachedToken: string | null
   /** Returns the token, and logs in if necessary. Null if the cluster has authentication disabled. */
-  token(through: LoginThrough): Promise<string | null>
+  token(connection: LoginConnection): Promise<string | null>
   /** Drops the token if it is still the current one, so that concurrent rejections cause only one new login. */
   drop(token: string | null): void
   /** True if the token is so new that a lagging member may not know it yet. */
@@ -18,34 +18,34 @@ export interface Login {
 }
 
 /** The connection that performs the login. */
-export interface LoginThrough {
+export interface LoginConnection {
   authenticate(): Promise<string | null>
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
 }
 
 /** A rejected password is not retried for this long, because each attempt costs the member a slow hash. */
-const refusalHoldMs = 5_000
+const rejectionCacheMs = 5_000
 /** How long to wait for another connection's login. Its member may be hanging. */
-const patienceMs = 1_000
+const otherLoginWaitMs = 1_000
 /** The time allowed for a token to reach the other members through the Raft log. */
-const spreadMs = 1_000
+const propagationMs = 1_000
 
 export function createLogin(): Login {
   let current: { readonly token: string | null; readonly atMs: number } | null = null
   let running: Promise<string | null> | null = null
-  let refusal: { readonly error: unknown; readonly atMs: number } | null = null
+  let rejection: { readonly error: unknown; readonly atMs: number } | null = null
 
-  async function authenticate({ authenticate, clock }: LoginThrough): Promise<string | null> {
+  async function authenticate({ authenticate, clock }: LoginConnection): Promise<string | null> {
     const attempt = authenticate()
     running = attempt
     try {
       const token = await attempt
       current = { token, atMs: clock.nowMs() }
-      refusal = null
+      rejection = null
       return token
     } catch (error) {
-      if (!isTransient(error)) refusal = { error, atMs: clock.nowMs() }
+      if (!isTransient(error)) rejection = { error, atMs: clock.nowMs() }
       throw error
     } finally {
       if (running === attempt) running = null
@@ -53,32 +53,32 @@ export function createLogin(): Login {
   }
 
   return {
-    get known() {
+    get cachedToken() {
       return current?.token ?? null
     },
-    async token(through) {
+    async token(connection) {
       for (;;) {
         if (current) return current.token
-        if (refusal && Math.abs(through.clock.nowMs() - refusal.atMs) < refusalHoldMs) throw refusal.error
-        if (!running) return await authenticate(through)
+        if (rejection && Math.abs(connection.clock.nowMs() - rejection.atMs) < rejectionCacheMs) throw rejection.error
+        if (!running) return await authenticate(connection)
         // The outcome appears in `current` or `rejection`. After a transient failure, the next waiter logs in itself.
         const done = new AbortController()
-        const stopped = through.signal ? AbortSignal.any([done.signal, through.signal]) : done.signal
+        const stopped = connection.signal ? AbortSignal.any([done.signal, connection.signal]) : done.signal
         const settled = running.then(
           () => true,
           () => true,
         )
-        const late = through.clock.sleep(patienceMs, stopped).then(() => false)
+        const late = connection.clock.sleep(otherLoginWaitMs, stopped).then(() => false)
         const isSettled = await Promise.race([settled, late])
         done.abort()
-        if (!isSettled) return await authenticate(through)
+        if (!isSettled) return await authenticate(connection)
       }
     },
     drop(token) {
       if (current?.token === token) current = null
     },
     isNew(token, nowMs) {
-      return token !== null && current?.token === token && nowMs - current.atMs < spreadMs
+      return token !== null && current?.token === token && nowMs - current.atMs < propagationMs
     },
   }
 }

@@ -3,7 +3,7 @@ import type { Etcd3 } from 'etcd3'
 import type { ClusterSettings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
-import { explainFailure, isStaleToken, needsNoLogin, noAnswer } from './callFailure'
+import { explainFailure, isStaleToken, needsNoLogin, noResponseError } from './callFailure'
 import { channelCredentials, channelOptions } from './credentials'
 import { parseEndpoint } from './endpoint'
 import { callEtcd3, type Etcd3Call, etcd3Over } from './etcd3Client'
@@ -119,7 +119,7 @@ export function connectMember(
       try {
         const request = { name: auth.user, password: auth.password }
         const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate(request, grpc))
-        return (await once(send, null, call)).token
+        return (await sendOnce(send, null, call)).token
       } catch (error) {
         // Credentials for a cluster without authentication are not an error. etcdctl also continues without a token.
         if (isServiceError(error) && needsNoLogin(error)) return null
@@ -129,7 +129,7 @@ export function connectMember(
     return await login.token({ authenticate, clock, signal })
   }
 
-  async function once<Response>(
+  async function sendOnce<Response>(
     send: Send<Response>,
     token: string | null,
     { deadlineMs = callDeadlineMs, signal }: CallOptions,
@@ -140,7 +140,7 @@ export function connectMember(
     const cancel = () => attempt.abort(cancelled())
     signal?.addEventListener('abort', cancel, { once: true })
     void clock.sleep(deadlineMs, finished.signal).then(() => {
-      if (!finished.signal.aborted) attempt.abort(noAnswer(endpoint, deadlineMs))
+      if (!finished.signal.aborted) attempt.abort(noResponseError(endpoint, deadlineMs))
     })
     try {
       return await send(token, attempt.signal)
@@ -155,12 +155,12 @@ export function connectMember(
   async function unary<Response>(method: string, send: Send<Response>, options: CallOptions = {}): Promise<Response> {
     let waited = false
     for (let attempt = 1; ; attempt++) {
-      const token = attempt === 1 && openMethods.has(method) ? login.known : await tokenFor(options.signal)
+      const token = attempt === 1 && openMethods.has(method) ? login.cachedToken : await tokenFor(options.signal)
       try {
-        return await once(send, token, options)
+        return await sendOnce(send, token, options)
       } catch (error) {
-        const isWorthAnother = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
-        if (!isWorthAnother) throw await explain(method, error, options)
+        const shouldRetry = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
+        if (!shouldRetry) throw await explain(method, error, options)
       }
       // Waits only once, because a new token may also have been revoked, for example by `auth disable`.
       if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)

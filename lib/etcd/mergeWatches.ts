@@ -8,7 +8,7 @@ interface Lane {
   readonly items: AsyncIterator<WatchItem>
   through: bigint
   /** Events that were received but are ahead of another watch. */
-  held: Events | null
+  buffered: Events | null
   state: Extract<WatchItem, { kind: 'connection' }>['state']
 }
 
@@ -24,7 +24,7 @@ export async function* mergeWatches(
     (watch): Lane => ({
       items: watch[Symbol.asyncIterator](),
       through: afterRevision,
-      held: null,
+      buffered: null,
       state: 'connecting',
     }),
   )
@@ -33,7 +33,7 @@ export async function* mergeWatches(
   let released = afterRevision
   for (;;) {
     const behind = lanes.filter(({ through }) => through === released)
-    const { lane, result } = await Promise.race(behind.map((one) => reads.get(one) ?? remember(one)))
+    const { lane, result } = await Promise.race(behind.map((one) => reads.get(one) ?? startRead(one)))
     reads.delete(lane)
     if (result.done) return
     const item = result.value
@@ -44,14 +44,14 @@ export async function* mergeWatches(
       continue
     }
     lane.through = item.through
-    if (item.kind === 'events') lane.held = item
+    if (item.kind === 'events') lane.buffered = item
     const reached = lanes.map(({ through }) => through).reduce(minBigInt)
     if (reached === released) continue
     released = reached
     yield* release(lanes, reached)
   }
 
-  function remember(lane: Lane) {
+  function startRead(lane: Lane) {
     const reading = read(lane)
     reads.set(lane, reading)
     return reading
@@ -67,20 +67,20 @@ function read(lane: Lane) {
 
 function* release(lanes: readonly Lane[], through: bigint): Generator<WatchItem> {
   const due = lanes.flatMap((lane) => {
-    const { held } = lane
-    if (held === null) return []
-    const events = held.events.filter(({ modRevision }) => modRevision <= through)
-    lane.held = held.through <= through ? null : { ...held, events: held.events.slice(events.length) }
-    return events.map((event) => ({ event, held }))
+    const { buffered } = lane
+    if (buffered === null) return []
+    const events = buffered.events.filter(({ modRevision }) => modRevision <= through)
+    lane.buffered = buffered.through <= through ? null : { ...buffered, events: buffered.events.slice(events.length) }
+    return events.map((event) => ({ event, held: buffered }))
   })
   due.sort((a, b) => Number(a.event.modRevision - b.event.modRevision))
   // Events keep the time at which they arrived, and a revision stays in one item.
   for (let start = 0, end = 0; start < due.length; start = end) {
-    const held = due[start]?.held
+    const buffered = due[start]?.held
     const isSameRevision = () => due[end]?.event.modRevision === due[end - 1]?.event.modRevision
-    while (end < due.length && (due[end]?.held === held || isSameRevision())) end++
+    while (end < due.length && (due[end]?.held === buffered || isSameRevision())) end++
     const events = due.slice(start, end).map(({ event }) => event)
-    if (held !== undefined) yield { ...held, events, through: events.at(-1)?.modRevision ?? through }
+    if (buffered !== undefined) yield { ...buffered, events, through: events.at(-1)?.modRevision ?? through }
   }
   if (due.at(-1)?.event.modRevision !== through) yield { kind: 'progress', through }
 }

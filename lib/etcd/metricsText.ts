@@ -30,7 +30,7 @@ export interface HistogramSample {
 
 type Part = 'value' | 'bucket' | 'sum' | 'count'
 
-interface Growing {
+interface SeriesBuilder {
   readonly labels: Record<string, string>
   value: number
   bounds: number[]
@@ -38,10 +38,10 @@ interface Growing {
   sum: number
 }
 
-interface GrowingFamily {
+interface FamilyBuilder {
   readonly name: string
   readonly type: MetricType
-  readonly series: Map<string, Growing>
+  readonly series: Map<string, SeriesBuilder>
 }
 
 /**
@@ -53,10 +53,10 @@ export function parseMetricsText(
   wanted: ReadonlySet<string> | null,
   sparse: ReadonlySet<string> = new Set(),
 ): MetricFamily[] {
-  const families = new Map<string, GrowingFamily>()
-  const parts = new Map<string, { family: GrowingFamily; part: Part }>()
+  const families = new Map<string, FamilyBuilder>()
+  const parts = new Map<string, { family: FamilyBuilder; part: Part }>()
   const register = (name: string, type: MetricType) => {
-    const family: GrowingFamily = { name, type, series: new Map() }
+    const family: FamilyBuilder = { name, type, series: new Map() }
     families.set(name, family)
     if (type !== 'histogram') parts.set(name, { family, part: 'value' })
     if (type === 'histogram') parts.set(`${name}_bucket`, { family, part: 'bucket' })
@@ -71,7 +71,7 @@ export function parseMetricsText(
     if (text.startsWith('#', start)) {
       const type = typeLine(text, start, end)
       if (type && wanted && !wanted.has(type.name)) {
-        start = behindFamily(text, end, type.name)
+        start = skipFamily(text, end, type.name)
         continue
       }
       if (type && !families.has(type.name)) register(type.name, type.type)
@@ -79,13 +79,13 @@ export function parseMetricsText(
       const nameEnd = endOfName(text, start, end)
       const name = text.slice(start, nameEnd)
       if (!parts.has(name) && (wanted ? wanted.has(name) : true) && !families.has(name)) register(name, 'untyped')
-      const place = parts.get(name)
-      if (place && !(sparse.has(name) && text.endsWith(' 0', end)))
-        addSample(text, nameEnd, end, place.family, place.part)
+      const target = parts.get(name)
+      if (target && !(sparse.has(name) && text.endsWith(' 0', end)))
+        addSample(text, nameEnd, end, target.family, target.part)
     }
     start = end + 1
   }
-  return [...families.values()].filter((family) => family.series.size > 0).map(finished)
+  return [...families.values()].filter((family) => family.series.size > 0).map(buildFamily)
 }
 
 function typeLine(text: string, start: number, end: number): { name: string; type: MetricType } | null {
@@ -98,14 +98,14 @@ function typeLine(text: string, start: number, end: number): { name: string; typ
 }
 
 /** Returns the offset of the next line that may belong to another family. A family's lines follow its TYPE line. */
-function behindFamily(text: string, typeEnd: number, name: string): number {
+function skipFamily(text: string, typeEnd: number, name: string): number {
   const next = text.indexOf('\n#', typeEnd)
   const last = text.lastIndexOf('\n', next - 1) + 1
-  const isOne =
+  const isSingleFamily =
     next > typeEnd &&
     text.startsWith(name, last) &&
     /^(?:_bucket|_sum|_count)?[{ ]/.test(text.slice(last + name.length, last + name.length + 8))
-  return isOne ? next + 1 : typeEnd + 1
+  return isSingleFamily ? next + 1 : typeEnd + 1
 }
 
 function isMetricType(type: string | undefined): type is MetricType {
@@ -120,7 +120,7 @@ function endOfName(text: string, start: number, end: number): number {
   return end
 }
 
-function addSample(text: string, from: number, end: number, family: GrowingFamily, part: Part): void {
+function addSample(text: string, from: number, end: number, family: FamilyBuilder, part: Part): void {
   const labels: Record<string, string> = {}
   const valueAt = text.charCodeAt(from) === 0x7b ? readLabels(text, from + 1, end, labels) : from
   if (valueAt === -1) return
@@ -173,7 +173,7 @@ function numberOf(text: string | undefined): number | null {
   return Number.isNaN(value) ? null : value
 }
 
-function finished({ name, type, series }: GrowingFamily): MetricFamily {
+function buildFamily({ name, type, series }: FamilyBuilder): MetricFamily {
   const points = [...series.values()].map(({ labels, value, bounds, cumulative, sum }) =>
     type === 'histogram' ? { labels, value, histogram: { bounds, cumulative, sum } } : { labels, value },
   )

@@ -53,14 +53,14 @@ export class RangeWatcher {
   #acceptEvents({ events, fragment, sizeBytes }: WatchResponse): void {
     this.#reported = null
     const all = this.#unfinished.concat(events)
-    const open = fragment ? all.at(-1)?.modRevision : undefined
+    const unfinishedRevision = fragment ? all.at(-1)?.modRevision : undefined
     const bytes = this.#unfinishedBytes + sizeBytes
-    this.#unfinished = all.filter(({ modRevision }) => modRevision === open)
+    this.#unfinished = all.filter(({ modRevision }) => modRevision === unfinishedRevision)
     this.#unfinishedBytes = Math.ceil((bytes * this.#unfinished.length) / all.length)
-    const whole = all.filter(({ modRevision }) => modRevision !== open)
-    const late = whole.filter(({ modRevision }) => modRevision <= this.#through)
+    const complete = all.filter(({ modRevision }) => modRevision !== unfinishedRevision)
+    const late = complete.filter(({ modRevision }) => modRevision <= this.#through)
     if (late.length > 0) this.#out.late(late)
-    const fresh = whole.slice(late.length)
+    const fresh = complete.slice(late.length)
     const last = fresh.at(-1)
     if (last === undefined) return
     this.#through = last.modRevision

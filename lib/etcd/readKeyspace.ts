@@ -40,13 +40,13 @@ export async function* readKeyspace(
   let limit = firstPageKeys
   for (const [at, range] of connection.ranges.entries()) {
     for (let key: Uint8Array | null = range.key; key !== null; ) {
-      const { answer, limit: used } = await page(connection, { ...range, key, revision: pinned, limit }, call)
-      if (pinned === 0n) pinned = answer.header.revision
-      const last = answer.kvs.at(-1)
-      key = answer.more && last ? successor(last.key) : null
+      const { response, limit: used } = await readPage(connection, { ...range, key, revision: pinned, limit }, call)
+      if (pinned === 0n) pinned = response.header.revision
+      const last = response.kvs.at(-1)
+      key = response.more && last ? successor(last.key) : null
       const nextKey = key ?? connection.ranges[at + 1]?.key ?? null
-      yield { kvs: answer.kvs, nextKey, revision: pinned, count: answer.count }
-      limit = key === null ? firstPageKeys : nextLimit(used, answer, pageBytes)
+      yield { kvs: response.kvs, nextKey, revision: pinned, count: response.count }
+      limit = key === null ? firstPageKeys : nextLimit(used, response, pageBytes)
     }
   }
 }
@@ -57,16 +57,16 @@ interface PageRequest extends KeyRange {
 }
 
 /** Halves the number of keys until the page fits into one response. */
-async function page(
+async function readPage(
   connection: MemberConnection,
   request: PageRequest,
   call: CallOptions,
-): Promise<{ answer: RangeResponse; limit: number }> {
+): Promise<{ response: RangeResponse; limit: number }> {
   const { key, rangeEnd, revision } = request
   for (let limit = request.limit; ; limit = Math.ceil(limit / 2)) {
     try {
       const range = { key, rangeEnd, revision, limit: BigInt(limit) }
-      return { answer: await connection.range(range, { deadlineMs: 30_000, ...call }), limit }
+      return { response: await connection.range(range, { deadlineMs: 30_000, ...call }), limit }
     } catch (error) {
       const tooLarge = error instanceof ScopeError && error.detail?.tooLarge === true
       if (!tooLarge || limit === 1) throw error
@@ -74,8 +74,8 @@ async function page(
   }
 }
 
-function nextLimit(used: number, answer: RangeResponse, pageBytes: number): number {
-  const meanBytes = Math.max(1, answer.sizeBytes / Math.max(1, answer.kvs.length))
+function nextLimit(used: number, response: RangeResponse, pageBytes: number): number {
+  const meanBytes = Math.max(1, response.sizeBytes / Math.max(1, response.kvs.length))
   const fitting = Math.floor(pageBytes / meanBytes)
   return Math.max(1, Math.min(fitting, used * 8, maxPageKeys))
 }

@@ -36,11 +36,11 @@ export async function scrapeMetrics(
   try {
     return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop), wanted, sparse)
   } catch (error) {
-    if (error instanceof ScopeError && !(error instanceof RefusedPath)) throw error
+    if (error instanceof ScopeError && !(error instanceof HttpStatusError)) throw error
     if (signal?.aborted) throw new ScopeError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
     if (late.signal.aborted) {
-      const sentence = `No metrics from ${endpoint.authority} within ${deadlineMs / 1000} s.`
-      throw new ScopeError('UNREACHABLE', sentence, { cause: error })
+      const message = `No metrics from ${endpoint.authority} within ${deadlineMs / 1000} s.`
+      throw new ScopeError('UNREACHABLE', message, { cause: error })
     }
     throw await explain(endpoint, tls, error, clock)
   } finally {
@@ -55,18 +55,19 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   const { authority: at, host } = endpoint
   // With --listen-client-http-urls, the client port serves no HTTP/1, and Node cannot parse its response. With TLS,
   // etcd resets the connection although it has just accepted HTTP/2.
-  const isGrpcAlone = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
-  if (isGrpcAlone || cause instanceof RefusedPath) {
-    const what = cause instanceof RefusedPath ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
-    const place = host.includes(':') ? `[${host}]` : host
-    const sentence = `${at} ${what}. Configure etcd's metrics URL, for example metricsUrls: [http://${place}:2381].`
-    return new ScopeError('UNREACHABLE', sentence, { subject: 'metricsUrls', cause })
+  const isGrpcOnly = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
+  if (isGrpcOnly || cause instanceof HttpStatusError) {
+    const what =
+      cause instanceof HttpStatusError ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
+    const urlHost = host.includes(':') ? `[${host}]` : host
+    const message = `${at} ${what}. Configure etcd's metrics URL, for example metricsUrls: [http://${urlHost}:2381].`
+    return new ScopeError('UNREACHABLE', message, { subject: 'metricsUrls', cause })
   }
-  const sentence = `The metrics of ${at} could not be read: ${cause.message}.`
-  return socketError(endpoint, cause) ?? new ScopeError('UNREACHABLE', sentence, { cause })
+  const message = `The metrics of ${at} could not be read: ${cause.message}.`
+  return socketError(endpoint, cause) ?? new ScopeError('UNREACHABLE', message, { cause })
 }
 
-class RefusedPath extends ScopeError {
+class HttpStatusError extends ScopeError {
   readonly status: number | undefined
 
   constructor(authority: string, path: string, status: number | undefined) {
@@ -87,29 +88,31 @@ export async function readServerVersion(
 
 function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, signal: AbortSignal): Promise<string> {
   const { host, port, authority } = endpoint
-  const place = { host, port, path, signal, agent: false }
+  const requestOptions = { host, port, path, signal, agent: false }
   return new Promise((resolve, reject) => {
-    const ask = endpoint.secure ? requestHttps({ ...place, ...secureOptions(tls) }) : requestHttp(place)
-    ask.once('error', reject)
-    ask.once('response', (answer) => {
+    const request = endpoint.secure
+      ? requestHttps({ ...requestOptions, ...secureOptions(tls) })
+      : requestHttp(requestOptions)
+    request.once('error', reject)
+    request.once('response', (response) => {
       const chunks: Buffer[] = []
       let bytes = 0
-      answer.once('error', reject)
-      answer.on('data', (chunk: Buffer) => {
+      response.once('error', reject)
+      response.on('data', (chunk: Buffer) => {
         bytes += chunk.length
         chunks.push(chunk)
         if (bytes <= metricsTextLimitBytes) return
-        ask.destroy()
+        request.destroy()
         reject(
           new ScopeError('UNSUPPORTED', `The metrics of ${authority} are larger than ${metricsTextLimitBytes} bytes.`),
         )
       })
-      answer.once('end', () => {
-        if (answer.statusCode === 200) return resolve(Buffer.concat(chunks).toString('utf8'))
-        reject(new RefusedPath(authority, path, answer.statusCode))
+      response.once('end', () => {
+        if (response.statusCode === 200) return resolve(Buffer.concat(chunks).toString('utf8'))
+        reject(new HttpStatusError(authority, path, response.statusCode))
       })
     })
-    ask.end()
+    request.end()
   })
 }
 

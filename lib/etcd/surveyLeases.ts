@@ -8,7 +8,7 @@ export interface LeaseSurvey {
 }
 
 /** Fast enough, without loading the member or triggering Node's listener leak warning. */
-const together = 8
+const concurrency = 8
 
 /** Lists the cluster's current leases with their keys. */
 export async function surveyLeases(
@@ -19,8 +19,8 @@ export async function surveyLeases(
   const wanted = ids.slice(0, limit)
   const leases: LeaseTimeToLive[] = []
   while (wanted.length > 0) {
-    const asked = wanted.splice(0, together).map((id) => connection.leaseTimeToLive(id, call))
-    leases.push(...(await Promise.all(asked)))
+    const requests = wanted.splice(0, concurrency).map((id) => connection.leaseTimeToLive(id, call))
+    leases.push(...(await Promise.all(requests)))
   }
   // A lease that has expired since it was listed has a TTL of -1.
   return { total: ids.length, leases: leases.filter(({ ttlSeconds }) => ttlSeconds >= 0) }

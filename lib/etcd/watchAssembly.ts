@@ -1,5 +1,5 @@
 import { maxBigInt } from '../core/int64'
-import { isCrowded, wholeBytes, wholeWithinRevisions } from './fragments'
+import { hasManySmallEvents, maxUnfragmentedBytes, maxUnfragmentedRevisions } from './fragments'
 import { wholeKeyspace } from './keyRanges'
 import { decodedEventBytes } from './limits'
 import type { WatchLimits } from './watchLimits'
@@ -26,7 +26,7 @@ export interface AssemblyOutput {
   /** These revisions were skipped, although later ones arrived. */
   missing(fromRevision: bigint, throughRevision: bigint): void
   /** The stream must be reopened without fragments. etcd keeps fragmenting a requested batch until the stream ends. */
-  crowded(): void
+  reopenUnfragmented(): void
   /** The member canceled a watcher for a reason other than compaction. */
   refused(reason: string): void
 }
@@ -41,7 +41,7 @@ export class WatchAssembly {
   #head = 0n
   /** The first revision of the next segment. */
   #frontier: bigint
-  #width: number
+  #maxSegments: number
   #meanRevisionBytes: number | null = null
   #ended = false
   /** Null before the first response. */
@@ -55,7 +55,7 @@ export class WatchAssembly {
     this.#limits = limits
     this.#out = out
     // Unfragmented batches are large, so it starts with one watcher.
-    this.#width = fragment === false ? 1 : limits.firstWatchers
+    this.#maxSegments = fragment === false ? 1 : limits.firstWatchers
   }
 
   start(headRevision: bigint): void {
@@ -74,8 +74,8 @@ export class WatchAssembly {
   }
 
   /** The size of the reorder buffer. */
-  get keptBytes(): number {
-    return this.#segments.reduce((sum, segment) => sum + segment.keptBytes, 0)
+  get bufferedBytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + segment.bufferedBytes, 0)
   }
 
   accept(response: WatchResponse): void {
@@ -123,21 +123,21 @@ export class WatchAssembly {
     if (run) {
       this.#learnSize(run)
       if (segment === this.#segments[0]) this.#deliver(run, segment)
-      else segment.hold(run)
+      else segment.buffer(run)
     }
-    if (response.fragment && segment.hasFragments && this.#fragment !== true && isCrowded(response)) {
+    if (response.fragment && segment.hasFragments && this.#fragment !== true && hasManySmallEvents(response)) {
       this.#ended = true
-      this.#out.crowded()
+      this.#out.reopenUnfragmented()
       return
     }
-    const isLarge = response.sizeBytes > wholeBytes && !isCrowded(response)
+    const isLarge = response.sizeBytes > maxUnfragmentedBytes && !hasManySmallEvents(response)
     if (isLarge) this.#fragment = null
     if (segment.end !== null || this.#isProxied) return
     const behind = response.header.revision - segment.next
     // A live watcher that a slow consumer has left far behind catches up faster as a series of segments.
     if (behind >= this.#limits.relapseRevisions) this.#endHere(segment)
     else if (behind < 0n) segment.needsFragments = false
-    else if (behind >= wholeWithinRevisions && isLarge) segment.needsFragments = true
+    else if (behind >= maxUnfragmentedRevisions && isLarge) segment.needsFragments = true
   }
 
   #endHere(segment: WatchSegment): void {
@@ -164,9 +164,9 @@ export class WatchAssembly {
 
   #releaseInOrder(): void {
     for (let first = this.#segments[0]; first; first = this.#segments[0]) {
-      for (const run of first.held) this.#deliver(run, first)
-      first.held = []
-      first.heldBytes = 0
+      for (const run of first.waitingRuns) this.#deliver(run, first)
+      first.waitingRuns = []
+      first.waitingBytes = 0
       if (first.compactRevision !== null) {
         this.#ended = true
         this.#out.compacted(first.compactRevision)
@@ -184,24 +184,24 @@ export class WatchAssembly {
 
   /** Drops the newest segments, which are requested again later, so that the first segment can always advance. */
   #shedBeyondLimit(): void {
-    let kept = this.keptBytes
-    while (kept > this.#limits.reorderBytes && this.#segments.length > 1) {
+    let buffered = this.bufferedBytes
+    while (buffered > this.#limits.reorderBytes && this.#segments.length > 1) {
       const last = this.#segments.pop()
       if (!last) return
-      kept -= last.keptBytes
+      buffered -= last.bufferedBytes
       if (!last.done) this.#cancel(last)
       this.#frontier = last.from
-      this.#width = Math.max(1, Math.min(this.#width - 1, this.#segments.length))
+      this.#maxSegments = Math.max(1, Math.min(this.#maxSegments - 1, this.#segments.length))
     }
   }
 
   #openSegments(): void {
     const { segmentRevisions, staggerAboveRevisions } = this.#limits
-    const width = this.#isProxied === false ? this.#width : 1
-    while (this.#segments.length < width && this.#segments.at(-1)?.end !== null) {
+    const maxSegments = this.#isProxied === false ? this.#maxSegments : 1
+    while (this.#segments.length < maxSegments && this.#segments.at(-1)?.end !== null) {
       const from = this.#frontier
       const farBehind = this.#head - from + 1n > staggerAboveRevisions
-      const fragment = this.#fragment ?? this.#head - from >= wholeWithinRevisions
+      const fragment = this.#fragment ?? this.#head - from >= maxUnfragmentedRevisions
       this.#open(from, farBehind ? from + segmentRevisions : null, fragment)
     }
   }
@@ -230,8 +230,8 @@ export class WatchAssembly {
     const revisions = Number(last.modRevision - first.modRevision) + 1
     const mean = Math.max(run.bytes, run.events.length * decodedEventBytes) / revisions
     this.#meanRevisionBytes = this.#meanRevisionBytes === null ? mean : this.#meanRevisionBytes * 0.8 + mean * 0.2
-    const stretchBytes = this.#meanRevisionBytes * Number(this.#limits.segmentRevisions)
-    const fitting = Math.floor(this.#limits.reorderBytes / 2 / Math.max(1, stretchBytes))
-    this.#width = Math.max(1, Math.min(fitting, this.#width * 2, this.#limits.maxWatchers))
+    const segmentBytes = this.#meanRevisionBytes * Number(this.#limits.segmentRevisions)
+    const fitting = Math.floor(this.#limits.reorderBytes / 2 / Math.max(1, segmentBytes))
+    this.#maxSegments = Math.max(1, Math.min(fitting, this.#maxSegments * 2, this.#limits.maxWatchers))
   }
 }

@@ -3,10 +3,10 @@ import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { maxBigInt } from '../core/int64'
-import { explainAnswer, foreignCluster, isStaleToken } from './callFailure'
+import { explainErrorResponse, foreignCluster, isStaleToken } from './callFailure'
 import { parseEndpoint } from './endpoint'
 import type { FragmentPlan } from './fragments'
-import { heldAlone, type Others } from './heldByMost'
+import { type MajorityOptions, unconfirmedError } from './heldByMost'
 import type { KeyRange } from './keyRanges'
 import { watchOpenDeadlineMs } from './limits'
 import { linearizableRead } from './linearizableRead'
@@ -28,7 +28,7 @@ const emptyRevision = 1n
 
 const progressEveryMs = 500
 
-export interface Stay extends Pick<RangeOutput, 'progress' | 'late'> {
+export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly connection: MemberConnection
   /** If undefined, the whole keyspace is watched. */
   readonly range?: KeyRange | undefined
@@ -39,11 +39,11 @@ export interface Stay extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly clock: Clock
   readonly signal: AbortSignal
   /** Access to the other members, so that the watch can follow the majority. */
-  readonly others: Others
+  readonly majority: MajorityOptions
   /** Returns null if this member continues the recorded history. */
   contradiction(header: ResponseHeader): Promise<Contradiction | null>
   /** True if no majority confirms this member's history up to the header's revision, and there is an alternative. */
-  isBetterElsewhere(header: ResponseHeader): Promise<boolean>
+  shouldSwitchMember(header: ResponseHeader): Promise<boolean>
   onOpen(header: ResponseHeader): void
   deliver(run: Run, liveFrom: bigint | null): void
   /** True while the consumer's queue is full. `onRoom` registers the callback that resumes the stream. */
@@ -56,7 +56,7 @@ export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
   | { readonly kind: 'passing'; readonly error: ScopeError }
 
-export type StayEnd =
+export type AttemptEnd =
   | { readonly kind: 'aborted' }
   /** The member is healthy, but the stream must be reopened without fragments. */
   | { readonly kind: 'crowded' }
@@ -67,16 +67,16 @@ export type StayEnd =
   /** These revisions were skipped, although later ones arrived. */
   | { readonly kind: 'missing'; readonly from: bigint; readonly through: bigint; readonly error: ScopeError }
 
-export async function watchAt(stay: Stay): Promise<StayEnd> {
-  const { connection, signal } = stay
+export async function watchAt(attempt: WatchAttempt): Promise<AttemptEnd> {
+  const { connection, signal } = attempt
   const opened = { value: false }
   try {
     // The read is linearizable, so that a lagging or partitioned member cannot make the head appear to decrease.
     const header = await linearizableRead(connection, { signal })
-    const contradiction = await stay.contradiction(header)
+    const contradiction = await attempt.contradiction(header)
     if (contradiction?.kind === 'restored') return contradiction
     if (contradiction) return { kind: 'failed', error: contradiction.error, opened: false }
-    return await runStream(stay, header, opened)
+    return await runStream(attempt, header, opened)
   } catch (error) {
     if (signal.aborted) return { kind: 'aborted' }
     if (error instanceof ScopeError) return { kind: 'failed', error, opened: opened.value }
@@ -84,11 +84,15 @@ export async function watchAt(stay: Stay): Promise<StayEnd> {
   }
 }
 
-async function runStream(stay: Stay, header: ResponseHeader, opened: { value: boolean }): Promise<StayEnd> {
-  const { connection, clock, limits, signal } = stay
-  let settle: (end: StayEnd) => void = () => undefined
+async function runStream(
+  attempt: WatchAttempt,
+  header: ResponseHeader,
+  opened: { value: boolean },
+): Promise<AttemptEnd> {
+  const { connection, clock, limits, signal } = attempt
+  let settle: (end: AttemptEnd) => void = () => undefined
   let fail: (error: unknown) => void = () => undefined
-  const ended = new Promise<StayEnd>((resolve, reject) => {
+  const ended = new Promise<AttemptEnd>((resolve, reject) => {
     settle = resolve
     fail = reject
   })
@@ -103,20 +107,20 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   }
   const output: AssemblyOutput = {
     send: (request) => stream?.send(request),
-    deliver: (run, liveFrom) => stay.deliver(run, liveFrom),
+    deliver: (run, liveFrom) => attempt.deliver(run, liveFrom),
     compacted: (compactRevision) => settle({ kind: 'compacted', compactRevision }),
     missing: (from, through) => {
       const { authority } = parseEndpoint(connection.endpoint)
-      const sentence = `The watch at ${authority} skipped revisions ${from} to ${through}.`
-      settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', sentence) })
+      const message = `The watch at ${authority} skipped revisions ${from} to ${through}.`
+      settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', message) })
     },
-    crowded: () => settle({ kind: 'crowded' }),
-    refused: (reason) => failed(refusal(stay, reason)),
+    reopenUnfragmented: () => settle({ kind: 'crowded' }),
+    refused: (reason) => failed(cancelError(attempt, reason)),
   }
-  const after = maxBigInt(stay.afterRevision, emptyRevision)
-  const assembly = stay.range
-    ? new RangeWatcher(stay.range, after, { ...output, progress: stay.progress, late: stay.late })
-    : new WatchAssembly(after, limits, output, stay.fragments.fragment)
+  const after = maxBigInt(attempt.afterRevision, emptyRevision)
+  const assembly = attempt.range
+    ? new RangeWatcher(attempt.range, after, { ...output, progress: attempt.progress, late: attempt.late })
+    : new WatchAssembly(after, limits, output, attempt.fragments.fragment)
   stream = await connection.openWatch({
     onResponse: (response) => {
       try {
@@ -128,11 +132,11 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
         }
         if (response.created && !response.canceled && !opened.value) {
           opened.value = true
-          stay.onOpen(header)
+          attempt.onOpen(header)
         }
         assembly.accept(response)
         if (response.created || response.events.length > 0) silence.sinceMs = clock.nowMs()
-        if (stay.isFull()) stream?.pause()
+        if (attempt.isFull()) stream?.pause()
       } catch (error) {
         fail(error)
       }
@@ -143,11 +147,11 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   const onAbort = () => settle({ kind: 'aborted' })
   signal.addEventListener('abort', onAbort, { once: true })
   if (signal.aborted) onAbort()
-  stay.onRoom(resume)
+  attempt.onRoom(resume)
   try {
     assembly.start(header.revision)
-    if (stay.range) void requestProgress(stream, opened, clock, watchdog.signal)
-    questionSilence({ stay, stream, assembly, header, opened, silence, signal: watchdog.signal }).then(
+    if (attempt.range) void requestProgress(stream, opened, clock, watchdog.signal)
+    detectStall({ attempt, stream, assembly, header, opened, silence, signal: watchdog.signal }).then(
       failed,
       (error) => {
         if (watchdog.signal.aborted || signal.aborted) return
@@ -159,20 +163,25 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   } finally {
     watchdog.abort()
     signal.removeEventListener('abort', onAbort)
-    stay.onRoom(() => undefined)
+    attempt.onRoom(() => undefined)
     stream.close()
   }
 }
 
-async function requestProgress(stream: WatchStream, opened: Silence['opened'], clock: Clock, signal: AbortSignal) {
+async function requestProgress(
+  stream: WatchStream,
+  opened: WatchdogContext['opened'],
+  clock: Clock,
+  signal: AbortSignal,
+) {
   for (await clock.sleep(progressEveryMs, signal); !signal.aborted; await clock.sleep(progressEveryMs, signal)) {
     // Progress responses that accumulate in a paused stream would confirm each other immediately.
     if (opened.value && !stream.paused) stream.send({ progress: true })
   }
 }
 
-interface Silence {
-  readonly stay: Stay
+interface WatchdogContext {
+  readonly attempt: WatchAttempt
   readonly stream: WatchStream
   readonly assembly: Pick<WatchAssembly, 'through'>
   readonly header: ResponseHeader
@@ -187,9 +196,9 @@ interface Silence {
  * ahead of that read, or behind what the watch delivered, the member has diverged and the next endpoint is tried. A
  * single other member that is ahead is no reason to switch. Rejects if it is aborted or the read fails.
  */
-async function questionSilence(parts: Silence): Promise<ScopeError> {
-  const { stay, stream, assembly, silence, signal } = parts
-  const { clock, limits, connection, others } = stay
+async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
+  const { attempt, stream, assembly, silence, signal } = parts
+  const { clock, limits, connection, majority } = attempt
   const { authority } = parseEndpoint(connection.endpoint)
   let applied: { readonly revision: bigint; readonly atMs: number } | null = null
   let comparedMs = Number.NEGATIVE_INFINITY
@@ -205,44 +214,44 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
         `${authority} did not open the watch within ${watchOpenDeadlineMs / 1000} s.`,
       )
     }
-    const patience = assembly.through < parts.header.revision ? stay.fragments.patience : 1
-    const isQuiet = !stream.paused && silentMs >= limits.stallMs * patience
+    const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
+    const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor
     // Compares only when idle or diverged, because under heavy writes the others' last reports always lag.
-    if (nowMs - comparedMs >= limits.idleMs && (isQuiet || others.hasDiverged?.(connection.endpoint))) {
+    if (nowMs - comparedMs >= limits.idleMs && (isQuiet || majority.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
-      const told = { ...parts.header, revision: assembly.through }
-      if (await stay.isBetterElsewhere(told)) return heldAlone(told, connection.endpoint)
+      const delivered = { ...parts.header, revision: assembly.through }
+      if (await attempt.shouldSwitchMember(delivered)) return unconfirmedError(delivered, connection.endpoint)
     }
     if (!isQuiet) {
       applied = null
       continue
     }
-    const askedMsAgo = applied === null ? silentMs : nowMs - applied.atMs
-    const head = others.headRevision?.() ?? null
-    const isSuspicious = (others.newestRevision?.() ?? head ?? 0n) > assembly.through
-    if (askedMsAgo < (isSuspicious ? limits.stallMs : limits.idleMs)) continue
+    const sinceCheckMs = applied === null ? silentMs : nowMs - applied.atMs
+    const head = majority.headRevision?.() ?? null
+    const isSuspicious = (majority.newestRevision?.() ?? head ?? 0n) > assembly.through
+    if (sinceCheckMs < (isSuspicious ? limits.stallMs : limits.idleMs)) continue
     if (applied !== null && applied.revision > assembly.through) {
-      const sentence = `The watch at ${authority} is stalled at revision ${assembly.through} while the cluster is at ${applied.revision}.`
-      return new ScopeError('UNREACHABLE', sentence, { detail: { standsStill: true } })
+      const message = `The watch at ${authority} is stalled at revision ${assembly.through} while the cluster is at ${applied.revision}.`
+      return new ScopeError('UNREACHABLE', message, { detail: { standsStill: true } })
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {
       // A member with the same history has every revision that the others had before the read.
-      const sentence = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
-      return new ScopeError('UNREACHABLE', sentence)
+      const message = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
+      return new ScopeError('UNREACHABLE', message)
     }
     applied = { revision, atMs: clock.nowMs() }
   }
 }
 
 /** Converts a watch's cancel reason, which has the same text as the corresponding gRPC error. */
-function refusal({ connection, settings }: Stay, reason: string): ScopeError {
+function cancelError({ connection, settings }: WatchAttempt, reason: string): ScopeError {
   const endpoint = parseEndpoint(connection.endpoint)
   const error = { code: status.UNKNOWN, details: reason }
   if (settings.auth && isStaleToken(error)) {
     // The read before the watch was permitted, so the token has expired since. The next attempt logs in again.
     return new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch because the auth token expired.`)
   }
-  const explained = explainAnswer({ endpoint, settings, method: 'Watch', error })
+  const explained = explainErrorResponse({ endpoint, settings, method: 'Watch', error })
   return explained ?? new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch: ${reason}.`)
 }

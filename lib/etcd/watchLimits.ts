@@ -19,7 +19,7 @@ export interface WatchLimits {
   /** How long a watch may be silent before it is checked, if no member is known to be ahead. */
   readonly idleMs: number
   /** How many times, one second apart, all endpoints are checked before a restore is accepted. */
-  readonly restoredLooks: number
+  readonly restoreChecks: number
 }
 
 export const defaultWatchLimits: WatchLimits = {
@@ -33,5 +33,5 @@ export const defaultWatchLimits: WatchLimits = {
   relapseRevisions: 10_000n,
   stallMs: 5_000,
   idleMs: 30_000,
-  restoredLooks: 3,
+  restoreChecks: 3,
 }

@@ -32,8 +32,8 @@ export class WatchSegment {
   /** The head when the watcher was created. Later revisions are live. */
   createdAtHead: bigint | null = null
   /** Runs that wait for earlier segments. */
-  held: Run[] = []
-  heldBytes = 0
+  waitingRuns: Run[] = []
+  waitingBytes = 0
   /** The next expected revision. All earlier ones were received completely. */
   next: bigint
   #unfinished: KeyEvent[] = []
@@ -54,38 +54,38 @@ export class WatchSegment {
     const pending = this.#unfinished
     const events = pending.length === 0 ? response.events : pending.concat(response.events)
     const bytes = this.#unfinishedBytes + response.sizeBytes
-    const wholeUpTo = response.fragment ? startOfLastRevision(events) : events.length
-    this.#unfinished = wholeUpTo === events.length ? [] : events.slice(wholeUpTo)
-    const share = wholeUpTo / events.length
+    const completeCount = response.fragment ? startOfLastRevision(events) : events.length
+    this.#unfinished = completeCount === events.length ? [] : events.slice(completeCount)
+    const share = completeCount / events.length
     this.#unfinishedBytes = this.#unfinished.length === 0 ? 0 : Math.ceil(bytes * (1 - share))
-    return this.#deliver(events, wholeUpTo, bytes * share)
+    return this.#deliver(events, completeCount, bytes * share)
   }
 
-  hold(run: Run): void {
-    this.held.push(run)
-    this.heldBytes += run.bytes
+  buffer(run: Run): void {
+    this.waitingRuns.push(run)
+    this.waitingBytes += run.bytes
   }
 
   /** The bytes of the waiting runs and of the unfinished revision. */
-  get keptBytes(): number {
-    return this.heldBytes + this.#unfinishedBytes
+  get bufferedBytes(): number {
+    return this.waitingBytes + this.#unfinishedBytes
   }
 
-  #deliver(events: readonly KeyEvent[], wholeUpTo: number, bytes: number): Run | null {
-    const first = lowerBound(events, wholeUpTo, this.next)
-    const behind = this.#follow(events, first, wholeUpTo)
-    const later = behind < wholeUpTo ? events[behind] : undefined
+  #deliver(events: readonly KeyEvent[], completeCount: number, bytes: number): Run | null {
+    const first = lowerBound(events, completeCount, this.next)
+    const endIndex = this.#advance(events, first, completeCount)
+    const later = endIndex < completeCount ? events[endIndex] : undefined
     if (this.end !== null && this.next >= this.end) this.#finish(this.end)
     else if (later) this.missingThrough = later.modRevision - 1n
-    if (first >= behind) return null
-    const wanted = first === 0 && behind === events.length ? events : events.slice(first, behind)
+    if (first >= endIndex) return null
+    const wanted = first === 0 && endIndex === events.length ? events : events.slice(first, endIndex)
     return { events: wanted, bytes }
   }
 
   /** Advances `next` over consecutive revisions within the segment. Returns the index of the first other event. */
-  #follow(events: readonly KeyEvent[], first: number, wholeUpTo: number): number {
+  #advance(events: readonly KeyEvent[], first: number, completeCount: number): number {
     let index = first
-    for (; index < wholeUpTo; index++) {
+    for (; index < completeCount; index++) {
       const revision = events[index]?.modRevision ?? 0n
       if (revision > this.next || revision === this.end) break
       if (revision === this.next) this.next++

@@ -4,13 +4,13 @@ import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { foreignCluster, mostSpecific } from './callFailure'
 import { parseEndpoint } from './endpoint'
-import { fragmentsAfter, noFragments, usualFragments } from './fragments'
-import { heldAlone, isHeldAlone, type Others } from './heldByMost'
+import { defaultFragmentPlan, noFragments, planAfterFailure } from './fragments'
+import { isUnconfirmed, type MajorityOptions, unconfirmedError } from './heldByMost'
 import { ItemQueue } from './itemQueue'
 import type { KeyRange } from './keyRanges'
 import { linearizableRead } from './linearizableRead'
 import { connectMember, type MemberConnection } from './memberConnection'
-import { type Contradiction, type Stay, type StayEnd, watchAt } from './watchEndpoint'
+import { type AttemptEnd, type Contradiction, type WatchAttempt, watchAt } from './watchEndpoint'
 import type { WatchItem } from './watchItem'
 import { defaultWatchLimits, type WatchLimits } from './watchLimits'
 import type { Run } from './watchSegment'
@@ -23,7 +23,7 @@ import type { ResponseHeader } from './wire/header'
  * TLS), after every endpoint has returned one. See lib/collector/README.md.
  */
 
-export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
+export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   /** Defaults to the whole keyspace. */
   readonly range?: KeyRange
@@ -52,22 +52,22 @@ export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'new
 }
 
 export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem, void, undefined> {
-  const own = new AbortController()
-  const signal = AbortSignal.any([options.signal, own.signal])
+  const sessionAbort = new AbortController()
+  const signal = AbortSignal.any([options.signal, sessionAbort.signal])
   const session = new WatchSession({ ...options, signal })
   const running = session.run()
   try {
     yield* session.queue.drain()
   } finally {
-    own.abort()
+    sessionAbort.abort()
     await running
   }
 }
 
 /** An item can exceed this to complete its last revision. */
-const eventsAnItem = 4_000
+const eventsPerItem = 4_000
 
-const permanent: ReadonlySet<string> = new Set([
+const permanentErrorCodes: ReadonlySet<string> = new Set([
   'UNAUTHENTICATED',
   'PERMISSION_DENIED',
   'TLS',
@@ -83,8 +83,8 @@ class WatchSession {
   /** The revision of the last delivered event or confirmed progress. It is the only resume point. */
   #cursor: bigint
   #clusterId: string | null
-  #fragments = usualFragments
-  #missing: { readonly from: bigint; readonly stays: number } | null = null
+  #fragments = defaultFragmentPlan
+  #missing: { readonly from: bigint; readonly attempts: number } | null = null
 
   constructor(options: WatchKeyspaceOptions) {
     this.#options = options
@@ -101,32 +101,32 @@ class WatchSession {
     return this.#options.endpoints?.() ?? this.#options.settings.endpoints
   }
 
-  get #others(): Others {
+  get #majority(): MajorityOptions {
     return { ...this.#options, endpoints: this.#endpoints }
   }
 
   /** Never rejects. An error reaches the consumer after the items that preceded it. */
   async run(): Promise<void> {
     try {
-      await this.#stayWhereverPossible()
+      await this.#watchWithFailover()
       this.queue.end()
     } catch (error) {
       this.queue.end(error)
     }
   }
 
-  async #stayWhereverPossible(): Promise<void> {
+  async #watchWithFailover(): Promise<void> {
     const { clock, signal } = this.#options
     const backoff = createBackoff({ firstMs: 100, limitMs: 5_000 })
     let failures = 0
-    let refusals = 0
+    let permanentFailures = 0
     const causes = new Map<string, ScopeError>()
-    for (let turn = 0; !signal.aborted; turn++) {
-      const endpoint = this.#endpoints[turn % this.#endpoints.length]
+    for (let endpointIndex = 0; !signal.aborted; endpointIndex++) {
+      const endpoint = this.#endpoints[endpointIndex % this.#endpoints.length]
       if (endpoint === undefined) throw new ScopeError('BAD_SETTING', 'There is no endpoint to watch.')
-      const end = await this.#stayAt(endpoint, () => {
+      const end = await this.#attemptAt(endpoint, () => {
         failures = 0
-        refusals = 0
+        permanentFailures = 0
         causes.clear()
         backoff.reset()
       })
@@ -134,29 +134,29 @@ class WatchSession {
       if (end.kind === 'crowded') {
         this.#fragments = noFragments
         // Retries the same member.
-        turn--
+        endpointIndex--
         continue
       }
       if (end.kind === 'compacted' || end.kind === 'restored') return this.#finish(end)
-      this.#fragments = fragmentsAfter(this.#fragments, end.error)
+      this.#fragments = planAfterFailure(this.#fragments, end.error)
       causes.set(endpoint, end.error)
       const cause = mostSpecific([end.error, ...this.#endpoints.flatMap((other) => causes.get(other) ?? [])])
       this.#connection('lost', endpoint, cause)
-      if (end.kind === 'missing' && this.#isMissingForGood(end)) return this.#finish(end)
+      if (end.kind === 'missing' && this.#isPermanentlyMissing(end)) return this.#finish(end)
       // A denial on a watch that was open is usually an expired token. The next attempt logs in again.
-      if (end.kind === 'failed' && !end.opened && permanent.has(end.error.code)) refusals++
-      else refusals = 0
-      if (refusals >= this.#endpoints.length) throw cause
+      if (end.kind === 'failed' && !end.opened && permanentErrorCodes.has(end.error.code)) permanentFailures++
+      else permanentFailures = 0
+      if (permanentFailures >= this.#endpoints.length) throw cause
       failures++
       if (failures % this.#endpoints.length === 0) await clock.sleep(backoff.next(), signal)
     }
   }
 
-  async #stayAt(endpoint: string, onOpen: () => void): Promise<StayEnd> {
+  async #attemptAt(endpoint: string, onOpen: () => void): Promise<AttemptEnd> {
     const { settings, clock, signal } = this.#options
     this.#connection('connecting', endpoint, null)
     const connection = connectMember(endpoint, settings, clock)
-    const stay: Stay = {
+    const attempt: WatchAttempt = {
       connection,
       range: this.#options.range,
       afterRevision: this.#cursor,
@@ -165,9 +165,9 @@ class WatchSession {
       fragments: this.#fragments,
       clock,
       signal,
-      others: this.#others,
+      majority: this.#majority,
       contradiction: (header) => this.#contradiction(connection, header),
-      isBetterElsewhere: (header) => this.#isBetterElsewhere(endpoint, header),
+      shouldSwitchMember: (header) => this.#shouldSwitchMember(endpoint, header),
       onOpen: (header) => {
         onOpen()
         this.#clusterId = header.clusterId
@@ -185,7 +185,7 @@ class WatchSession {
       },
     }
     try {
-      return await watchAt(stay)
+      return await watchAt(attempt)
     } finally {
       connection.close()
     }
@@ -199,32 +199,32 @@ class WatchSession {
    */
   async #contradiction(connection: MemberConnection, header: ResponseHeader): Promise<Contradiction | null> {
     const { clock, signal } = this.#options
-    const reason = await this.#reasonAgainst(connection, header)
+    const reason = await this.#contradictionReason(connection, header)
     if (reason === null) {
       const { endpoint } = connection
-      const hasNews = header.revision > this.#cursor || this.#others.hasDiverged?.(endpoint)
-      const isLeft = hasNews && (await this.#isBetterElsewhere(endpoint, header))
-      return isLeft ? { kind: 'passing', error: heldAlone(header, endpoint) } : null
+      const needsConfirmation = header.revision > this.#cursor || this.#majority.hasDiverged?.(endpoint)
+      const shouldSwitch = needsConfirmation && (await this.#shouldSwitchMember(endpoint, header))
+      return shouldSwitch ? { kind: 'passing', error: unconfirmedError(header, endpoint) } : null
     }
     const { isReplacedBy } = this.#options
     if (isReplacedBy && this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       if (await isReplacedBy(header.clusterId)) return { kind: 'restored', header, reason }
       return { kind: 'passing', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
     }
-    let isRecordedPastAlive = false
-    for (let look = 0; look < this.#limits.restoredLooks; look++) {
+    let isHistoryContinuedElsewhere = false
+    for (let check = 0; check < this.#limits.restoreChecks; check++) {
       await clock.sleep(1_000, signal)
       if (signal.aborted) throw new ScopeError('UNREACHABLE', 'The watch was cancelled.')
-      const goOn = await Promise.all(this.#endpoints.map((endpoint) => this.#goesOnAt(endpoint)))
-      const goingOn = goOn.filter((one) => one === true).length
-      isRecordedPastAlive = goingOn > 0
-      if (goingOn === 0 || goingOn < goOn.filter((one) => one === false).length) continue
+      const votes = await Promise.all(this.#endpoints.map((endpoint) => this.#continuesHistoryAt(endpoint)))
+      const continuing = votes.filter((one) => one === true).length
+      isHistoryContinuedElsewhere = continuing > 0
+      if (continuing === 0 || continuing < votes.filter((one) => one === false).length) continue
       const { authority } = parseEndpoint(connection.endpoint)
-      const sentence = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
-      return { kind: 'passing', error: new ScopeError('UNREACHABLE', sentence) }
+      const message = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
+      return { kind: 'passing', error: new ScopeError('UNREACHABLE', message) }
     }
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
-    const cause = isRecordedPastAlive ? 'recorded from a member that has diverged' : 'restored from a backup'
+    const cause = isHistoryContinuedElsewhere ? 'recorded from a member that has diverged' : 'restored from a backup'
     return { kind: 'restored', header, reason: `${cause}: ${reason}` }
   }
 
@@ -232,22 +232,22 @@ class WatchSession {
    * True if the majority does not confirm this member, and switching helps. That requires another member that continues
    * the recorded history, or enough that contradict it to start a new epoch.
    */
-  async #isBetterElsewhere(endpoint: string, header: ResponseHeader): Promise<boolean> {
-    if (!(await isHeldAlone(header, endpoint, this.#others))) return false
+  async #shouldSwitchMember(endpoint: string, header: ResponseHeader): Promise<boolean> {
+    if (!(await isUnconfirmed(header, endpoint, this.#majority))) return false
     const others = this.#endpoints.filter((other) => other !== endpoint)
-    const goOn = await Promise.all(others.map((other) => this.#goesOnAt(other)))
-    return goOn.includes(true) || goOn.filter((one) => one === false).length > 1
+    const votes = await Promise.all(others.map((other) => this.#continuesHistoryAt(other)))
+    return votes.includes(true) || votes.filter((one) => one === false).length > 1
   }
 
   /** Whether the endpoint continues the recorded history. Null if it does not respond. */
-  async #goesOnAt(endpoint: string): Promise<boolean | null> {
+  async #continuesHistoryAt(endpoint: string): Promise<boolean | null> {
     const { settings, clock, signal } = this.#options
     const connection = connectMember(endpoint, settings, clock)
     try {
       const header = await linearizableRead(connection, { signal, deadlineMs: 2_000 })
       // A member of another cluster has no vote on the history of this one.
       if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return null
-      return (await this.#reasonAgainst(connection, header)) === null
+      return (await this.#contradictionReason(connection, header)) === null
     } catch (error) {
       if (error instanceof ScopeError) return null
       throw error
@@ -257,21 +257,21 @@ class WatchSession {
   }
 
   /** Returns why the member contradicts the history, or null. The term is ignored: a follower may report an old one. */
-  async #reasonAgainst(connection: MemberConnection, header: ResponseHeader): Promise<string | null> {
+  async #contradictionReason(connection: MemberConnection, header: ResponseHeader): Promise<string | null> {
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       return `cluster id changed from ${this.#clusterId} to ${header.clusterId}`
     }
-    const otherPast = await this.#options.continues?.(connection, header, this.#cursor, this.#options.signal)
-    if (otherPast) return otherPast
+    const divergence = await this.#options.continues?.(connection, header, this.#cursor, this.#options.signal)
+    if (divergence) return divergence
     if (header.revision >= this.#cursor) return null
     return `the cluster's head is revision ${header.revision}, below ${this.#cursor}, which was seen before`
   }
 
   /** Another attempt, preferably at another member, may deliver the revisions. If all fail, only a resync helps. */
-  #isMissingForGood({ from }: Extract<StayEnd, { kind: 'missing' }>): boolean {
-    const stays = this.#missing?.from === from ? this.#missing.stays + 1 : 1
-    this.#missing = { from, stays }
-    return stays > Math.max(2, this.#endpoints.length)
+  #isPermanentlyMissing({ from }: Extract<AttemptEnd, { kind: 'missing' }>): boolean {
+    const attempts = this.#missing?.from === from ? this.#missing.attempts + 1 : 1
+    this.#missing = { from, attempts }
+    return attempts > Math.max(2, this.#endpoints.length)
   }
 
   #deliver(run: Run, liveFrom: bigint | null): void {
@@ -284,18 +284,18 @@ class WatchSession {
   /** Splits a run into items. Each later stage buffers one or two items, so their size bounds memory. */
   #push({ events: all, bytes }: Run, from: number, to: number, catchingUp: boolean): void {
     for (let start = from, end = from; start < to; start = end) {
-      end = Math.min(to, start + eventsAnItem)
+      end = Math.min(to, start + eventsPerItem)
       const through = all[end - 1]?.modRevision ?? this.#cursor
       while (end < to && all[end]?.modRevision === through) end++
       const events = end - start === all.length ? all : all.slice(start, end)
       this.#cursor = through
-      this.#fragments = usualFragments
+      this.#fragments = defaultFragmentPlan
       const item = { kind: 'events', events, through, receivedAtMs: this.#options.clock.nowMs(), catchingUp } as const
       this.queue.push(item, bytes * (events.length / all.length), events.length)
     }
   }
 
-  #finish(end: Extract<StayEnd, { kind: 'missing' | 'compacted' | 'restored' }>): void {
+  #finish(end: Extract<AttemptEnd, { kind: 'missing' | 'compacted' | 'restored' }>): void {
     if (end.kind === 'missing') {
       this.queue.push({ kind: 'missing', through: end.through }, 0, 1)
       return

@@ -6,15 +6,15 @@ import {
   connectMember,
   findCompactRevision,
   foreignCluster,
-  heldAlone,
   historyTooLarge,
-  isHeldAlone,
+  isUnconfirmed,
   linearizableRead,
+  type MajorityOptions,
   type MemberConnection,
   mostSpecific,
-  type Others,
   RevisionCompactedError,
   readKeyspace,
+  unconfirmedError,
   type WatchItem,
   watchReadable,
 } from '../../etcd'
@@ -25,7 +25,7 @@ import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
 import { findDivergence } from './otherPast'
 
-export interface EtcdSourceOptions extends Pick<Others, 'newestRevision' | 'hasDiverged'> {
+export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
   readonly writer: Pick<RecordWriter, 'cursor' | 'lastChanged' | 'newest'>
@@ -171,15 +171,15 @@ async function* watch(
 /** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */
 async function connectToHealthyMember(
   { settings, clock, endpoints, clusterId }: ConnectOptions,
-  others?: Omit<Others, 'endpoints'>,
+  others?: Omit<MajorityOptions, 'endpoints'>,
 ) {
   const failures: ScopeError[] = []
   for (const endpoint of endpoints) {
     const connection = pinnedTo(clusterId, connectMember(endpoint, settings, clock))
     try {
       const header = await linearizableRead(connection)
-      const lacksConfirmation = others && (await isHeldAlone(header, endpoint, { ...others, endpoints }))
-      if (lacksConfirmation) throw heldAlone(header, endpoint)
+      const lacksConfirmation = others && (await isUnconfirmed(header, endpoint, { ...others, endpoints }))
+      if (lacksConfirmation) throw unconfirmedError(header, endpoint)
       return { connection, header }
     } catch (error) {
       connection.close()

@@ -1,5 +1,5 @@
 import type { ForeignEndpoint } from '../../contract'
-import { normalUrl, revisionOfMost } from '../../etcd'
+import { majorityRevision, normalUrl } from '../../etcd'
 import type { ListedMember, MemberStatus } from './memberTransport'
 import type { RouteResult } from './statusRound'
 
@@ -31,7 +31,7 @@ export function healthFields({ healthy, liveness, isLearner, latencyMs }: KnownM
 export function headOf(members: readonly KnownMember[]): bigint | null {
   const withStatus = members.filter(({ status }) => status !== null)
   const voters = withStatus.filter(({ isLearner }) => !isLearner)
-  return revisionOfMost((voters.length > 0 ? voters : withStatus).flatMap(({ status }) => status?.revision ?? []))
+  return majorityRevision((voters.length > 0 ? voters : withStatus).flatMap(({ status }) => status?.revision ?? []))
 }
 
 /** A member's liveness in one poll, as decided by `LivenessTracker`. Only `silent` means down. */

@@ -22,7 +22,7 @@ const textDecoder = new TextDecoder()
 const smallBigInts = Array.from({ length: 1024 }, (_, i) => BigInt(i))
 const emptyBytes = new Uint8Array(0)
 /** Caches recent IDs by their first byte. Every message of a watch starts with the same two IDs. */
-const lateIds: ({ readonly wire: Uint8Array; readonly hex: string } | undefined)[] = new Array(256)
+const recentIds: ({ readonly wire: Uint8Array; readonly hex: string } | undefined)[] = new Array(256)
 
 export class Reader {
   readonly #bytes: Uint8Array
@@ -89,13 +89,13 @@ export class Reader {
   id(): string {
     const start = this.pos
     const slot = this.#bytes[start] ?? 0
-    const known = lateIds[slot]
+    const known = recentIds[slot]
     if (known !== undefined && this.#isNext(known.wire)) {
       this.pos += known.wire.length
       return known.hex
     }
     const hex = hexOfId(this.uint64())
-    lateIds[slot] = { wire: this.#bytes.slice(start, this.pos), hex }
+    recentIds[slot] = { wire: this.#bytes.slice(start, this.pos), hex }
     return hex
   }
 

@@ -113,16 +113,16 @@ describe('explainFailure', () => {
       'UNREACHABLE',
       'A proxy at 10.0.4.13:2379 returned HTTP status 502 instead of forwarding Watch to etcd.',
     ],
-  ])('explains %i %s (%s)', async (code, details, method, expectedCode, sentence) => {
+  ])('explains %i %s (%s)', async (code, details, method, expectedCode, message) => {
     const error = await explainFailure({ endpoint, settings, method, deadlineMs: 2_000, error: { code, details } })
-    expect([error.code, error.message]).toEqual([expectedCode, sentence])
+    expect([error.code, error.message]).toEqual([expectedCode, message])
     expect(error instanceof RevisionCompactedError).toBe(expectedCode === 'NOT_COVERED')
   })
 
   it('names the settings if a member requires authentication', async () => {
     const error = { code: status.INVALID_ARGUMENT, details: 'etcdserver: user name is empty' }
-    const told = await explainFailure({ endpoint, settings: anonymous, method: 'Range', deadlineMs: 1, error })
-    expect(told.message).toBe('10.0.4.13:2379 requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.')
+    const explained = await explainFailure({ endpoint, settings: anonymous, method: 'Range', deadlineMs: 1, error })
+    expect(explained.message).toBe('10.0.4.13:2379 requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.')
   })
 
   it.each<[number, string, boolean]>([

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { KnownMember } from '@/lib/collector/members/knownMembers'
 import { headOf } from '@/lib/collector/members/knownMembers'
-import { revisionOfMost } from '@/lib/etcd'
+import { majorityRevision } from '@/lib/etcd'
 import { listedAs, statusOf } from '../../support/fakeMembers'
 
 it.each([
@@ -14,7 +14,7 @@ it.each([
   { what: 'two of four members lag', revisions: [9, 9, 3, 2], head: 3 },
   { what: 'one of five members lags and one has diverged', revisions: [9, 30, 9, 9, 2], head: 9 },
 ])('finds the majority revision if $what', ({ revisions, head }) => {
-  expect(revisionOfMost(revisions.map(BigInt))).toEqual(head === null ? null : BigInt(head))
+  expect(majorityRevision(revisions.map(BigInt))).toEqual(head === null ? null : BigInt(head))
 })
 
 it('ignores lagging learners while a voter responds', () => {

@@ -8,7 +8,7 @@ import { clusterSettings } from '../../support/etcdSettings'
 import { seededRandom } from '../../support/seededRandom'
 
 let etcd: SimulatedEtcd
-const elsewhere = createServer((_, response) => response.writeHead(404).end())
+const serverWithoutMetrics = createServer((_, response) => response.writeHead(404).end())
 const valueBytes = 2_000
 const revisions = 100
 
@@ -28,11 +28,11 @@ beforeAll(async () => {
   auth.users.set('root', { password: 'secret', roles: new Set(['root']) })
   auth.users.set('reader', { password: 'secret', roles: new Set(['reads']) })
   auth.enable()
-  await new Promise<void>((resolve) => elsewhere.listen(0, '127.0.0.1', resolve))
+  await new Promise<void>((resolve) => serverWithoutMetrics.listen(0, '127.0.0.1', resolve))
 })
 afterAll(async () => {
   await etcd.close()
-  elsewhere.close()
+  serverWithoutMetrics.close()
 })
 
 it.each([
@@ -40,14 +40,14 @@ it.each([
   { source: 'the metrics', user: 'reader', hasMetrics: true },
   { source: 'an estimate', user: 'reader', hasMetrics: false },
 ])('skips history that is too large, with the size from $source', async ({ user, hasMetrics }) => {
-  const { port } = elsewhere.address() as AddressInfo
+  const { port } = serverWithoutMetrics.address() as AddressInfo
   const metricsUrls = hasMetrics ? [] : [`http://127.0.0.1:${port}`]
   const settings = { ...clusterSettings(etcd.endpoints, { auth: { user, password: 'secret' } }), metricsUrls }
   const connection = connectMember(etcd.endpoints[0] ?? '', settings)
-  const ask = (limitBytes?: number) => historyTooLarge(connection, settings, { after: 1n, compacted: 0n }, limitBytes)
+  const check = (limitBytes?: number) => historyTooLarge(connection, settings, { after: 1n, compacted: 0n }, limitBytes)
   try {
-    expect(await ask()).toBeNull()
-    const found = await ask((revisions * valueBytes) / 2)
+    expect(await check()).toBeNull()
+    const found = await check((revisions * valueBytes) / 2)
     expect(found?.bytes).toBeGreaterThan(revisions * valueBytes * 0.9)
     const left = revisions + 1 - Number(found?.through)
     expect(left).toBeGreaterThan(0)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { ItemQueue } from '@/lib/etcd/itemQueue'
 
-async function rest<T>(queue: ItemQueue<T>): Promise<T[]> {
+async function drainAll<T>(queue: ItemQueue<T>): Promise<T[]> {
   const items: T[] = []
   for await (const item of queue.drain()) items.push(item)
   return items
@@ -12,24 +12,24 @@ describe('ItemQueue', () => {
     const queue = new ItemQueue<number>({ bytes: 2, count: 2 }, () => undefined)
     for (let i = 0; i < 10; i++) queue.push(i, 1, 1)
     queue.end()
-    expect(await rest(queue)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
+    expect(await drainAll(queue)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
   })
 
   it.each([
     ['bytes', 4, 1],
     ['count', 1, 4],
   ])('is full at the %s limit, and calls onRoom when it is half empty', async (_, bytes, count) => {
-    let rooms = 0
-    const queue = new ItemQueue<string>({ bytes: 8, count: 8 }, () => rooms++)
+    let onRoomCalls = 0
+    const queue = new ItemQueue<string>({ bytes: 8, count: 8 }, () => onRoomCalls++)
     queue.push('a', bytes, count)
     expect(queue.isFull).toBe(false)
     queue.push('b', bytes, count)
     expect(queue.isFull).toBe(true)
     const draining = queue.drain()
     await draining.next()
-    expect(rooms).toBe(0)
+    expect(onRoomCalls).toBe(0)
     await draining.next()
-    expect(rooms).toBe(1)
+    expect(onRoomCalls).toBe(1)
     expect(queue.isFull).toBe(false)
   })
 

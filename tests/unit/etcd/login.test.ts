@@ -1,36 +1,36 @@
 import { describe, expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
-import { createLogin, type LoginThrough, loginOf } from '@/lib/etcd/login'
+import { createLogin, type LoginConnection, loginOf } from '@/lib/etcd/login'
 import { clusterSettings } from '../../support/etcdSettings'
 import { FakeClock } from '../../support/fakeReaderClock'
 
-const refused = new ScopeError('UNAUTHENTICATED', 'refused')
+const rejected = new ScopeError('UNAUTHENTICATED', 'refused')
 const unreachable = new ScopeError('UNREACHABLE', 'down')
 
 function setUp() {
   const clock = new FakeClock()
-  const asked: string[] = []
-  const through = (name: string, answer: () => Promise<string | null>): LoginThrough => ({
+  const attempts: string[] = []
+  const connection = (name: string, respond: () => Promise<string | null>): LoginConnection => ({
     clock,
     authenticate: () => {
-      asked.push(name)
-      return answer()
+      attempts.push(name)
+      return respond()
     },
   })
-  return { clock, asked, through, login: createLogin() }
+  return { clock, asked: attempts, through: connection, login: createLogin() }
 }
 
 describe('shared login', () => {
   it('logs in once for concurrent calls to different members', async () => {
-    const { login, asked, through } = setUp()
-    const tokens = ['a', 'b', 'c'].map((name) => login.token(through(name, async () => `token of ${name}`)))
+    const { login, asked: attempts, through: connection } = setUp()
+    const tokens = ['a', 'b', 'c'].map((name) => login.token(connection(name, async () => `token of ${name}`)))
     expect(await Promise.all(tokens)).toEqual(['token of a', 'token of a', 'token of a'])
-    expect(asked).toEqual(['a'])
+    expect(attempts).toEqual(['a'])
   })
 
   it('logs in only once more if many calls reject the same token', async () => {
-    const { login, asked, through } = setUp()
-    const renew = () => login.token(through('a', async () => `token ${asked.length}`))
+    const { login, asked: attempts, through: connection } = setUp()
+    const renew = () => login.token(connection('a', async () => `token ${attempts.length}`))
     const old = await renew()
     login.drop(old)
     const renewed = await renew()
@@ -39,43 +39,43 @@ describe('shared login', () => {
   })
 
   it('lets the next connection log in if the first member is unreachable', async () => {
-    const { login, asked, through } = setUp()
-    const first = login.token(through('down', () => Promise.reject(unreachable)))
-    const second = login.token(through('up', async () => 'token'))
+    const { login, asked: attempts, through: connection } = setUp()
+    const first = login.token(connection('down', () => Promise.reject(unreachable)))
+    const second = login.token(connection('up', async () => 'token'))
     await expect(first).rejects.toBe(unreachable)
-    expect([await second, asked]).toEqual(['token', ['down', 'up']])
+    expect([await second, attempts]).toEqual(['token', ['down', 'up']])
   })
 
   it('does not wait forever for a hanging member', async () => {
-    const { login, clock, through } = setUp()
-    void login.token(through('hanging', () => new Promise(() => undefined)))
-    const second = login.token(through('up', async () => 'token'))
+    const { login, clock, through: connection } = setUp()
+    void login.token(connection('hanging', () => new Promise(() => undefined)))
+    const second = login.token(connection('up', async () => 'token'))
     await clock.advance(2_000)
     expect(await second).toBe('token')
   })
 
   it('retries a rejected password only after a few seconds', async () => {
-    const { login, asked, clock, through } = setUp()
-    const attempt = () => login.token(through('a', () => Promise.reject(refused)))
-    for (let i = 0; i < 3; i++) await expect(attempt()).rejects.toBe(refused)
-    expect(asked).toHaveLength(1)
+    const { login, asked: attempts, clock, through: connection } = setUp()
+    const attempt = () => login.token(connection('a', () => Promise.reject(rejected)))
+    for (let i = 0; i < 3; i++) await expect(attempt()).rejects.toBe(rejected)
+    expect(attempts).toHaveLength(1)
     await clock.advance(10_000)
-    await expect(attempt()).rejects.toBe(refused)
-    expect(asked).toHaveLength(2)
+    await expect(attempt()).rejects.toBe(rejected)
+    expect(attempts).toHaveLength(2)
   })
 
   it('logs in again if authentication is enabled later', async () => {
-    const { login, asked, through } = setUp()
-    const answers = [null, 'token']
-    const ask = () => login.token(through('a', async () => answers[asked.length - 1] ?? null))
-    expect([await ask(), await ask()]).toEqual([null, null])
+    const { login, asked: attempts, through: connection } = setUp()
+    const responses = [null, 'token']
+    const getToken = () => login.token(connection('a', async () => responses[attempts.length - 1] ?? null))
+    expect([await getToken(), await getToken()]).toEqual([null, null])
     login.drop(null)
-    expect([await ask(), asked]).toEqual(['token', ['a', 'a']])
+    expect([await getToken(), attempts]).toEqual(['token', ['a', 'a']])
   })
 
   it('treats a token as new for one second, for lagging members', async () => {
-    const { login, clock, through } = setUp()
-    const token = await login.token(through('a', async () => 'token'))
+    const { login, clock, through: connection } = setUp()
+    const token = await login.token(connection('a', async () => 'token'))
     expect([login.isNew(token, clock.nowMs()), login.isNew('another', clock.nowMs())]).toEqual([true, false])
     await clock.advance(1_000)
     expect(login.isNew(token, clock.nowMs())).toBe(false)

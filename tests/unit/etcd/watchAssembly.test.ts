@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
-import { fragmentsAfter, usualFragments } from '@/lib/etcd/fragments'
+import { defaultFragmentPlan, planAfterFailure } from '@/lib/etcd/fragments'
 import { WatchAssembly } from '@/lib/etcd/watchAssembly'
 import { defaultWatchLimits, type WatchLimits } from '@/lib/etcd/watchLimits'
 import type { KeyEvent } from '@/lib/etcd/wire/keyValue'
@@ -18,7 +18,7 @@ const limits: WatchLimits = {
   firstWatchers: 4,
 }
 
-interface Told {
+interface Output {
   readonly events: KeyEvent[]
   readonly live: KeyEvent[]
   missing: readonly [bigint, bigint] | null
@@ -27,29 +27,29 @@ interface Told {
 }
 
 function assemble(server: WatchServerModel, after: bigint, bounds: WatchLimits = limits) {
-  const told: Told = { events: [], live: [], missing: null, compacted: null, refused: null }
+  const output: Output = { events: [], live: [], missing: null, compacted: null, refused: null }
   const assembly = new WatchAssembly(after, bounds, {
     send: (request) => server.receive(request),
     deliver: (run, liveFrom) => {
       const revisions = run.events.map((event) => event.modRevision)
       const last = revisions.at(-1) ?? 0n
       // Every delivery must contain complete revisions.
-      const whole = server.history[Number(last) - 1]?.length ?? -1
-      expect(revisions.filter((revision) => revision === last)).toHaveLength(whole)
-      told.events.push(...run.events)
-      if (liveFrom !== null) told.live.push(...run.events.filter((event) => event.modRevision >= liveFrom))
+      const eventCount = server.history[Number(last) - 1]?.length ?? -1
+      expect(revisions.filter((revision) => revision === last)).toHaveLength(eventCount)
+      output.events.push(...run.events)
+      if (liveFrom !== null) output.live.push(...run.events.filter((event) => event.modRevision >= liveFrom))
     },
     missing: (from, through) => {
-      told.missing = [from, through]
+      output.missing = [from, through]
     },
     compacted: (revision) => {
-      told.compacted = revision
+      output.compacted = revision
     },
     refused: (reason) => {
-      told.refused = reason
+      output.refused = reason
     },
   })
-  return { assembly, told }
+  return { assembly, told: output }
 }
 
 const names = (events: readonly KeyEvent[]) => events.map((event) => Buffer.from(event.key).toString())
@@ -68,7 +68,7 @@ describe('WatchAssembly against a model of etcd', () => {
       write(Math.floor(random() * 400))
       const after = BigInt(Math.floor(random() * Number(server.head)))
       const reorderBytes = random() < 0.3 ? 3_000 : 1_000_000
-      const { assembly, told } = assemble(server, after, { ...limits, reorderBytes })
+      const { assembly, told: output } = assemble(server, after, { ...limits, reorderBytes })
       assembly.start(server.head)
       const isComplete = () => assembly.isLive && assembly.through === server.head
       for (let round = 0; round < 60 || !isComplete(); round++) {
@@ -76,13 +76,13 @@ describe('WatchAssembly against a model of etcd', () => {
         for (const response of server.round()) {
           assembly.accept(response)
           // The limit may be exceeded by one unfinished revision, which the first watcher needs to advance.
-          expect(assembly.keptBytes).toBeLessThan(reorderBytes + 30 * 260 + 300)
+          expect(assembly.bufferedBytes).toBeLessThan(reorderBytes + 30 * 260 + 300)
         }
         expect(round, 'rounds until everything was delivered').toBeLessThan(2_000)
       }
       // Any further delivery would be a duplicate.
       run(server, assembly, 20)
-      expect(names(told.events)).toEqual(historyAfter(server, after))
+      expect(names(output.events)).toEqual(historyAfter(server, after))
       expect(assembly.through).toBe(server.head)
       expect(assembly.isLive).toBe(true)
     },
@@ -99,45 +99,45 @@ describe('catching up', () => {
   it('requests each segment once if none is dropped', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 1_000; i++) server.write(1, 10)
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(server.head)
     run(server, assembly)
-    expect(names(told.events)).toEqual(historyAfter(server, 0n))
+    expect(names(output.events)).toEqual(historyAfter(server, 0n))
     expect(server.created).toBeLessThanOrEqual(100)
   })
 
   it('counts only writes after the creation of the live watcher as live', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 5; i++) server.write(1, 10)
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(server.head)
     run(server, assembly)
-    expect(told.live).toEqual([])
+    expect(output.live).toEqual([])
     server.write(2, 10)
     run(server, assembly)
-    expect(names(told.live)).toEqual(['6/0', '6/1'])
+    expect(names(output.live)).toEqual(['6/0', '6/1'])
   })
 
   it('replaces a live watcher that is far behind with concurrent ones', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     server.write(1, 10)
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(server.head)
     run(server, assembly)
     for (let i = 0; i < 300; i++) server.write(1, 10)
     run(server, assembly)
     expect(server.created).toBeGreaterThan(10)
-    expect(names(told.events)).toEqual(historyAfter(server, 0n))
+    expect(names(output.events)).toEqual(historyAfter(server, 0n))
   })
 
   it('uses fewer watchers for large revisions, so that little is requested twice', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 500; i++) server.write(1, 1_000)
     const reorderBytes = 45_000
-    const { assembly, told } = assemble(server, 0n, { ...limits, firstWatchers: 1, reorderBytes })
+    const { assembly, told: output } = assemble(server, 0n, { ...limits, firstWatchers: 1, reorderBytes })
     assembly.start(server.head)
     run(server, assembly, 500)
-    expect(told.events).toHaveLength(500)
+    expect(output.events).toHaveLength(500)
     expect(server.sent).toBeLessThan(600)
   })
 })
@@ -171,9 +171,9 @@ describe('the cursor', () => {
   const open = () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 5; i++) server.write(1, 0)
-    const made = assemble(server, 0n)
-    made.assembly.start(5n)
-    return made
+    const assembled = assemble(server, 0n)
+    assembled.assembly.start(5n)
+    return assembled
   }
 
   it('does not advance to the revision in a response header', () => {
@@ -196,10 +196,10 @@ describe('the cursor', () => {
   })
 
   it('reports a skipped revision as missing, after all earlier ones', () => {
-    const { assembly, told } = open()
+    const { assembly, told: output } = open()
     assembly.accept(response({ created: true }))
     assembly.accept(response({ events: [event(1n), event(2n), event(5n), event(6n)] }))
-    expect([told.events.map((e) => e.modRevision), told.missing]).toEqual([
+    expect([output.events.map((e) => e.modRevision), output.missing]).toEqual([
       [1n, 2n],
       [3n, 4n],
     ])
@@ -211,19 +211,19 @@ describe('the cursor', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 200; i++) server.write(1, 10)
     const lost = server.history[19]?.splice(0) ?? []
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(server.head)
     run(server, assembly)
     expect(lost).toHaveLength(1)
-    expect([told.events.at(-1)?.modRevision, told.missing]).toEqual([19n, [20n, 20n]])
+    expect([output.events.at(-1)?.modRevision, output.missing]).toEqual([19n, [20n, 20n]])
   })
 
   it('buffers fragments until the revision is complete', () => {
-    const { assembly, told } = open()
+    const { assembly, told: output } = open()
     assembly.accept(response({ events: [event(1n), event(2n)], fragment: true }))
-    expect(told.events.map((e) => e.modRevision)).toEqual([1n])
+    expect(output.events.map((e) => e.modRevision)).toEqual([1n])
     assembly.accept(response({ events: [event(3n)] }))
-    expect(told.events.map((e) => e.modRevision)).toEqual([1n, 2n, 3n])
+    expect(output.events.map((e) => e.modRevision)).toEqual([1n, 2n, 3n])
   })
 })
 
@@ -262,42 +262,43 @@ describe('a canceled watcher', () => {
   it('reports a compaction after delivering all available revisions', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 200; i++) server.write(1, 10)
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(server.head)
-    for (const answer of server.round()) assembly.accept(answer)
+    for (const message of server.round()) assembly.accept(message)
     server.compactRevision = 150n
     run(server, assembly)
-    expect(told.compacted).toBe(150n)
-    const delivered = told.events.length
-    expect(names(told.events)).toEqual(historyAfter(server, 0n).slice(0, delivered))
+    expect(output.compacted).toBe(150n)
+    const delivered = output.events.length
+    expect(names(output.events)).toEqual(historyAfter(server, 0n).slice(0, delivered))
     expect(delivered).toBeLessThan(150)
   })
 
   it.each([1n, -1n])('reports a rejection if there is no compact revision (watch ID %s)', (watchId) => {
     const server = new WatchServerModel(steady, batchRevisions)
-    const { assembly, told } = assemble(server, 0n)
+    const { assembly, told: output } = assemble(server, 0n)
     assembly.start(5n)
     const refused = { watchId, created: true, canceled: true, cancelReason: 'etcdserver: permission denied' }
     assembly.accept(response(refused))
-    expect(told.refused).toBe('etcdserver: permission denied')
+    expect(output.refused).toBe('etcdserver: permission denied')
   })
 })
 
 describe('fragmentation', () => {
   function opened(after: bigint, fragment: boolean | null = null) {
-    const asked: [bigint, boolean][] = []
+    const requested: [bigint, boolean][] = []
     const live: (bigint | null)[] = []
     const crowded = vi.fn()
     const assembly = new WatchAssembly(
       after,
       defaultWatchLimits,
       {
-        send: (request) => 'create' in request && asked.push([request.create.startRevision, request.create.fragment]),
+        send: (request) =>
+          'create' in request && requested.push([request.create.startRevision, request.create.fragment]),
         deliver: (_, liveFrom) => live.push(liveFrom),
         compacted: () => expect.unreachable(),
         missing: () => expect.unreachable(),
         refused: () => expect.unreachable(),
-        crowded,
+        reopenUnfragmented: crowded,
       },
       fragment,
     )
@@ -305,13 +306,13 @@ describe('fragmentation', () => {
       assembly.accept(response({ header: { ...header, revision }, ...parts }))
     assembly.start(100n)
     at(100n, { created: true })
-    return { asked, live, at, crowded }
+    return { asked: requested, live, at, crowded }
   }
 
   it('requests fragments until the head, and counts writes during the watcher switch as live', () => {
-    const { asked, live, at } = opened(0n)
+    const { asked: requested, live, at } = opened(0n)
     at(100n, { events: Array.from({ length: 100 }, (_, i) => event(BigInt(i + 1))) })
-    expect(asked).toEqual([
+    expect(requested).toEqual([
       [1n, true],
       [101n, false],
     ])
@@ -322,11 +323,11 @@ describe('fragmentation', () => {
   })
 
   it('requests fragments again if a watcher falls behind with large batches', () => {
-    const { asked, at } = opened(100n)
+    const { asked: requested, at } = opened(100n)
     at(101n, { events: [event(101n)], sizeBytes: 9e6 })
     at(900n, { events: [event(102n)] })
     at(900n, { events: [event(103n)], sizeBytes: 9e6 })
-    expect(asked).toEqual([
+    expect(requested).toEqual([
       [101n, false],
       [104n, true],
     ])
@@ -344,16 +345,16 @@ describe('fragmentation', () => {
   })
 
   it('does not request fragments for a large batch of small events', () => {
-    const { asked, at } = opened(0n, false)
+    const { asked: requested, at } = opened(0n, false)
     at(900n, { events: Array.from({ length: 50_000 }, () => event(1n)), sizeBytes: 9e6 })
-    expect(asked).toEqual([[1n, false]])
+    expect(requested).toEqual([[1n, false]])
   })
 
   it('disables fragments after a stall, but extends the timeout if they are required', () => {
-    let plan = usualFragments
+    let plan = defaultFragmentPlan
     const plans = ['other', 'standsStill', 'tooLarge', 'standsStill', 'other'].map((cause) => {
-      plan = fragmentsAfter(plan, new ScopeError('UNREACHABLE', '', { detail: { [cause]: true } }))
-      return [opened(0n, plan.fragment).asked[0]?.[1], plan.patience]
+      plan = planAfterFailure(plan, new ScopeError('UNREACHABLE', '', { detail: { [cause]: true } }))
+      return [opened(0n, plan.fragment).asked[0]?.[1], plan.timeoutFactor]
     })
     expect(plans).toEqual([
       [true, 1],

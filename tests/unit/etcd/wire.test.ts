@@ -114,9 +114,9 @@ describe('WatchResponse', () => {
       header,
       events: [{ type: 1, kv: { key: Buffer.from('key'), mod_revision: '300', value: Buffer.from('value') } }],
     })
-    const wholeAgain = [0, encodeAs('WatchResponse', { header }).length, bytes.length]
+    const fieldBoundaries = [0, encodeAs('WatchResponse', { header }).length, bytes.length]
     for (let length = 0; length < bytes.length; length++) {
-      if (wholeAgain.includes(length)) continue
+      if (fieldBoundaries.includes(length)) continue
       expect(() => decodeWatchResponse(bytes.subarray(0, length)), `cut at ${length}`).toThrow(WireError)
     }
   })
@@ -165,10 +165,16 @@ describe('unary messages', () => {
       keys_only: true,
     })
     const kv = { key, create_revision: '1', mod_revision: '2', version: '3', value: Buffer.from('v'), lease: '4' }
-    const answer = decodeRangeResponse(encodeAs('RangeResponse', { header, kvs: [kv, kv], more: true, count: '12' }))
-    expect(answer).toMatchObject({ header: decodedHeader, more: true, count: 12n })
-    expect(answer.kvs).toHaveLength(2)
-    expect(answer.kvs[1]).toMatchObject({ type: 'put', createRevision: 1n, modRevision: 2n, version: 3n, leaseId: 4n })
+    const response = decodeRangeResponse(encodeAs('RangeResponse', { header, kvs: [kv, kv], more: true, count: '12' }))
+    expect(response).toMatchObject({ header: decodedHeader, more: true, count: 12n })
+    expect(response.kvs).toHaveLength(2)
+    expect(response.kvs[1]).toMatchObject({
+      type: 'put',
+      createRevision: 1n,
+      modRevision: 2n,
+      version: 3n,
+      leaseId: 4n,
+    })
   })
 
   it('decodes Status from 3.4 and from 3.6', () => {
