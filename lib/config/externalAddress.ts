@@ -1,4 +1,4 @@
-import { isProxyName } from '../http/forwardedHeaders'
+import { isValidProxyEntry } from '../http/forwardedHeaders'
 import { badSetting } from './badSetting'
 import { parseBasePath } from './basePathSetting'
 import type { ReadConfig } from './configFile'
@@ -21,7 +21,7 @@ export function externalAddress(env: Environment, config: ReadConfig | null): Ex
   return {
     externalUrls: urls.map(([input, subject]) => urlOf(input, subject)),
     trustedProxies: proxies.map(([input, subject]) => {
-      if (isProxyName(input)) return input
+      if (isValidProxyEntry(input)) return input
       throw badSetting(subject, `${subject} must contain IP addresses or networks, such as 10.0.0.7 or 10.0.0.0/8.`)
     }),
   }

@@ -1,29 +1,32 @@
 import { RateLimiterMemory } from 'rate-limiter-flexible'
 import type { Endpoint } from '../contract'
 import { type Limits, limits as ordinaryLimits } from './limits'
-import { Places } from './places'
-import { countWithin } from './tooMany'
+import { ConcurrencyLimiter } from './places'
+import { consumeRateLimit } from './tooMany'
 
 /** Rate and concurrency limits for authenticated callers. */
 export class Admission {
   readonly #rate: RateLimiterMemory
-  readonly #places: Readonly<Record<NonNullable<Endpoint['slotPool']>, Places>>
+  readonly #limiters: Readonly<Record<NonNullable<Endpoint['slotPool']>, ConcurrencyLimiter>>
 
   constructor(limits: Limits = ordinaryLimits) {
-    this.#rate = new RateLimiterMemory({ points: limits.requestsOfPerson, duration: 10 })
-    this.#places = {
-      costly: new Places('exports or checks', { ofCaller: limits.costlyOfCaller, inAll: limits.costlyInAll }),
-      stream: new Places('streams', { ofCaller: limits.streamsOfCaller, inAll: limits.streamsInAll }),
+    this.#rate = new RateLimiterMemory({ points: limits.requestsPerUser, duration: 10 })
+    this.#limiters = {
+      costly: new ConcurrencyLimiter('exports or checks', {
+        perCaller: limits.costlyPerCaller,
+        total: limits.costlyTotal,
+      }),
+      stream: new ConcurrencyLimiter('streams', { perCaller: limits.streamsPerCaller, total: limits.streamsTotal }),
     }
   }
 
   /** Counts one request. Rejects with TOO_MANY_REQUESTS. */
-  async count(person: string): Promise<void> {
-    await countWithin(this.#rate, person, 'You have sent too many requests')
+  async count(user: string): Promise<void> {
+    await consumeRateLimit(this.#rate, user, 'You have sent too many requests')
   }
 
   /** Takes a slot and returns a function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
-  enter(place: NonNullable<Endpoint['slotPool']>, caller: string): () => void {
-    return this.#places[place].enter(caller)
+  acquire(kind: NonNullable<Endpoint['slotPool']>, caller: string): () => void {
+    return this.#limiters[kind].acquire(caller)
   }
 }

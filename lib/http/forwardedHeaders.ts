@@ -10,29 +10,29 @@ import proxyaddr from 'proxy-addr'
 export function createForwardedHeaders({
   trustedProxies,
   identityHeaders = [],
-  onUnnamedProxy = () => {},
+  onUntrustedProxy = () => {},
 }: {
   trustedProxies: readonly string[]
   identityHeaders?: readonly string[]
   /** Called once, for the first forwarded request from an untrusted address. */
-  onUnnamedProxy?: (address: string) => void
+  onUntrustedProxy?: (address: string) => void
 }): (request: IncomingMessage) => void {
-  let isTold = false
+  let hasWarned = false
   const isTrusted = proxyaddr.compile([...trustedProxies])
-  const ofProxies = new Set(identityHeaders.map((name) => name.toLowerCase()))
+  const identityHeaderNames = new Set(identityHeaders.map((name) => name.toLowerCase()))
   return (request) => {
     const { headers } = request
     const peer = request.socket.remoteAddress ?? ''
-    const believed = isTrusted(peer, 0)
-    if (!believed && !isTold && headers['x-forwarded-for'] !== undefined) {
-      isTold = true
-      onUnnamedProxy(peer.replace(/^::ffff:/, ''))
+    const isFromProxy = isTrusted(peer, 0)
+    if (!isFromProxy && !hasWarned && headers['x-forwarded-for'] !== undefined) {
+      hasWarned = true
+      onUntrustedProxy(peer.replace(/^::ffff:/, ''))
     }
-    const client = believed ? proxyaddr(request, isTrusted) : peer
-    const host = believed ? firstOf(headers['x-forwarded-host']) : undefined
-    const scheme = believed ? firstOf(headers['x-forwarded-proto']) : undefined
-    for (const name of believed ? [] : Object.keys(headers)) {
-      if (name.startsWith('x-forwarded-') || ofProxies.has(name)) delete headers[name]
+    const client = isFromProxy ? proxyaddr(request, isTrusted) : peer
+    const host = isFromProxy ? firstOf(headers['x-forwarded-host']) : undefined
+    const scheme = isFromProxy ? firstOf(headers['x-forwarded-proto']) : undefined
+    for (const name of isFromProxy ? [] : Object.keys(headers)) {
+      if (name.startsWith('x-forwarded-') || identityHeaderNames.has(name)) delete headers[name]
     }
     delete headers.forwarded
     headers['x-forwarded-for'] = isIP(client) === 0 ? peer : client
@@ -52,7 +52,7 @@ function firstOf(header: string | string[] | undefined): string | undefined {
 }
 
 /** Returns true if the entry is a valid trusted proxy: an address, or a network such as 10.0.0.0/8. */
-export function isProxyName(entry: string): boolean {
+export function isValidProxyEntry(entry: string): boolean {
   try {
     proxyaddr.compile(entry)
     return true

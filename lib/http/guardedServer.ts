@@ -4,16 +4,16 @@ import { RateLimiterMemory } from 'rate-limiter-flexible'
 import type { Problem } from '../contract'
 import { ScopeError } from '../core/errors'
 import { type Limits, limits as ordinaryLimits } from './limits'
-import type { OwnNames } from './ownNames'
+import type { HostPolicy } from './ownNames'
 import { methodProblem, problemOf, requestProblem, retryAfterOf } from './problem'
 import { contentSecurityPolicy, securityHeaders } from './securityHeaders'
 import { createTlsServer, type TlsOptions } from './tlsServer'
-import { countWithin } from './tooMany'
+import { consumeRateLimit } from './tooMany'
 
-export type Handle = (request: IncomingMessage, response: ServerResponse) => Promise<void>
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
 export interface Guards {
-  readonly names: OwnNames
+  readonly names: HostPolicy
   readonly readForwarded: (request: IncomingMessage) => void
   readonly dev: boolean
   readonly limits?: Limits
@@ -25,70 +25,70 @@ export interface Guards {
  * Creates an HTTP server that checks the Host header and enforces size, time and rate limits before it calls `handle`.
  * Every response gets the security headers.
  */
-export function createGuardedServer(guards: Guards, handle: Handle): Server {
+export function createGuardedServer(guards: Guards, handle: RequestHandler): Server {
   const { names, readForwarded, dev, limits = ordinaryLimits } = guards
-  const rate = new RateLimiterMemory({ points: limits.requestsOfAddress, duration: 10 })
-  const answering = new WeakSet<Socket>()
+  const rate = new RateLimiterMemory({ points: limits.requestsPerAddress, duration: 10 })
+  const responding = new WeakSet<Socket>()
   let connections = 0
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (connections > limits.connections) return refuse(response, requestProblem('OVERLOADED'), 5)
-    if (!names.isOwnHost(request.headers.host)) return refuse(response, requestProblem('FOREIGN_HOST'))
+  async function checkAndHandle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (connections > limits.connections) return sendProblem(response, requestProblem('OVERLOADED'), 5)
+    if (!names.isOwnHost(request.headers.host)) return sendProblem(response, requestProblem('FOREIGN_HOST'))
     const { url = '' } = request
-    if (Buffer.byteLength(url) > limits.urlBytes) return refuse(response, requestProblem('URL_TOO_LONG'))
-    if (!isReadable(url)) return refuse(response, unreadablePath())
+    if (Buffer.byteLength(url) > limits.urlBytes) return sendProblem(response, requestProblem('URL_TOO_LONG'))
+    if (!isDecodable(url)) return sendProblem(response, invalidPathProblem())
     // Next.js would treat a POST to a page as a server action, and etcdscope has none.
-    if (!url.startsWith('/api/') && !reading.has(request.method ?? '')) {
-      return refuse(response, methodProblem(request.method ?? ''))
+    if (!url.startsWith('/api/') && !safeMethods.has(request.method ?? '')) {
+      return sendProblem(response, methodProblem(request.method ?? ''))
     }
     if (!url.startsWith('/_next/static/')) {
-      await countWithin(rate, String(request.headers['x-forwarded-for']), 'Too many requests from this IP address')
+      await consumeRateLimit(rate, String(request.headers['x-forwarded-for']), 'Too many requests from this IP address')
     }
     await handle(request, response)
   }
 
   const options = {
     maxHeaderSize: limits.headerBytes,
-    headersTimeout: limits.headersWithinMs,
-    requestTimeout: limits.requestWithinMs,
-    connectionsCheckingInterval: Math.min(limits.headersWithinMs, 5_000),
-    keepAliveTimeout: limits.idleForMs,
+    headersTimeout: limits.headersTimeoutMs,
+    requestTimeout: limits.requestTimeoutMs,
+    connectionsCheckingInterval: Math.min(limits.headersTimeoutMs, 5_000),
+    keepAliveTimeout: limits.keepAliveTimeoutMs,
   }
   const listener = (request: IncomingMessage, response: ServerResponse) => {
-    answering.add(request.socket)
-    response.once('close', () => answering.delete(request.socket))
+    responding.add(request.socket)
+    response.once('close', () => responding.delete(request.socket))
     readForwarded(request)
     const policy = contentSecurityPolicy(dev)
     // Next.js reads the script nonce from this request header.
     request.headers['content-security-policy'] = policy
     response.setHeaders(securityHeaders as Map<string, string>)
     response.setHeader('Content-Security-Policy', policy)
-    answer(request, response).catch((error: unknown) => fail(response, error))
+    checkAndHandle(request, response).catch((error: unknown) => fail(response, error))
   }
   const server: Server = guards.tls ? createTlsServer(options, guards.tls, listener) : createServer(options, listener)
   server.on('connection', (socket) => {
     connections++
     socket.once('close', () => connections--)
   })
-  server.maxConnections = limits.connections + toldConnections
-  server.setTimeout(limits.unreadForMs, (socket) => {
+  server.maxConnections = limits.connections + overflowConnections
+  server.setTimeout(limits.writeTimeoutMs, (socket) => {
     // A socket may be idle while its response is computed. It is only stalled if the client leaves output unread.
-    if (!answering.has(socket) || socket.writableLength > 0) socket.destroy()
+    if (!responding.has(socket) || socket.writableLength > 0) socket.destroy()
   })
   server.on('clientError', (error: Error & { code?: string }, socket: Socket) => {
-    if (!socket.writable || error.code === 'ECONNRESET' || answering.has(socket)) socket.destroy()
-    else refuseUnread(error.code, socket)
+    if (!socket.writable || error.code === 'ECONNRESET' || responding.has(socket)) socket.destroy()
+    else rejectUnparsed(error.code, socket)
   })
   return server
 }
 
-const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
+const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** This many connections over the limit get a 503 response. Further ones are closed without a response. */
-const toldConnections = 500
+const overflowConnections = 500
 
 /** Tests whether the path is valid percent-encoded UTF-8. Next.js responds to other paths with a bare 500. */
-function isReadable(target: string): boolean {
+function isDecodable(target: string): boolean {
   try {
     decodeURIComponent(target.split('?', 1)[0] ?? '')
     return true
@@ -97,7 +97,7 @@ function isReadable(target: string): boolean {
   }
 }
 
-function unreadablePath(): Problem {
+function invalidPathProblem(): Problem {
   return problemOf(
     new ScopeError('BAD_REQUEST', 'The path contains percent-encoding that is not valid UTF-8.', { subject: 'path' }),
   )
@@ -107,10 +107,10 @@ function fail(response: ServerResponse, error: unknown): void {
   const problem = problemOf(error)
   if (problem.status >= 500) console.error(error)
   if (response.headersSent) response.end()
-  else refuse(response, problem, retryAfterOf(error))
+  else sendProblem(response, problem, retryAfterOf(error))
 }
 
-function refuse(response: ServerResponse, problem: Problem, retryAfterS: number | null = null): void {
+function sendProblem(response: ServerResponse, problem: Problem, retryAfterS: number | null = null): void {
   const body = JSON.stringify(problem)
   response.writeHead(problem.status, headersOf(body, retryAfterS))
   response.end(body)
@@ -126,15 +126,15 @@ function headersOf(body: string, retryAfterS: number | null): Record<string, str
   }
 }
 
-const ofClientError: Readonly<Record<string, Parameters<typeof requestProblem>[0]>> = {
+const clientErrorProblems: Readonly<Record<string, Parameters<typeof requestProblem>[0]>> = {
   HPE_HEADER_OVERFLOW: 'HEADERS_TOO_LARGE',
   ERR_HTTP_REQUEST_TIMEOUT: 'TOO_SLOW',
 }
 
 /** Responds to input that was not parsed as a request. There is no response object, so it writes to the socket. */
-function refuseUnread(code: string | undefined, socket: Socket): void {
-  const problem = requestProblem(ofClientError[code ?? ''] ?? 'NOT_HTTP')
+function rejectUnparsed(code: string | undefined, socket: Socket): void {
+  const problem = requestProblem(clientErrorProblems[code ?? ''] ?? 'NOT_HTTP')
   const body = JSON.stringify(problem)
-  const head = Object.entries(headersOf(body, null)).map(([name, value]) => `${name}: ${value}\r\n`)
-  socket.end(`HTTP/1.1 ${problem.status} ${problem.title}\r\n${head.join('')}\r\n${body}`)
+  const headerLines = Object.entries(headersOf(body, null)).map(([name, value]) => `${name}: ${value}\r\n`)
+  socket.end(`HTTP/1.1 ${problem.status} ${problem.title}\r\n${headerLines.join('')}\r\n${body}`)
 }

@@ -8,21 +8,21 @@ export const limits = {
   /** A URL can contain a long, percent-encoded key. */
   urlBytes: 16 * 1024,
   /** Timeouts for receiving the headers and the whole request. */
-  headersWithinMs: 20_000,
-  requestWithinMs: 60_000,
+  headersTimeoutMs: 20_000,
+  requestTimeoutMs: 60_000,
   /** A client that reads nothing of its response for this long is disconnected. */
-  unreadForMs: 60_000,
+  writeTimeoutMs: 60_000,
   /** Exceeds the idle timeout of common proxies, so that they never reuse a connection that the server is closing. */
-  idleForMs: 75_000,
+  keepAliveTimeoutMs: 75_000,
   connections: 5_000,
   /** Requests per 10 seconds. A user is identified by session or token. */
-  requestsOfAddress: 20_000,
-  requestsOfPerson: 5_000,
+  requestsPerAddress: 20_000,
+  requestsPerUser: 5_000,
   /** Concurrent exports, integrity checks and backtests. Each may read the whole history. */
-  costlyOfCaller: 8,
-  costlyInAll: 24,
-  streamsOfCaller: 500,
-  streamsInAll: 2_000,
+  costlyPerCaller: 8,
+  costlyTotal: 24,
+  streamsPerCaller: 500,
+  streamsTotal: 2_000,
 } as const
 
 export type Limits = { readonly [name in keyof typeof limits]: number }

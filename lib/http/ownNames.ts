@@ -2,13 +2,13 @@ import { isIP } from 'node:net'
 import { isLoopback } from '../core/loopback'
 
 /** Decides which Host and Origin headers belong to this server. */
-export interface OwnNames {
+export interface HostPolicy {
   isOwnHost(hostHeader: string | null | undefined): boolean
   /** Whether a page of `origin` may send state-changing requests to `hostHeader`. */
   isOwnOrigin(origin: string, hostHeader: string | null | undefined): boolean
 }
 
-export interface ListenedAt {
+export interface ListenOptions {
   readonly host: string
   /** ETCDSCOPE_INSECURE=1. Remote users are expected, even on a loopback address behind a tunnel or proxy. */
   readonly insecure: boolean
@@ -23,33 +23,38 @@ export interface ListenedAt {
  * `kubectl port-forward` change it. Beyond loopback, HOST, the machine's name and IP addresses are accepted too. An IP
  * address cannot be rebound.
  */
-export function createOwnNames(at: ListenedAt): OwnNames {
-  const beyondLoopback = at.insecure || !isLoopback(at.host)
-  const names = new Set(['localhost', '127.0.0.1', '::1', nameOf(at.host) ?? ''])
-  if (beyondLoopback) names.add(at.machineName.toLowerCase())
-  const external = at.externalUrls.map((url) => new URL(url))
-  for (const { host } of external) names.add(nameOf(host) ?? '')
+export function createHostPolicy(options: ListenOptions): HostPolicy {
+  const beyondLoopback = options.insecure || !isLoopback(options.host)
+  const names = new Set(['localhost', '127.0.0.1', '::1', hostnameOf(options.host) ?? ''])
+  if (beyondLoopback) names.add(options.machineName.toLowerCase())
+  const external = options.externalUrls.map((url) => new URL(url))
+  for (const { host } of external) names.add(hostnameOf(host) ?? '')
   names.delete('')
   const origins = new Set(external.map(({ origin }) => origin))
   return {
     isOwnHost: (hostHeader) => {
-      const name = nameOf(hostHeader ?? '')
+      const name = hostnameOf(hostHeader ?? '')
       return name !== null && (names.has(name) || (beyondLoopback && isIP(name) !== 0))
     },
     // The scheme is not compared with Host, because a proxy may terminate TLS. The origin must match the Host header,
     // or an external URL in case a proxy rewrites Host.
     isOwnOrigin: (origin, hostHeader) => {
-      const named = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase()
-      return named !== undefined && (named === hostHeader?.toLowerCase() || origins.has(origin.toLowerCase()))
+      const originHost = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase()
+      return originHost !== undefined && (originHost === hostHeader?.toLowerCase() || origins.has(origin.toLowerCase()))
     },
   }
 }
 
 /** The default policy, which accepts only loopback names. */
-export const loopbackNames = createOwnNames({ host: '127.0.0.1', insecure: false, machineName: '', externalUrls: [] })
+export const loopbackHostPolicy = createHostPolicy({
+  host: '127.0.0.1',
+  insecure: false,
+  machineName: '',
+  externalUrls: [],
+})
 
 /** Extracts the lower-case hostname from a Host header. Returns null if it is missing or malformed. */
-function nameOf(host: string): string | null {
+function hostnameOf(host: string): string | null {
   if (isIP(host) === 6) return host.toLowerCase()
   const bracketed = /^\[([0-9a-f:.]{2,45})\](?::\d{1,5})?$/i.exec(host)
   if (bracketed !== null) return isIP(bracketed[1] ?? '') === 6 ? (bracketed[1] ?? '').toLowerCase() : null

@@ -1,37 +1,37 @@
-import { tooMany } from './tooMany'
+import { tooManyRequests } from './tooMany'
 
 /** Limits concurrent long-running work, per caller and in total. */
-export class Places {
-  readonly #taken = new Map<string, number>()
-  #inAll = 0
+export class ConcurrencyLimiter {
+  readonly #perCaller = new Map<string, number>()
+  #total = 0
 
   constructor(
     /** The name of the work in error messages, such as `exports`. */
     private readonly what: string,
-    private readonly most: { readonly ofCaller: number; readonly inAll: number },
+    private readonly limits: { readonly perCaller: number; readonly total: number },
   ) {}
 
   get taken(): number {
-    return this.#inAll
+    return this.#total
   }
 
   /** Takes a slot and returns an idempotent function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
-  enter(caller: string): () => void {
-    const theirs = this.#taken.get(caller) ?? 0
-    if (theirs >= this.most.ofCaller)
-      throw tooMany(`You have reached the limit of ${theirs} concurrent ${this.what}`, retryAfterS)
-    if (this.#inAll >= this.most.inAll)
-      throw tooMany(`The server has reached its limit of ${this.#inAll} concurrent ${this.what}`, retryAfterS)
-    this.#taken.set(caller, theirs + 1)
-    this.#inAll++
-    let left = false
+  acquire(caller: string): () => void {
+    const used = this.#perCaller.get(caller) ?? 0
+    if (used >= this.limits.perCaller)
+      throw tooManyRequests(`You have reached the limit of ${used} concurrent ${this.what}`, retryAfterS)
+    if (this.#total >= this.limits.total)
+      throw tooManyRequests(`The server has reached its limit of ${this.#total} concurrent ${this.what}`, retryAfterS)
+    this.#perCaller.set(caller, used + 1)
+    this.#total++
+    let released = false
     return () => {
-      if (left) return
-      left = true
-      this.#inAll--
-      const others = (this.#taken.get(caller) ?? 1) - 1
-      if (others > 0) this.#taken.set(caller, others)
-      else this.#taken.delete(caller)
+      if (released) return
+      released = true
+      this.#total--
+      const remaining = (this.#perCaller.get(caller) ?? 1) - 1
+      if (remaining > 0) this.#perCaller.set(caller, remaining)
+      else this.#perCaller.delete(caller)
     }
   }
 }

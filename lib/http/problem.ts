@@ -3,7 +3,7 @@ import { type ErrorCode, ScopeError } from '../core/errors'
 import { limits } from './limits'
 
 /** Maps error codes to HTTP statuses. */
-const answers: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
+const responses: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
   BAD_SETTING: { status: 500, title: 'Invalid configuration' },
   BAD_REQUEST: { status: 400, title: 'Bad request' },
   NOT_FOUND: { status: 404, title: 'Not found' },
@@ -24,7 +24,7 @@ const answers: Readonly<Record<ErrorCode, { status: number; title: string }>> = 
 export function problemOf(error: unknown): Problem {
   if (!(error instanceof ScopeError) && !isScopeError(error)) return internalProblem()
   if (error.code === 'INTERNAL') return internalProblem()
-  const { status, title } = answers[error.code]
+  const { status, title } = responses[error.code]
   const nearest = error.detail?.nearest
   return {
     type: typeOf(error.code),
@@ -44,17 +44,17 @@ export function retryAfterOf(error: unknown): number | null {
 }
 
 /** Builds the 405 problem, which has no corresponding error code. */
-export function methodProblem(method: string, answered: readonly string[] = ['GET', 'HEAD']): Problem {
+export function methodProblem(method: string, allowed: readonly string[] = ['GET', 'HEAD']): Problem {
   return {
     type: typeOf('METHOD_NOT_ALLOWED'),
     title: 'Method not allowed',
     status: 405,
-    detail: `${method} is not allowed on this path. Allowed methods: ${answered.join(', ')}.`,
+    detail: `${method} is not allowed on this path. Allowed methods: ${allowed.join(', ')}.`,
     code: 'METHOD_NOT_ALLOWED',
   }
 }
 
-const ofRequest = {
+const requestProblems = {
   FOREIGN_HOST: [
     421,
     'Misdirected request',
@@ -72,21 +72,21 @@ const ofRequest = {
 } as const
 
 /** Builds the problem for a request that is rejected before routing. */
-export function requestProblem(code: keyof typeof ofRequest): Problem {
-  const [status, title, detail] = ofRequest[code]
+export function requestProblem(code: keyof typeof requestProblems): Problem {
+  const [status, title, detail] = requestProblems[code]
   return { type: typeOf(code), title, status, detail, code }
 }
 
 /** An error from another bundle is an instance of that bundle's class, so it is recognized by name and code. */
 function isScopeError(error: unknown): error is ScopeError {
-  return error instanceof Error && error.name === 'ScopeError' && 'code' in error && String(error.code) in answers
+  return error instanceof Error && error.name === 'ScopeError' && 'code' in error && String(error.code) in responses
 }
 
 function internalProblem(): Problem {
   return {
     type: typeOf('INTERNAL'),
-    title: answers.INTERNAL.title,
-    status: answers.INTERNAL.status,
+    title: responses.INTERNAL.title,
+    status: responses.INTERNAL.status,
     detail: 'The request failed because of an internal error. See the etcdscope log for details.',
     code: 'INTERNAL',
   }

@@ -9,7 +9,7 @@ import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isLoopback } from '../core/loopback'
-import { createOwnNames } from '../http/ownNames'
+import { createHostPolicy } from '../http/ownNames'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
@@ -209,7 +209,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     },
   })
   const watched = () => (demo.endpoints === null ? configuration.settings.clusters : [demoCluster(demo.endpoints)])
-  const names = createOwnNames({ ...settings, machineName: hostname() })
+  const names = createHostPolicy({ ...settings, machineName: hostname() })
   const rejected = new RejectedBatches(log)
   const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
   const withdraw = provideServing({

@@ -4,8 +4,8 @@ import type { AccessSettings, TlsSettings } from '../config/settings'
 import { streamPositionHeader } from '../contract/words'
 import type { Log } from '../core/log'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
-import { createGuardedServer, type Handle } from '../http/guardedServer'
-import type { OwnNames } from '../http/ownNames'
+import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
+import type { HostPolicy } from '../http/ownNames'
 import type { RejectedBatches } from '../http/rejectedBatches'
 import { removePrefix, restorePrefix } from '../http/requestPrefix'
 import { unnamedProxyWarning } from './announce'
@@ -25,7 +25,7 @@ export interface WebServerOptions {
   readonly port: number
   readonly portGiven: boolean
   readonly tls: TlsSettings | null
-  readonly names: OwnNames
+  readonly names: HostPolicy
   readonly externalUrls: readonly string[]
   readonly rejected: RejectedBatches
   /** The addresses and networks whose `X-Forwarded-*` headers are trusted. */
@@ -53,10 +53,10 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
     identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => typeof name === 'string'),
-    onUnnamedProxy: (address) => options.log(unnamedProxyWarning(address, options.access.signIn), 'warn'),
+    onUntrustedProxy: (address) => options.log(unnamedProxyWarning(address, options.access.signIn), 'warn'),
   })
   const answerStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
-  let handle: Promise<Handle>
+  let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
     if (answerStatic(request, response)) return
@@ -97,7 +97,7 @@ function isList(escapedJson: string): boolean {
   }
 }
 
-async function prepareNext(options: WebServerOptions, httpServer: Server, port: number): Promise<Handle> {
+async function prepareNext(options: WebServerOptions, httpServer: Server, port: number): Promise<RequestHandler> {
   const { projectDir: dir, host: hostname, dev } = options
   // The import is lazy because the collector role does not need Next.js.
   const { default: next } = await import('next')

@@ -9,7 +9,7 @@ import {
   type ResponseOf,
 } from '@/lib/contract'
 import { traced } from '@/lib/core/tracing'
-import { loopbackNames } from '@/lib/http/ownNames'
+import { loopbackHostPolicy } from '@/lib/http/ownNames'
 import { methodProblem, requestProblem } from '@/lib/http/problem'
 import type { WriteScope } from '@/lib/query/common/scope'
 import { type Served, scopeOf, servedTo, serving, servingIfProvided } from '@/lib/query/service/serving'
@@ -75,7 +75,7 @@ export function onRaw<N extends EndpointName>(
     // All parts were just parsed with the schemas that InputOf is inferred from.
     const input = { ...params, ...query, ...body } as InputOf<N>
     if (endpoint.slotPool === undefined) return answer(provided, input, request)
-    const leave = provided.admission.enter(endpoint.slotPool, keyOf(provided.caller, request))
+    const leave = provided.admission.acquire(endpoint.slotPool, keyOf(provided.caller, request))
     try {
       return heldUntilSent(await answer(provided, input, request), request, leave)
     } catch (error) {
@@ -145,7 +145,7 @@ function guarded(name: string, handler: Handler): Handler {
 async function answer(name: string, handler: Handler, ...input: Parameters<Handler>): Promise<Response> {
   try {
     // The server already checked the host before Next.js, but handlers must not depend on which server runs them.
-    const names = servingIfProvided()?.names ?? loopbackNames
+    const names = servingIfProvided()?.names ?? loopbackHostPolicy
     if (!names.isOwnHost(input[0].headers.get('host'))) return problemAnswer(requestProblem('FOREIGN_HOST'))
     checkWrite(input[0].method, input[0].headers, names)
     return await handler(...input)

@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { OwnNames } from '@/lib/http/ownNames'
+import type { HostPolicy } from '@/lib/http/ownNames'
 
 const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
 
@@ -11,7 +11,7 @@ const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
  * - A body must be `application/json`. Forms cannot send that type, and other origins need a CORS preflight, which is
  * never granted.
  */
-export function checkWrite(method: string, headers: Headers, names: OwnNames): void {
+export function checkWrite(method: string, headers: Headers, names: HostPolicy): void {
   if (reading.has(method)) return
   const site = headers.get('sec-fetch-site')
   if (site !== null && site !== 'same-origin' && site !== 'none') throw foreign()

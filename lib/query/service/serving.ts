@@ -4,7 +4,7 @@ import type { ConfigurationStatus, Grant, RetentionPolicy } from '../../contract
 import { ScopeError } from '../../core/errors'
 import { steadyClock } from '../../core/steadyClock'
 import { Admission } from '../../http/admission'
-import type { OwnNames } from '../../http/ownNames'
+import type { HostPolicy } from '../../http/ownNames'
 import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'
@@ -40,7 +40,7 @@ export interface ServingInput {
   /** Absent if this process cannot reload. */
   readonly configuration?: () => ConfigurationStatus
   /** The host names that requests may use. Defaults to the loopback names. */
-  readonly names?: OwnNames
+  readonly names?: HostPolicy
 }
 
 /** The parts of a cluster's configuration that are safe to show to users. */

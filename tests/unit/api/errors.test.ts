@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
-import { createOwnNames } from '@/lib/http/ownNames'
+import { createHostPolicy } from '@/lib/http/ownNames'
 import { provideServing } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
@@ -19,7 +19,7 @@ function provide(externalUrls: string[] = []) {
     version: '0.0.0',
     startedAtMs: 0,
     settings: { databaseUrl: 'file:x', clusters: [{ name: 'prod', endpoints: ['http://10.0.0.1:2379'] }] },
-    names: createOwnNames({ host: '127.0.0.1', insecure: false, machineName: 'box', externalUrls }),
+    names: createHostPolicy({ host: '127.0.0.1', insecure: false, machineName: 'box', externalUrls }),
   })
 }
 

@@ -24,7 +24,7 @@ it("keeps an export's slot until it ends, and returns 429 with Retry-After above
 
   const leaving = new AbortController()
   const open = [await exporting('10.0.0.1', { signal: leaving.signal })]
-  while (open.length < limits.costlyOfCaller) open.push(await exporting('10.0.0.1'))
+  while (open.length < limits.costlyPerCaller) open.push(await exporting('10.0.0.1'))
   const refused = await exporting('10.0.0.1')
   expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '3'])
   expect((await exporting('10.0.0.2')).status).toBe(200)

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { checkWrite } from '@/app/api/_http/writeGuard'
-import { loopbackNames } from '@/lib/http/ownNames'
+import { loopbackHostPolicy } from '@/lib/http/ownNames'
 
 const host = 'localhost:3000'
 const json = 'application/json'
 
 const passes = (method: string, headers: Record<string, string>) => {
   try {
-    checkWrite(method, new Headers(headers), loopbackNames)
+    checkWrite(method, new Headers(headers), loopbackHostPolicy)
     return true
   } catch {
     return false

@@ -36,6 +36,6 @@ describe('docs/reference/security.md', () => {
       return name.endsWith('Ms') ? `${limit / 1000} s` : String(limit)
     })
     // The keep-alive timeout rejects no request, so it is not documented.
-    expect(inWords.filter((words) => !told.includes(words))).toEqual([`${limits.idleForMs / 1000} s`])
+    expect(inWords.filter((words) => !told.includes(words))).toEqual([`${limits.keepAliveTimeoutMs / 1000} s`])
   })
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { createForwardedHeaders } from '@/lib/http/forwardedHeaders'
 
 /** Returns the normalized headers of a request from `peer`. */
-function seen(peer: string, sent: IncomingHttpHeaders, trusted = ['10.0.0.0/8', '::1']): IncomingHttpHeaders {
+function normalized(peer: string, sent: IncomingHttpHeaders, trusted = ['10.0.0.0/8', '::1']): IncomingHttpHeaders {
   const headers = { host: 'etcdscope:4380', ...sent }
   createForwardedHeaders({ trustedProxies: trusted, identityHeaders: ['Remote-User'] })({
     headers,
@@ -12,7 +12,7 @@ function seen(peer: string, sent: IncomingHttpHeaders, trusted = ['10.0.0.0/8', 
   return headers
 }
 
-const claims = {
+const forwardedHeaders = {
   'x-forwarded-for': '203.0.113.9',
   'x-forwarded-host': 'scope.example',
   'x-forwarded-proto': 'https',
@@ -24,7 +24,7 @@ const claims = {
 describe('createForwardedHeaders', () => {
   it('accepts the headers of a trusted proxy', () => {
     for (const peer of ['10.2.3.4', '::ffff:10.2.3.4', '::1']) {
-      expect(seen(peer, claims)).toEqual({
+      expect(normalized(peer, forwardedHeaders)).toEqual({
         host: 'scope.example',
         'x-forwarded-for': '203.0.113.9',
         'x-forwarded-host': 'scope.example',
@@ -37,17 +37,20 @@ describe('createForwardedHeaders', () => {
 
   it('drops the headers of other peers, and trusts no proxy by default', () => {
     const plain = { host: 'etcdscope:4380', 'x-forwarded-host': 'etcdscope:4380', 'x-forwarded-proto': 'http' }
-    expect(seen('192.0.2.1', claims)).toEqual({ ...plain, 'x-forwarded-for': '192.0.2.1' })
-    expect(seen('127.0.0.1', claims, [])).toEqual({ ...plain, 'x-forwarded-for': '127.0.0.1' })
+    expect(normalized('192.0.2.1', forwardedHeaders)).toEqual({ ...plain, 'x-forwarded-for': '192.0.2.1' })
+    expect(normalized('127.0.0.1', forwardedHeaders, [])).toEqual({ ...plain, 'x-forwarded-for': '127.0.0.1' })
   })
 
   it('reports an untrusted proxy once', () => {
-    const told: string[] = []
-    const read = createForwardedHeaders({ trustedProxies: ['::1'], onUnnamedProxy: (address) => told.push(address) })
+    const reported: string[] = []
+    const read = createForwardedHeaders({
+      trustedProxies: ['::1'],
+      onUntrustedProxy: (address) => reported.push(address),
+    })
     for (const remoteAddress of ['::1', '127.0.0.1', '::ffff:10.0.0.1']) {
-      read({ headers: { ...claims }, socket: { remoteAddress } } as unknown as IncomingMessage)
+      read({ headers: { ...forwardedHeaders }, socket: { remoteAddress } } as unknown as IncomingMessage)
     }
-    expect(told).toEqual(['127.0.0.1'])
+    expect(reported).toEqual(['127.0.0.1'])
   })
 
   it.each([
@@ -56,6 +59,6 @@ describe('createForwardedHeaders', () => {
     ['the proxy if the header is missing', undefined, '10.2.3.4'],
     ['the proxy if the header is not an address', 'unknown', '10.2.3.4'],
   ])('takes as the client %s', (_which, chain, client) => {
-    expect(seen('10.2.3.4', { 'x-forwarded-for': chain })['x-forwarded-for']).toBe(client)
+    expect(normalized('10.2.3.4', { 'x-forwarded-for': chain })['x-forwarded-for']).toBe(client)
   })
 })

@@ -2,17 +2,21 @@ import { connect } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { problem } from '@/lib/contract'
 import { createForwardedHeaders } from '@/lib/http/forwardedHeaders'
-import { createGuardedServer, type Handle } from '@/lib/http/guardedServer'
+import { createGuardedServer, type RequestHandler } from '@/lib/http/guardedServer'
 import { type Limits, limits } from '@/lib/http/limits'
-import { loopbackNames } from '@/lib/http/ownNames'
+import { loopbackHostPolicy } from '@/lib/http/ownNames'
 
 let stop = () => {}
 afterEach(() => stop())
 
-const hello: Handle = async (_request, response) => void response.end('hello')
+const hello: RequestHandler = async (_request, response) => void response.end('hello')
 
-async function serving(changed: Partial<Limits> = {}, handle = hello): Promise<number> {
-  const guards = { names: loopbackNames, readForwarded: createForwardedHeaders({ trustedProxies: [] }), dev: false }
+async function startServer(changed: Partial<Limits> = {}, handle = hello): Promise<number> {
+  const guards = {
+    names: loopbackHostPolicy,
+    readForwarded: createForwardedHeaders({ trustedProxies: [] }),
+    dev: false,
+  }
   const server = createGuardedServer({ ...guards, limits: { ...limits, ...changed } }, handle)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   stop = () => {
@@ -27,15 +31,15 @@ async function serving(changed: Partial<Limits> = {}, handle = hello): Promise<n
 function raw(port: number, ...texts: string[]): Promise<{ status: number; headers: string; body: string }> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1', () => socket.write(texts.shift() ?? ''))
-    let answer = ''
+    let response = ''
     socket.on('data', (chunk) => {
-      answer += chunk
+      response += chunk
       const next = texts.shift()
       if (next !== undefined) socket.write(next)
     })
     socket.on('error', reject)
     socket.on('close', () => {
-      const [headers = '', body = ''] = answer.slice(answer.lastIndexOf('HTTP/1.1')).split('\r\n\r\n')
+      const [headers = '', body = ''] = response.slice(response.lastIndexOf('HTTP/1.1')).split('\r\n\r\n')
       resolve({ status: Number(headers.split(' ')[1]), headers, body })
     })
   })
@@ -47,28 +51,28 @@ describe('the guarded server', () => {
   it.each<[string, string, Partial<Limits>, number]>([
     ['a URL that is too long', get(`/${'a'.repeat(300)}`), { urlBytes: 200 }, 414],
     ['headers that are too large', get('/', `Cookie: ${'a'.repeat(2_000)}\r\n`), { headerBytes: 1_000 }, 431],
-    ['incomplete headers', 'GET / HTTP/1.1\r\nHost: localhost\r\nX: ', { headersWithinMs: 50 }, 408],
+    ['incomplete headers', 'GET / HTTP/1.1\r\nHost: localhost\r\nX: ', { headersTimeoutMs: 50 }, 408],
     ['input that is not HTTP', 'hello\r\n\r\n', {}, 400],
     ['a path that is not UTF-8', get('/%ff'), {}, 400],
     ['a POST to a page', get('/').replace('GET', 'POST'), {}, 405],
     ['a foreign Host header', get('/').replace('localhost', 'evil.example'), {}, 421],
     ['too many connections', get('/'), { connections: 0 }, 503],
-    ['too many requests', get('/'), { requestsOfAddress: 0 }, 429],
+    ['too many requests', get('/'), { requestsPerAddress: 0 }, 429],
   ])('responds with a problem document to %s', async (_what, text, changed, status) => {
-    const answer = await raw(await serving(changed), text)
-    expect(answer.status).toBe(status)
-    expect(problem.parse(JSON.parse(answer.body))).toMatchObject({ status })
-    expect(answer.headers).toMatch(/^content-type: application\/problem\+json$/im)
-    if (status === 429 || status === 503) expect(answer.headers).toMatch(/^retry-after: [1-9]\d*$/im)
+    const response = await raw(await startServer(changed), text)
+    expect(response.status).toBe(status)
+    expect(problem.parse(JSON.parse(response.body))).toMatchObject({ status })
+    expect(response.headers).toMatch(/^content-type: application\/problem\+json$/im)
+    if (status === 429 || status === 503) expect(response.headers).toMatch(/^retry-after: [1-9]\d*$/im)
   })
 
   it('rejects invalid input on a connection that has already served a request', async () => {
-    const answer = await raw(await serving(), get('/').replace('close', 'keep-alive'), 'hello\r\n\r\n')
-    expect(answer.status).toBe(400)
+    const response = await raw(await startServer(), get('/').replace('close', 'keep-alive'), 'hello\r\n\r\n')
+    expect(response.status).toBe(400)
   })
 
   it('rate-limits an address, except for static files', async () => {
-    const port = await serving({ requestsOfAddress: 2 })
+    const port = await startServer({ requestsPerAddress: 2 })
     const statuses = []
     for (let i = 0; i < 3; i++) statuses.push((await raw(port, get('/'))).status)
     expect(statuses).toEqual([200, 200, 429])
@@ -79,7 +83,7 @@ describe('the guarded server', () => {
 describe('every response', () => {
   it('has its own nonce, which is also passed to the handler', async () => {
     const given: unknown[] = []
-    const port = await serving({}, async (request, response) => {
+    const port = await startServer({}, async (request, response) => {
       given.push(request.headers['content-security-policy'])
       response.end()
     })
@@ -103,7 +107,7 @@ describe('the write timeout', () => {
     const isCut = new Promise<void>((resolve) => {
       cut = resolve
     })
-    const port = await serving({ unreadForMs: 80 }, async (request, response) => {
+    const port = await startServer({ writeTimeoutMs: 80 }, async (request, response) => {
       if (request.url === '/slow') return void setTimeout(() => response.end('done'), 250)
       response.once('close', cut)
       for (let i = 0; i < 64; i++) response.write(piece)

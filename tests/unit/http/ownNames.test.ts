@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { createOwnNames, type ListenedAt } from '@/lib/http/ownNames'
+import { createHostPolicy, type ListenOptions } from '@/lib/http/ownNames'
 
-const at = (listened: Partial<ListenedAt>) =>
-  createOwnNames({ host: '127.0.0.1', insecure: false, machineName: 'Box', externalUrls: [], ...listened })
-const external = at({ externalUrls: ['https://scope.example', 'http://10.1.2.3:8080'] })
-const local = at({}).isOwnHost
-const open = at({ host: '0.0.0.0' }).isOwnHost
-const named = at({ host: 'scope.internal' }).isOwnHost
-const tunnelled = at({ insecure: true }).isOwnHost
+const policyOf = (options: Partial<ListenOptions>) =>
+  createHostPolicy({ host: '127.0.0.1', insecure: false, machineName: 'Box', externalUrls: [], ...options })
+const external = policyOf({ externalUrls: ['https://scope.example', 'http://10.1.2.3:8080'] })
+const local = policyOf({}).isOwnHost
+const open = policyOf({ host: '0.0.0.0' }).isOwnHost
+const named = policyOf({ host: 'scope.internal' }).isOwnHost
+const tunnelled = policyOf({ insecure: true }).isOwnHost
 
 describe('isOwnHost', () => {
   it.each(['localhost', 'LOCALHOST:4380', 'localhost:8080', '127.0.0.1', '127.0.0.1:4380', '[::1]', '[::1]:4380'])(

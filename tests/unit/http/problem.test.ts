@@ -22,16 +22,16 @@ const statuses: Record<(typeof errorCodes)[number], number> = {
 
 describe('the HTTP status', () => {
   it.each(errorCodes)('is defined for %s', (code) => {
-    const made = problemOf(new ScopeError(code, 'One sentence.', { subject: 'thing' }))
-    expect(problem.parse(made)).toMatchObject({ status: statuses[code], code })
+    const result = problemOf(new ScopeError(code, 'One sentence.', { subject: 'thing' }))
+    expect(problem.parse(result)).toMatchObject({ status: statuses[code], code })
   })
 })
 
 describe('a problem', () => {
   it('hides the message of an unexpected error', () => {
-    const made = problemOf(new TypeError('Unexpected token s in {"password":"secret"}'))
-    expect(JSON.stringify(made)).not.toContain('secret')
-    expect(made).toMatchObject({ status: 500, code: 'INTERNAL' })
+    const result = problemOf(new TypeError('Unexpected token s in {"password":"secret"}'))
+    expect(JSON.stringify(result)).not.toContain('secret')
+    expect(result).toMatchObject({ status: 500, code: 'INTERNAL' })
   })
   it('hides the message of an INTERNAL error', () => {
     expect(JSON.stringify(problemOf(new ScopeError('INTERNAL', 'row 17 of table x')))).not.toContain('row 17')
