@@ -1,4 +1,4 @@
-import { describeNet, type NetDescription, type NetPlace, type NetSide } from '../kubernetes/describe/netSummary'
+import { describeNet, type NetDescription, type NetSide, type NetSubject } from '../kubernetes/describe/netSummary'
 import { describeUpdate } from './describePlain'
 import { plainCreateSummary } from './plainSummary'
 import type { Profile } from './profile'
@@ -7,7 +7,7 @@ import { recognize } from './recognize'
 /** The net difference between two stored versions of any key. */
 export function describeDifference(
   profiles: readonly Profile[],
-  subject: NetPlace & { readonly leaseId: bigint },
+  subject: NetSubject & { readonly leaseId: bigint },
   before: NetSide,
   after: NetSide,
 ): NetDescription {

@@ -2,9 +2,9 @@ import type { ChangeOp, Significance } from '../contract'
 import { createBoundedCache } from '../core/boundedCache'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainResourceOfText } from '../kubernetes/decode/parseKey'
-import { type ChangeToDescribe, type Described, opOf, rewritten } from '../kubernetes/describe/described'
+import { type ChangeToDescribe, type Described, opOf, rewrittenSummary } from '../kubernetes/describe/described'
 import type { Difference } from '../kubernetes/describe/differences'
-import { cut } from '../kubernetes/describe/objectSummary'
+import { truncateSummary } from '../kubernetes/describe/objectSummary'
 import { BusyKeys } from './busyKeys'
 import { type PlainUpdate, parseJson, plainCreateSummary, plainUpdate } from './plainSummary'
 import type { KeyRule, Profile } from './profile'
@@ -125,7 +125,7 @@ export class PlainDescriber {
 
 function ruleSummary(found: Recognized | null, value: Uint8Array): string | null {
   const summary = found?.rule.summaryOf?.(parseJson(value)) ?? null
-  return summary && cut(summary)
+  return summary && truncateSummary(summary)
 }
 
 /** Also describes the net difference between two versions. */
@@ -136,7 +136,7 @@ export function describeUpdate(
   found: Recognized | null,
   leaseId: bigint,
 ): { readonly significance: Significance; readonly summary: string } {
-  if (before !== null && bufferOf(before).equals(after)) return { significance: 'none', summary: rewritten }
+  if (before !== null && bufferOf(before).equals(after)) return { significance: 'none', summary: rewrittenSummary }
   const update = plainUpdate(key, before, after, found?.rule.noise)
   const significance = significanceOf(update, found?.rule, leaseId !== 0n)
   if (significance === 'none') return { significance, summary: `saved without a change: ${update.summary}` }

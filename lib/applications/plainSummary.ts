@@ -3,7 +3,7 @@ import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { type Difference, differences } from '../kubernetes/describe/differences'
-import { cut, joinPhrases } from '../kubernetes/describe/objectSummary'
+import { joinPhrases, truncateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, arrowAt, dotted } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
 
@@ -74,6 +74,6 @@ function textUpdate(name: string, before: Uint8Array, after: Uint8Array): PlainU
   const [old, fresh] = [plainText(before), plainText(after)]
   if (old === null || fresh === null) return null
   const shown = arrow(name, old, fresh)
-  const summary = shown === null ? sizes(before, after) : cut(shown)
+  const summary = shown === null ? sizes(before, after) : truncateSummary(shown)
   return { summary, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
 }

@@ -243,7 +243,8 @@ export class Derivation {
     else if ((before === null || before.generation !== generation) && measurable) {
       this.#write(rollouts.begin(before?.desired ?? null, desired, at))
     }
-    if (desired.refused !== null) this.#write(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.refused }))
+    if (desired.replicaFailure !== null)
+      this.#write(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.replicaFailure }))
     const outcome = outcomeOf(entry.facts)
     if (outcome === 'failed') {
       this.#write(

@@ -1,14 +1,17 @@
 import { countHealth } from '../kubernetes/kinds/health/conventions'
 import { noStatus } from '../kubernetes/kinds/health/customHealth'
-import { degradingInsights, healthy, type Verdict, verdict } from '../kubernetes/kinds/health/verdict'
-import type { Figures } from '../kubernetes/kinds/kind'
+import { assessment, degradingInsights, type HealthAssessment, healthy } from '../kubernetes/kinds/health/verdict'
+import type { PodCounts } from '../kubernetes/kinds/kind'
 import type { StoredInsight } from '../store'
 import { type Entry, podsUnder, type WorkloadModel } from './model'
 
 /** Combines what an object reports with its Pods and its CustomResourceDefinition. */
 
 /** Fills in the counts that the scale subresource of a custom resource points to. */
-export function figuresOf({ resource, facts: { figures, integers } }: Entry, model: WorkloadModel): Figures | null {
+export function figuresOf(
+  { resource, facts: { replicaCounts: figures, integers } }: Entry,
+  model: WorkloadModel,
+): PodCounts | null {
   const scale = integers && model.scaleOf(resource)
   if (!scale || figures === null) return figures
   return {
@@ -18,11 +21,15 @@ export function figuresOf({ resource, facts: { figures, integers } }: Entry, mod
   }
 }
 
-export function healthOf(entry: Entry, figures: Figures | null, insights: readonly StoredInsight[]): Verdict {
+export function healthOf(
+  entry: Entry,
+  figures: PodCounts | null,
+  insights: readonly StoredInsight[],
+): HealthAssessment {
   const { health: own, integers, cron, job } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (cron !== null)
-    return insights.some(({ kind }) => kind === 'CronJobFailing') ? verdict('Degraded', ['CronJobFailing']) : own
+    return insights.some(({ kind }) => kind === 'CronJobFailing') ? assessment('Degraded', ['CronJobFailing']) : own
 
   const isCustom = integers !== null
   const counts =
@@ -34,11 +41,11 @@ export function healthOf(entry: Entry, figures: Figures | null, insights: readon
     job?.outcome !== 'running' &&
     (!isCustom || (figures?.available ?? figures?.ready) != null)
   const failure = trustsStatus ? undefined : degradingInsights.find((kind) => insights.some((one) => one.kind === kind))
-  if (failure !== undefined) return verdict('Degraded', [failure])
+  if (failure !== undefined) return assessment('Degraded', [failure])
 
   if (stated.health !== 'Unknown' || stated.reason !== noStatus) return stated
   const phases = [...podsUnder(entry)].map((pod) => pod.facts.pod?.state.phase).filter((phase) => phase !== 'succeeded')
   if (phases.length === 0) return stated
   const ready = phases.filter((phase) => phase === 'ready').length
-  return ready >= (figures?.desired ?? phases.length) ? healthy : verdict('Progressing', ['PodsNotReady'])
+  return ready >= (figures?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
 }

@@ -1,5 +1,5 @@
 import { median } from '../core/median'
-import { isZoneTold, zoneRemark } from '../kubernetes/kinds/cronJob'
+import { isTimeZoneKnown, timeZoneWarning } from '../kubernetes/kinds/cronJob'
 import { isTimeZone, nextRunMs } from '../kubernetes/kinds/cronSchedule'
 import type { CronFacts } from '../kubernetes/kinds/kind'
 import type { PodProblem } from '../kubernetes/kinds/podState'
@@ -126,14 +126,14 @@ function joined(reason: string, detail: string): string {
 
 /** If a webhook, quota or policy rejects the Pods, no Pod exists to report the reason. */
 function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[] {
-  if (desired?.refused == null || status.status === 'Current') return []
-  return [insight('PodsRefused', desired.refused.message || desired.refused.reason, [])]
+  if (desired?.replicaFailure == null || status.status === 'Current') return []
+  return [insight('PodsRefused', desired.replicaFailure.message || desired.replicaFailure.reason, [])]
 }
 
 function autoscalerInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
   const all = sorted(model.autoscalersOf(workload))
   const limited = all.filter(({ facts }) => facts.autoscaler?.atLimit)
-  const blind = all.filter(({ facts }) => facts.autoscaler?.blind)
+  const blind = all.filter(({ facts }) => facts.autoscaler?.cannotScale)
   return [
     ...(limited[0] ? [insight('HpaAtLimit', limited[0].facts.autoscaler?.message ?? '', limited)] : []),
     ...(blind[0] ? [insight('HpaBlind', blind[0].facts.autoscaler?.message ?? '', blind)] : []),
@@ -152,7 +152,7 @@ function serviceInsights(workload: Entry, model: WorkloadModel): StoredInsight[]
 }
 
 /** A workload that is finished or scaled to zero is expected to have no endpoints. */
-function wantsPods({ facts: { figures, job, pod } }: Entry): boolean {
+function wantsPods({ facts: { replicaCounts: figures, job, pod } }: Entry): boolean {
   if (figures?.desired === 0 || (job !== null && job.outcome !== 'running')) return false
   return pod?.state.phase !== 'succeeded' && pod?.state.phase !== 'failed'
 }
@@ -173,9 +173,9 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
     .sort((a, b) => (a.facts.job?.endedMs ?? 0) - (b.facts.job?.endedMs ?? 0) || a.keyId - b.keyId)
   const last = ended.at(-1)
   if (cron.timeZone !== null && !isTimeZone(cron.timeZone)) {
-    found.push(insight('CronJobMissed', zoneRemark(cron) ?? '', []))
-  } else if (!cron.suspended && !cron.isHeld) {
-    const next = nextOf(cron, facts.createdMs, Math.max(cron.freedMs ?? 0, last?.facts.job?.endedMs ?? 0))
+    found.push(insight('CronJobMissed', timeZoneWarning(cron) ?? '', []))
+  } else if (!cron.suspended && !cron.isBlocked) {
+    const next = nextOf(cron, facts.createdMs, Math.max(cron.unblockedMs ?? 0, last?.facts.job?.endedMs ?? 0))
     if (next !== null) found.push(insight('CronJobMissed', '', [], next + missedAfterMs))
   }
   if (last?.facts.job?.outcome === 'failed') {
@@ -195,7 +195,7 @@ const farthestZoneMs = 12 * 3_600_000
 function nextOf(cron: CronFacts, createdMs: number | null, freedMs: number): number | null {
   const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron
   const toldMs = lastScheduledMs ?? createdMs
-  if (toldMs === null || !isZoneTold(cron)) return null
+  if (toldMs === null || !isTimeZoneKnown(cron)) return null
   const due = nextRunMs(schedule, timeZone, deadlineMs === null ? toldMs : Math.max(toldMs, freedMs - deadlineMs))
   const next = due === null ? null : Math.max(due, freedMs)
   if (lastScheduledMs !== null) return next

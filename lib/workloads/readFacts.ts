@@ -1,7 +1,7 @@
 import type { HealthRule } from '../core/healthRule'
 import { decodeValue } from '../kubernetes/decode/decodedObjects'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
-import { verdict } from '../kubernetes/kinds/health/verdict'
+import { assessment } from '../kubernetes/kinds/health/verdict'
 import { unknown } from '../kubernetes/kinds/result'
 import type { ObjectRow } from '../store'
 
@@ -22,7 +22,7 @@ export function readFacts(
     return (
       before && {
         ...before,
-        health: verdict('Unknown', ['Unreadable']),
+        health: assessment('Unknown', ['Unreadable']),
         status: unknown('Unreadable', `The object cannot be evaluated: ${why}.`),
       }
     )

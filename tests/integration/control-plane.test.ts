@@ -8,7 +8,7 @@ import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { presentValue } from '../../lib/kubernetes'
 import { isJsonObject, type JsonObject } from '../../lib/kubernetes/decode/decodeObject'
-import { outsideWords } from '../../lib/kubernetes/describe/outsideWrite'
+import { outsideWritePrefix } from '../../lib/kubernetes/describe/outsideWrite'
 import { asServed } from '../../lib/kubernetes/restore/asServed'
 import { encryption } from '../../lib/query/values/encryption'
 import type { RecordReader } from '../../lib/store'
@@ -198,7 +198,7 @@ async function accusations(reader: RecordReader) {
   const rows = await allChanges(reader, cluster, 1)
   expect(rows.length).toBeGreaterThan(300)
   return rows
-    .filter(({ summary }) => summary?.startsWith(outsideWords))
+    .filter(({ summary }) => summary?.startsWith(outsideWritePrefix))
     .map(({ key, summary }) => `${Buffer.from(key)}: ${summary}`)
 }
 

@@ -1,7 +1,7 @@
 import { createBoundedCache } from '../../core/boundedCache'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { managersOf } from '../../kubernetes/describe/managedFields'
-import { askedToGo, isGoing } from '../../kubernetes/describe/phrases'
+import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
 import type { Interval } from './interval'
 
@@ -23,7 +23,8 @@ export function createEvidenceReader(reader: Pick<RecordReader, 'valueAt'>, clus
     if (op !== 'delete' && manager === null) return {}
     const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
     const object = row?.value == null ? null : decodeValue(row.value).object
-    if (op === 'delete') return { wasTerminating: isGoing(object) || row?.summary?.includes(askedToGo) === true }
+    if (op === 'delete')
+      return { wasTerminating: hasDeletionTimestamp(object) || row?.summary?.includes(deletionRequested) === true }
     if (object === null) return {}
     // A write through the scale subresource records no time, which makes the result NaN.
     const fromMs = Math.max(

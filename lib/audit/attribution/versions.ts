@@ -1,5 +1,5 @@
 import { isApplicationResource } from '../../core/resourceLabel'
-import { askedToGo } from '../../kubernetes/describe/phrases'
+import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow } from '../../store'
 import type { Interval } from './interval'
 
@@ -54,7 +54,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
 
     // The summary of a redacted value repeats the phrase for as long as the object is terminating.
     const object = objectOf(change)
-    const hasPhrase = change.summary?.includes(askedToGo) === true
+    const hasPhrase = change.summary?.includes(deletionRequested) === true
     const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)
     if (hasPhrase) terminating.add(object)
     else if (change.op !== 'update') terminating.delete(object)

@@ -101,7 +101,7 @@ function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelo
   const message = messageOfKind(apiVersion, kind)
   const read = message === undefined ? undefined : readerOf(message)
   if (read === undefined) {
-    return { object: { apiVersion, kind, ...unknownKind(cursor, rawEnd) }, undecoded: cursor.undecoded }
+    return { object: { apiVersion, kind, ...readUnknownKind(cursor, rawEnd) }, undecoded: cursor.undecoded }
   }
   const body = read(cursor, rawEnd)
   if (!isJsonObject(body)) return { failure: `${kind} is not a kind of object` }
@@ -110,7 +110,7 @@ function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelo
 }
 
 /** Every kind has its ObjectMeta in field 1, so the metadata of an unknown kind can still be decoded. */
-function unknownKind(cursor: Cursor, end: number): JsonObject {
+function readUnknownKind(cursor: Cursor, end: number): JsonObject {
   const readMeta = readerOf('k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta')
   const object: JsonObject = {}
   while (cursor.at < end) {

@@ -7,7 +7,7 @@ import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from '.
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
 /** Counts encoded bytes. The decoded objects take about three times as much memory. */
-const keptBytes = 2 * 1024 * 1024
+const maxCacheBytes = 2 * 1024 * 1024
 const maxValueBytes = 16 * 1024
 
 export interface DecodedValue {
@@ -19,15 +19,15 @@ export interface DecodedValue {
   readonly undecoded?: string | undefined
 }
 
-export class DecodedObjects {
+export class DecodedObjectCache {
   readonly #byKey = createBoundedCache<string, { readonly value: Uint8Array; readonly decoded: DecodedValue }>(
-    keptBytes,
+    maxCacheBytes,
   )
 
   /** Decodes `value`, or returns the cached result if the key has the same bytes. */
   decode(key: string, value: Uint8Array): DecodedValue {
-    const held = this.#byKey.get(key)
-    if (held !== undefined && (held.value === value || bufferOf(held.value).equals(value))) return held.decoded
+    const cached = this.#byKey.get(key)
+    if (cached !== undefined && (cached.value === value || bufferOf(cached.value).equals(value))) return cached.decoded
     return decodeValue(value)
   }
 

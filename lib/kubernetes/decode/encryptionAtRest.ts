@@ -14,29 +14,33 @@ export interface Encryption {
   readonly contentBytes: readonly [min: number, max: number] | null
 }
 
-const start = 'k8s:enc:'
+const encryptedPrefix = 'k8s:enc:'
 const header = /^k8s:enc:([a-z0-9]+):(v[0-9]+):([^:]{0,200}):/
 
 /** Returns null if the value was not encrypted by an API server. */
 export function encryptionOf(value: Uint8Array): Encryption | null {
   const bytes = bufferOf(value)
-  if (bytes.toString('latin1', 0, start.length) !== start) return null
+  if (bytes.toString('latin1', 0, encryptedPrefix.length) !== encryptedPrefix) return null
   const match = header.exec(bytes.toString('latin1', 0, 512))
   if (match === null) return { provider: 'unknown', key: '', contentBytes: null }
   const [all, scheme = '', version = '', name = ''] = match
   if (scheme === 'kms') return kmsEncryption(version, name, bytes.subarray(all.length))
-  return { provider: scheme, key: printable(name), contentBytes: contentOf(scheme, bytes.length - all.length) }
+  return {
+    provider: scheme,
+    key: printable(name),
+    contentBytes: contentLengthBounds(scheme, bytes.length - all.length),
+  }
 }
 
 /** The bytes that each provider adds to the content: a nonce and an authentication tag. */
 const overhead: Readonly<Record<string, number>> = { aesgcm: 12 + 16, secretbox: 24 + 16 }
 const cipherBlock = 16
 
-function contentOf(scheme: string, bytes: number): Encryption['contentBytes'] {
+function contentLengthBounds(scheme: string, bytes: number): Encryption['contentBytes'] {
   // The last block has 1 to 16 bytes of padding.
   if (scheme === 'aescbc') return [bytes - 2 * cipherBlock, bytes - cipherBlock - 1]
-  const around = Object.hasOwn(overhead, scheme) ? overhead[scheme] : undefined
-  return around === undefined ? null : [bytes - around, bytes - around]
+  const overheadBytes = Object.hasOwn(overhead, scheme) ? overhead[scheme] : undefined
+  return overheadBytes === undefined ? null : [bytes - overheadBytes, bytes - overheadBytes]
 }
 
 /** KMS v2 stores the key ID in the value, and the key can rotate while the plugin name stays the same. */
@@ -46,8 +50,8 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
   try {
     const { data, keyId, seed } = readKms(payload)
     // With a seed, the data starts with 32 bytes from which the key of this value is derived.
-    const around = 12 + 16 + (seed ? 32 : 0)
-    return { provider, key: printable(keyId), contentBytes: [data - around, data - around] }
+    const overheadBytes = 12 + 16 + (seed ? 32 : 0)
+    return { provider, key: printable(keyId), contentBytes: [data - overheadBytes, data - overheadBytes] }
   } catch (error) {
     if (!(error instanceof WireError)) throw error
     return { provider, key: '', contentBytes: null }
@@ -80,10 +84,13 @@ export interface StoredForm {
   readonly bytes: number | null
 }
 
-export const formOf = (value: Uint8Array): StoredForm => ({ encryption: encryptionOf(value), bytes: value.length })
+export const storedFormOf = (value: Uint8Array): StoredForm => ({
+  encryption: encryptionOf(value),
+  bytes: value.length,
+})
 
 export interface Reencryption {
-  readonly words: string
+  readonly description: string
   /** Null if the content length of either version is unknown. */
   readonly isSameLength: boolean | null
 }
@@ -93,15 +100,18 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   const [old, now] = [before.encryption, after.encryption]
   if (old === null && now === null) return null
   if (old !== null && now !== null && old.provider === now.provider && old.key === now.key) return null
-  const [least, most] = [lengthOf(before), lengthOf(after)]
+  const [beforeBounds, afterBounds] = [lengthOf(before), lengthOf(after)]
   return {
-    words: now === null ? 'no longer encrypted at rest' : `encrypted at rest ${withKey(now)}`,
-    isSameLength: least === null || most === null ? null : least[0] <= most[1] && most[0] <= least[1],
+    description: now === null ? 'no longer encrypted at rest' : `encrypted at rest ${withKey(now)}`,
+    isSameLength:
+      beforeBounds === null || afterBounds === null
+        ? null
+        : beforeBounds[0] <= afterBounds[1] && afterBounds[0] <= beforeBounds[1],
   }
 }
 
 /** A key rotation is not a content change. If the content also changed, its length almost always differs. */
-export function describeReencryption({ words, isSameLength }: Reencryption): {
+export function describeReencryption({ description: words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string
 } {
@@ -123,21 +133,21 @@ function lengthOf({ encryption, bytes }: StoredForm): Encryption['contentBytes']
  * The encryption details are stored after the fingerprint, because the redacted value itself is discarded. The format
  * is a version byte, the content length bounds (two little-endian u32, both 0 if unknown) and `provider\0key`.
  */
-const formVersion = 2
+const formatVersion = 2
 
 export function writeEncryption({ provider, key, contentBytes }: Encryption): Uint8Array {
   const lengths = Buffer.alloc(8)
-  const [least, most] = contentBytes ?? [0, 0]
-  lengths.writeUInt32LE(Math.max(0, least), 0)
-  lengths.writeUInt32LE(Math.max(0, most), 4)
-  return Buffer.concat([Uint8Array.of(formVersion), lengths, Buffer.from(`${provider}\0${key}`)])
+  const [min, max] = contentBytes ?? [0, 0]
+  lengths.writeUInt32LE(Math.max(0, min), 0)
+  lengths.writeUInt32LE(Math.max(0, max), 4)
+  return Buffer.concat([Uint8Array.of(formatVersion), lengths, Buffer.from(`${provider}\0${key}`)])
 }
 
 /** Returns null if the input is empty or has another format version. */
 export function readEncryption(stored: Uint8Array): Encryption | null {
   const bytes = bufferOf(stored)
-  if (bytes[0] !== formVersion || bytes.length < 9) return null
+  if (bytes[0] !== formatVersion || bytes.length < 9) return null
   const [provider = '', key = ''] = bytes.toString('utf8', 9).split('\0')
-  const [least, most] = [bytes.readUInt32LE(1), bytes.readUInt32LE(5)]
-  return { provider, key, contentBytes: most === 0 ? null : [least, most] }
+  const [min, max] = [bytes.readUInt32LE(1), bytes.readUInt32LE(5)]
+  return { provider, key, contentBytes: max === 0 ? null : [min, max] }
 }

@@ -14,9 +14,9 @@ export function goDuration(nanoseconds: bigint): string {
 }
 
 function decimal(value: bigint, unit: bigint): string {
-  const rest = (value % unit)
+  const fraction = (value % unit)
     .toString()
     .padStart(unit.toString().length - 1, '0')
     .replace(/0+$/, '')
-  return rest === '' ? `${value / unit}` : `${value / unit}.${rest}`
+  return fraction === '' ? `${value / unit}` : `${value / unit}.${fraction}`
 }

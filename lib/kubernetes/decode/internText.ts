@@ -15,8 +15,8 @@ export function internText(bytes: Buffer, at: number, end: number): string {
   let hash = length
   for (let i = at; i < end; i++) hash = (Math.imul(hash, 31) + (bytes[i] as number)) | 0
   const slot = (hash ^ (hash >>> 13)) & (slots - 1)
-  const held = table[slot]
-  if (held !== undefined && sameText(held, bytes, at, length)) return held
+  const cached = table[slot]
+  if (cached !== undefined && sameText(cached, bytes, at, length)) return cached
   const text = bytes.toString('utf8', at, end)
   table[slot] = text
   return text

@@ -159,13 +159,13 @@ function readFields(plan: MessagePlan, cursor: Cursor, end: number): JsonObject 
 }
 
 function addElement(values: unknown[], field: FieldPlan, value: unknown): void {
-  const held = values[field.slot]
+  const existing = values[field.slot]
   if (field.shape === 'list') {
-    if (held === undefined) values[field.slot] = [value]
-    else (held as unknown[]).push(value)
+    if (existing === undefined) values[field.slot] = [value]
+    else (existing as unknown[]).push(value)
     return
   }
-  const map = (held ?? {}) as JsonObject
+  const map = (existing ?? {}) as JsonObject
   const [key, element] = value as [string, unknown]
   setOwn(map, key, element)
   values[field.slot] = map

@@ -7,9 +7,9 @@ export interface ObjectType {
 }
 
 /** Matches the start of an object as the API server and kubectl write it, with or without whitespace. */
-const beginning =
+const typeHeader =
   /^\s*\{\s*(?:"apiVersion"\s*:\s*"([^"\\]*)"\s*,\s*"kind"\s*:\s*"([^"\\]*)"|"kind"\s*:\s*"([^"\\]*)"\s*,\s*"apiVersion"\s*:\s*"([^"\\]*)")/
-const beginningBytes = 512
+const maxHeaderBytes = 512
 
 /**
  * Returns the apiVersion and kind that a value declares, regardless of its key. Returns null if it is not a Kubernetes
@@ -22,7 +22,7 @@ export function objectTypeOf(value: Uint8Array): ObjectType | null {
   if (first !== 0x7b && first !== 0x20 && first !== 0x0a && first !== 0x0d && first !== 0x09) return null
   const bytes = bufferOf(value)
   const [, apiVersion, kind, kindFirst, apiVersionSecond] =
-    beginning.exec(bytes.toString('latin1', 0, beginningBytes)) ?? []
+    typeHeader.exec(bytes.toString('latin1', 0, maxHeaderBytes)) ?? []
   if (kind !== undefined) return { apiVersion: apiVersion ?? '', kind }
   if (kindFirst !== undefined) return { apiVersion: apiVersionSecond ?? '', kind: kindFirst }
   if (!bytes.includes('"kind"') || !bytes.includes('"apiVersion"')) return null

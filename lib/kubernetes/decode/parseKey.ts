@@ -38,11 +38,11 @@ export function parseKey(key: Uint8Array, prefixes: readonly string[]): ParsedKe
 /** Returns true for keys under `<prefix>/secrets/`, whose values must never leave the process. */
 export function isSecretKey(key: Uint8Array, prefixes: readonly string[]): boolean {
   const text = bufferOf(key).toString('latin1', 0, Math.min(key.length, maxKeyBytes))
-  return isSecretText(text, normalised(prefixes))
+  return isSecretKeyText(text, normalised(prefixes))
 }
 
 /** A variant for the hot path. It takes the results of {@link textOfKey} and {@link keyPrefixes}. */
-export function isSecretText(text: string, prefixes: readonly string[]): boolean {
+export function isSecretKeyText(text: string, prefixes: readonly string[]): boolean {
   return prefixes.some((prefix) => text.startsWith(prefix) && text.startsWith('secrets/', prefix.length))
 }
 
@@ -72,15 +72,15 @@ function parsePath(segments: readonly string[], known: ReadonlyMap<string, Built
   if (segments.length < 2 || segments.length > 4 || segments.includes('')) return null
   const [first = '', second = ''] = segments
   const pair = known.get(`${first}/${second}`)
-  if (pair !== undefined) return placed(pair.resource, pair.group, pair.namespaced, segments.slice(2))
+  if (pair !== undefined) return toParsedKey(pair.resource, pair.group, pair.namespaced, segments.slice(2))
   const single = known.get(first)
-  if (single !== undefined) return placed(single.resource, single.group, single.namespaced, segments.slice(1))
-  if (first.includes('.')) return placed(`${second}.${first}`, first, null, segments.slice(2))
-  return placed(first, '', null, segments.slice(1))
+  if (single !== undefined) return toParsedKey(single.resource, single.group, single.namespaced, segments.slice(1))
+  if (first.includes('.')) return toParsedKey(`${second}.${first}`, first, null, segments.slice(2))
+  return toParsedKey(first, '', null, segments.slice(1))
 }
 
 /** If `namespaced` is null, the number of remaining segments determines the scope. */
-function placed(
+function toParsedKey(
   resource: string,
   group: string,
   namespaced: boolean | null,

@@ -65,7 +65,7 @@ export function resolveType(message: string, type: string): string | undefined {
   return undefined
 }
 
-const ownPackages: Readonly<Record<string, string>> = {
+const packageOverrides: Readonly<Record<string, string>> = {
   'apiextensions.k8s.io': 'k8s.io.apiextensions_apiserver.pkg.apis.apiextensions',
   'apiregistration.k8s.io': 'k8s.io.kube_aggregator.pkg.apis.apiregistration',
   'internal.apiserver.k8s.io': 'k8s.io.api.apiserverinternal',
@@ -89,7 +89,7 @@ function findMessage(apiVersion: string, kind: string): string | undefined {
   const group = slash < 0 ? '' : apiVersion.slice(0, slash)
   const version = apiVersion.slice(slash + 1)
   const project = group.endsWith('.openshift.io') ? 'github.com.openshift' : 'k8s.io'
-  const family = ownPackages[group] ?? `${project}.api.${group === '' ? 'core' : group.split('.')[0]}`
+  const family = packageOverrides[group] ?? `${project}.api.${group === '' ? 'core' : group.split('.')[0]}`
   for (const name of [`${family}.${version}.${kind}`, `${metaPackage}.${version}.${kind}`]) {
     if (fieldsOf(name) !== undefined) return name
   }

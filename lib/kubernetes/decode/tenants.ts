@@ -6,7 +6,7 @@ interface Named {
 }
 
 /** A control plane can use these prefixes in addition to its own, so they do not identify a tenant. */
-const companion = /(kubernetes|openshift)\.io\/?$|\/calico\//
+const companionPrefix = /(kubernetes|openshift)\.io\/?$|\/calico\//
 
 /**
  * Separates tenants that share one configured cluster. Namespaces belong to the first tenant. Objects of other tenants
@@ -15,7 +15,7 @@ const companion = /(kubernetes|openshift)\.io\/?$|\/calico\//
  */
 export function tenantNames(configured: readonly string[]): <T extends Named>(key: string, object: T) => T {
   const bare = (prefix: string) => prefix.replace(/^\/+|\/+$/g, '')
-  const [, ...others] = new Set(configured.filter((prefix) => !companion.test(prefix)).map(bare))
+  const [, ...others] = new Set(configured.filter((prefix) => !companionPrefix.test(prefix)).map(bare))
   const prefixes = keyPrefixes(configured).filter((prefix) => others.includes(bare(prefix)))
   return (key, object) => {
     const prefix = prefixes.find((one) => key.startsWith(one))

@@ -42,34 +42,34 @@ const shortNames: Readonly<Record<string, string>> = {
 }
 
 /** Longer names are abbreviated where space is limited. */
-const longName = 9
+const maxUnabbreviatedLength = 9
 
 /** Abbreviates a long name, such as `deployments` to `deploy`. Other names are returned unchanged. */
 export function shortNameOf(resource: string): string {
-  if (resource.length <= longName) return resource
+  if (resource.length <= maxUnabbreviatedLength) return resource
   return Object.entries(shortNames).find(([, name]) => name === resource)?.[0] ?? resource
 }
 
 /** `resource` is the name that changes are stored with. */
-export function meansResource(typed: ResourceSelector, resource: string): boolean {
-  const word = resource.replace(/^\//, '').toLowerCase()
-  const dot = word.indexOf('.')
-  return dot < 0 ? means(typed, word, '') : means(typed, word.slice(0, dot), word.slice(dot + 1))
+export function matchesResource(typed: ResourceSelector, resource: string): boolean {
+  const lowerName = resource.replace(/^\//, '').toLowerCase()
+  const dot = lowerName.indexOf('.')
+  return dot < 0 ? matches(typed, lowerName, '') : matches(typed, lowerName.slice(0, dot), lowerName.slice(dot + 1))
 }
 
 /** Returns the known resources that match the text, or the text itself if it matches exactly or not at all. */
-export function resourcesTyped(text: string, known: readonly string[]): readonly string[] {
+export function resolveTypedResource(text: string, known: readonly string[]): readonly string[] {
   const typed = known.includes(text) ? null : parseResource(text)
-  const meant = typed === null ? [] : known.filter((resource) => meansResource(typed, resource))
-  return meant.length === 0 ? [text] : meant
+  const matching = typed === null ? [] : known.filter((resource) => matchesResource(typed, resource))
+  return matching.length === 0 ? [text] : matching
 }
 
-export function meansType(typed: ResourceSelector, { apiVersion, kind }: ObjectType): boolean {
+export function matchesObjectType(typed: ResourceSelector, { apiVersion, kind }: ObjectType): boolean {
   const slash = apiVersion.indexOf('/')
-  return means(typed, kind.toLowerCase(), slash < 0 ? '' : apiVersion.slice(0, slash).toLowerCase())
+  return matches(typed, kind.toLowerCase(), slash < 0 ? '' : apiVersion.slice(0, slash).toLowerCase())
 }
 
-function means(typed: ResourceSelector, name: string, group: string): boolean {
+function matches(typed: ResourceSelector, name: string, group: string): boolean {
   if (typed.group !== null && typed.group !== group && !(isBuiltIn(typed.group) && isBuiltIn(group))) return false
   return typed.name === '*' || shortNames[typed.name] === name || sameName(typed.name, name)
 }

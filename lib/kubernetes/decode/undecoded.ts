@@ -18,9 +18,9 @@ export function readUndecoded(cursor: Cursor, tag: number, end: number, into: Js
   cursor.skip(tag, end)
   const name = `#${tag >>> 3}`
   const value = contentOf(start, tag & 7, cursor.at, depth)
-  const held = into[name]
-  if (Array.isArray(held)) held.push(value)
-  else into[name] = held === undefined ? value : [held, value]
+  const existing = into[name]
+  if (Array.isArray(existing)) existing.push(value)
+  else into[name] = existing === undefined ? value : [existing, value]
 }
 
 function contentOf(cursor: Cursor, wireType: number, end: number, depth: number): unknown {

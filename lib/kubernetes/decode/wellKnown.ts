@@ -12,32 +12,32 @@ export type Read = (cursor: Cursor, end: number) => unknown
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
 /** A message with up to three fields: two integers and the position of the last bytes field. */
-interface Small {
+interface SmallMessage {
   readonly integers: [number | bigint, number | bigint]
   textAt: number
   textEnd: number
 }
 
-const small: Small = { integers: [0, 0], textAt: 0, textEnd: 0 }
+const scratch: SmallMessage = { integers: [0, 0], textAt: 0, textEnd: 0 }
 
 /** Reads fields 1 and 2 as integers and any bytes field as a range. The next call overwrites the returned object. */
-function readSmall(cursor: Cursor, end: number): Small {
-  small.integers[0] = 0
-  small.integers[1] = 0
-  small.textAt = end
-  small.textEnd = end
+function readSmallMessage(cursor: Cursor, end: number): SmallMessage {
+  scratch.integers[0] = 0
+  scratch.integers[1] = 0
+  scratch.textAt = end
+  scratch.textEnd = end
   while (cursor.at < end) {
     const tag = cursor.varint32()
-    if (tag === 8) small.integers[0] = cursor.int64()
-    else if (tag === 16) small.integers[1] = cursor.int64()
+    if (tag === 8) scratch.integers[0] = cursor.int64()
+    else if (tag === 16) scratch.integers[1] = cursor.int64()
     else if (tag === 10 || tag === 26) {
-      small.textEnd = cursor.lengthEnd(end)
-      small.textAt = cursor.at
-      cursor.at = small.textEnd
+      scratch.textEnd = cursor.lengthEnd(end)
+      scratch.textAt = cursor.at
+      cursor.at = scratch.textEnd
     } else cursor.skip(tag, end)
   }
   if (cursor.at !== end) throw new WireError('a field is longer than what holds it')
-  return small
+  return scratch
 }
 
 function integer(value: number | bigint): number {
@@ -64,31 +64,31 @@ function timeText(cursor: Cursor, seconds: number): string | null {
 
 /** An empty message is Go's zero time. The API server prints whole seconds and ignores any stored fraction. */
 const readTime: Read = (cursor, end) =>
-  cursor.at === end ? null : timeText(cursor, integer(readSmall(cursor, end).integers[0]))
+  cursor.at === end ? null : timeText(cursor, integer(readSmallMessage(cursor, end).integers[0]))
 
 const readMicroTime: Read = (cursor, end) => {
   if (cursor.at === end) return null
-  const { integers } = readSmall(cursor, end)
+  const { integers } = readSmallMessage(cursor, end)
   const micros = Math.min(999_999, Math.max(0, Math.floor(integer(integers[1]) / 1000)))
   const text = timeText(cursor, integer(integers[0]))
   return text === null ? null : `${text.slice(0, 19)}.${String(micros).padStart(6, '0')}Z`
 }
 
-const readDuration: Read = (cursor, end) => goDuration(BigInt(readSmall(cursor, end).integers[0]))
+const readDuration: Read = (cursor, end) => goDuration(BigInt(readSmallMessage(cursor, end).integers[0]))
 
 const readQuantity: Read = (cursor, end) => {
-  const { textAt, textEnd } = readSmall(cursor, end)
+  const { textAt, textEnd } = readSmallMessage(cursor, end)
   return textAt === textEnd ? '0' : internText(cursor.bytes, textAt, textEnd)
 }
 
 const readIntOrString: Read = (cursor, end) => {
-  const { integers, textAt, textEnd } = readSmall(cursor, end)
+  const { integers, textAt, textEnd } = readSmallMessage(cursor, end)
   return integers[0] === 0 ? integers[1] : internText(cursor.bytes, textAt, textEnd)
 }
 
 /** Parses raw JSON from a bytes field. Other content, such as CBOR or protobuf, is returned as base64. */
 const readRawJson: Read = (cursor, end) => {
-  const { textAt, textEnd } = readSmall(cursor, end)
+  const { textAt, textEnd } = readSmallMessage(cursor, end)
   if (textAt === textEnd) return null
   try {
     return parseExactJson(cursor.bytes.toString('utf8', textAt, textEnd))
@@ -101,7 +101,7 @@ const readRawJson: Read = (cursor, end) => {
 
 const readFieldSet: Read = (cursor, end) => {
   if (!cursor.fieldSetsAsText) return readRawJson(cursor, end)
-  const { textAt, textEnd } = readSmall(cursor, end)
+  const { textAt, textEnd } = readSmallMessage(cursor, end)
   return cursor.bytes.toString('latin1', textAt, textEnd)
 }
 

@@ -1,17 +1,17 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
 import type { ChangeOp, Significance } from '../../contract/change'
 import { createBoundedCache } from '../../core/boundedCache'
-import { DecodedObjects, type DecodedValue } from '../decode/decodedObjects'
+import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjects'
 import { bufferOf, type JsonObject } from '../decode/decodeObject'
-import { describeReencryption, encryptionOf, formOf, reencryption } from '../decode/encryptionAtRest'
+import { describeReencryption, encryptionOf, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'
-import { type ChangeToDescribe, type Described, opOf, rewritten } from './described'
+import { type ChangeToDescribe, type Described, opOf, rewrittenSummary } from './described'
 import { writerOf } from './managedFields'
 import { changeOfObject, withUndecoded } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
-import { longAfterMs, outsideWords, proofOfOutsideWrite, type Seen } from './outsideWrite'
-import { askedToGo, isGoing } from './phrases'
-import { isBeatOf, isHeartbeat, significanceOfLife, significanceOfUpdate } from './significance'
+import { evidenceOfOutsideWrite, minQuietPeriodMs, outsideWritePrefix, type WriteTiming } from './outsideWrite'
+import { deletionRequested, hasDeletionTimestamp } from './phrases'
+import { isHeartbeat, isHeartbeatVersion, significanceOfCreateOrDelete, significanceOfUpdate } from './significance'
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
@@ -20,11 +20,11 @@ export function createObjectDescriber(): (
   key: string,
   parsed: ParsedKey | null,
 ) => Described {
-  const caches = { objects: new DecodedObjects(), lately: new LatelySeen() }
+  const caches = { objects: new DecodedObjectCache(), lately: new RecentWrites() }
   return (change, key, parsed) => describeObject(change, key, parsed, caches)
 }
 
-interface Parts {
+interface ChangeDetails {
   readonly manager: string | null
   readonly significance: Significance
   readonly summary: string
@@ -34,10 +34,10 @@ function describeObject(
   change: ChangeToDescribe,
   text: string,
   parsed: ParsedKey | null,
-  { objects, lately }: { readonly objects: DecodedObjects; readonly lately: LatelySeen },
+  { objects, lately: recentWrites }: { readonly objects: DecodedObjectCache; readonly lately: RecentWrites },
 ): Described {
   const op = opOf(change)
-  const seen = lately.see(text, change.observedMs ?? null)
+  const writeTiming = recentWrites.record(text, change.observedMs ?? null)
   const earlier = op !== 'create' && change.previous !== null ? objects.decode(text, change.previous) : null
   const before = earlier?.object ?? null
   const now = op === 'delete' ? null : objects.decode(text, change.value)
@@ -45,7 +45,7 @@ function describeObject(
   else objects.keep(text, change.value, now)
   const resource = parsed?.resource ?? plainResourceOfText(text)
   // Under an unknown prefix, derive the resource from the kind so that heartbeats are still recognised.
-  const place = {
+  const ref = {
     resource: parsed?.resource ?? `${kindOf(now?.object ?? before ?? {}).toLowerCase()}s`,
     name: parsed?.name ?? '',
   }
@@ -54,75 +54,79 @@ function describeObject(
     resource,
     namespace: parsed?.namespace ?? null,
     name: parsed?.name ?? null,
-    ...(op === 'update' ? updateParts(change, place, earlier, now, seen) : lifeParts(change, op, place, now, before)),
+    ...(op === 'update'
+      ? updateDetails(change, ref, earlier, now, writeTiming)
+      : createOrDeleteDetails(change, op, ref, now, before)),
     value: op === 'delete' ? null : change.value,
     fingerprint: null,
     written: now?.object ? writeTimeOf(now.object, before, op === 'create') : null,
   }
 }
 
-interface Place {
+interface ResourceRef {
   readonly resource: string
   readonly name: string
 }
 
-function lifeParts(
+function createOrDeleteDetails(
   change: ChangeToDescribe,
   op: ChangeOp,
-  { resource, name }: Place,
+  { resource, name }: ResourceRef,
   now: DecodedValue | null,
   before: JsonObject | null,
-): Parts {
+): ChangeDetails {
   if (op === 'delete') {
-    const significance = significanceOfLife(resource, name, before, null)
+    const significance = significanceOfCreateOrDelete(resource, name, before, null)
     return { manager: null, significance, summary: deleteSummary(before) }
   }
   const object = now?.object ?? null
   const manager = object === null ? null : (writerOf(null, object, [])?.manager ?? null)
-  const made = object === null ? opaque('created', change.value, now) : createSummary(kindOf(object), object)
+  const creationSummary =
+    object === null ? opaqueSummary('created', change.value, now) : createSummary(kindOf(object), object)
   // The object was already terminating when recording began, or was created with a deletion timestamp.
-  const summary = isGoing(object) ? `${made}, ${askedToGo}` : made
-  return { manager, significance: significanceOfLife(resource, name, object, manager), summary }
+  const summary = hasDeletionTimestamp(object) ? `${creationSummary}, ${deletionRequested}` : creationSummary
+  return { manager, significance: significanceOfCreateOrDelete(resource, name, object, manager), summary }
 }
 
-function updateParts(
+function updateDetails(
   change: ChangeToDescribe,
-  { resource, name }: Place,
+  { resource, name }: ResourceRef,
   earlier: DecodedValue | null,
   now: DecodedValue | null,
-  seen: Seen,
-): Parts {
+  writeTiming: WriteTiming,
+): ChangeDetails {
   const before = earlier?.object ?? null
   if (change.previous !== null && bufferOf(change.previous).equals(change.value)) {
-    return { manager: null, significance: 'none', summary: rewritten }
+    return { manager: null, significance: 'none', summary: rewrittenSummary }
   }
   const after = now?.object ?? null
-  const noise = isHeartbeat(resource, name)
-  const encrypted = change.previous === null ? null : reencryption(formOf(change.previous), formOf(change.value))
+  const isHeartbeatResource = isHeartbeat(resource, name)
+  const encrypted =
+    change.previous === null ? null : reencryption(storedFormOf(change.previous), storedFormOf(change.value))
   if (encrypted !== null) {
     const { significance, summary } = describeReencryption(encrypted)
-    return { manager: null, significance: noise ? 'heartbeat' : significance, summary }
+    return { manager: null, significance: isHeartbeatResource ? 'heartbeat' : significance, summary }
   }
   if (after === null) {
-    const summary = opaque('changed', change.value, now)
-    return { manager: null, significance: noise ? 'heartbeat' : 'spec', summary }
+    const summary = opaqueSummary('changed', change.value, now)
+    return { manager: null, significance: isHeartbeatResource ? 'heartbeat' : 'spec', summary }
   }
   if (before === null) {
     const writer = writerOf(null, after, [])
     const manager = writer?.manager ?? null
-    const isBeat = isBeatOf(resource, name, after, manager)
-    const significance = isBeat ? 'heartbeat' : writer?.subresource === 'status' ? 'status' : 'spec'
+    const isHeartbeatWrite = isHeartbeatVersion(resource, name, after, manager)
+    const significance = isHeartbeatWrite ? 'heartbeat' : writer?.subresource === 'status' ? 'status' : 'spec'
     return { manager, significance, summary: 'changed; the version before is not known' }
   }
   const difference = withUndecoded(changeOfObject(before, after), earlier, now)
   const manager =
     writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
-  const summary = updateSummary(kindOf(after), difference, after, before) ?? rewritten
-  const proof = proofOfOutsideWrite(before, after, difference, seen)
-  if (proof === null) return { manager, significance, summary }
+  const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
+  const evidence = evidenceOfOutsideWrite(before, after, difference, writeTiming)
+  if (evidence === null) return { manager, significance, summary }
   // The newest managedFields entry belongs to an earlier write, so its manager is not the author of this one.
-  return { manager: null, significance, summary: `${outsideWords}: ${shortened(summary)} (${proof})` }
+  return { manager: null, significance, summary: `${outsideWritePrefix}: ${shortened(summary)} (${evidence})` }
 }
 
 const maxSummaryLength = 200
@@ -132,17 +136,17 @@ function shortened(summary: string): string {
 }
 
 /** Enough for at least 16,000 keys. */
-const seenKeysBytes = 8 * 1024 * 1024
+const maxRecentWritesBytes = 8 * 1024 * 1024
 
 /** Tracks when each key was last written, by the collector's clock. An evicted key counts as not written recently. */
-class LatelySeen {
-  readonly #atMs = createBoundedCache<string, number>(seenKeysBytes)
+class RecentWrites {
+  readonly #atMs = createBoundedCache<string, number>(maxRecentWritesBytes)
 
-  see(key: string, observedMs: number | null): Seen {
-    if (observedMs === null) return { observedMs, recentlyMs: null }
+  record(key: string, observedMs: number | null): WriteTiming {
+    if (observedMs === null) return { observedMs, previousWriteMs: null }
     const before = this.#atMs.get(key) ?? null
     this.#atMs.set(key, observedMs, key.length)
-    return { observedMs, recentlyMs: before !== null && observedMs - before < longAfterMs ? before : null }
+    return { observedMs, previousWriteMs: before !== null && observedMs - before < minQuietPeriodMs ? before : null }
   }
 }
 
@@ -151,7 +155,7 @@ function kindOf(object: JsonObject): string {
 }
 
 /** Summarises a value that cannot be decoded because it is encrypted, CBOR or corrupt. */
-function opaque(verb: string, value: Uint8Array, decoded: DecodedValue | null): string {
+function opaqueSummary(verb: string, value: Uint8Array, decoded: DecodedValue | null): string {
   const size = sizeText(value.length)
   if (encryptionOf(value) !== null) return `encrypted value ${verb}, ${size}`
   return decoded?.failure == null ? `${verb}, ${size}` : `${verb}, ${size}; it cannot be decoded`

@@ -5,12 +5,12 @@
  */
 import type { ChangeOp, Significance } from '../../contract/change'
 import { decodeValue } from '../decode/decodedObjects'
-import { describeReencryption, formOf, type Reencryption, reencryption } from '../decode/encryptionAtRest'
+import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
 import type { ChangeToDescribe, Described } from './described'
 import { latestManager } from './managedFields'
-import { askedToGo, isGoing } from './phrases'
+import { deletionRequested, hasDeletionTimestamp } from './phrases'
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
@@ -20,11 +20,11 @@ export function describeRedacted(
   fingerprintKey: Uint8Array,
   keepMetadata = false,
 ): Described {
-  const place = { ...of, value: null }
+  const common = { ...of, value: null }
   if (change.op === 'delete') {
     return {
       op: 'delete',
-      ...place,
+      ...common,
       manager: null,
       significance: 'spec',
       summary: 'deleted, value was redacted',
@@ -39,34 +39,34 @@ export function describeRedacted(
       ? null
       : compareFingerprints(change.previousFingerprint, fingerprint)
   const op: ChangeOp = change.created ? 'create' : 'update'
-  const encrypted = compared === 'changed' ? newlyEncrypted(change) : null
+  const encrypted = compared === 'changed' ? detectReencryption(change) : null
   if (encrypted !== null) {
-    return { op, ...place, manager: null, ...describeReencryption(encrypted), fingerprint, written: null }
+    return { op, ...common, manager: null, ...describeReencryption(encrypted), fingerprint, written: null }
   }
   const summary =
     (compared === 'changed' ? entriesChanged(change.previousFingerprint, fingerprint) : null) ??
     `value redacted, ${sizeText(change.value.length)}, ${op === 'create' ? 'created' : verbs[compared ?? 'changed']}`
   return {
     op,
-    ...place,
+    ...common,
     manager:
       object === null || compared === 'same'
         ? null
         : latestManager(object, setPaths(change.previousFingerprint, fingerprint)),
     significance: compared === null ? 'spec' : significances[compared],
-    summary: isGoing(object) ? `${summary}, ${askedToGo}` : summary,
+    summary: hasDeletionTimestamp(object) ? `${summary}, ${deletionRequested}` : summary,
     fingerprint,
     written: object === null ? null : writeTimeOf(object, null, change.created),
   }
 }
 
 /** Only the previous fingerprint is available. It includes the content length only for an encrypted value. */
-function newlyEncrypted({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
+function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
   if (previousFingerprint === null) return null
   const before = readFingerprint(previousFingerprint)
   // Fingerprints from older etcdscope versions do not include encryption details.
   if (before.encryption === null && before.entries === null) return null
-  return reencryption({ encryption: before.encryption, bytes: null }, formOf(value))
+  return reencryption({ encryption: before.encryption, bytes: null }, storedFormOf(value))
 }
 
 function entriesChanged(before: Uint8Array | null, after: Uint8Array): string | null {

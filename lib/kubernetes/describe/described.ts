@@ -39,7 +39,7 @@ export interface Described {
   readonly written: WriteTime | null
 }
 
-export const rewritten = 'rewritten without a change'
+export const rewrittenSummary = 'rewritten without a change'
 
 export function opOf(change: ChangeToDescribe): ChangeOp {
   return change.op === 'delete' ? 'delete' : change.created ? 'create' : 'update'

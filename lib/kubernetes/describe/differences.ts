@@ -16,13 +16,13 @@ export interface Difference {
 }
 
 /** The last path segment of a difference that reports a reordered list. */
-export const order = '(order)'
+export const reorderedSegment = '(order)'
 
 /** The fields that identify list elements, such as containers or conditions. The first match is used. */
-const elementNames = ['name', 'type', 'key', 'uid', 'mountPath', 'containerPort', 'ip'] as const
+const elementKeyFields = ['name', 'type', 'key', 'uid', 'mountPath', 'containerPort', 'ip'] as const
 
 export function differences(before: unknown, after: unknown, path: readonly string[], limit: number): Difference[] {
-  const search = new Search(path, limit)
+  const search = new DifferenceSearch(path, limit)
   search.walk(before, after)
   return search.found
 }
@@ -30,7 +30,7 @@ export function differences(before: unknown, after: unknown, path: readonly stri
 const maxDepth = 64
 
 /** The path is a shared stack. It is copied only when a difference is found, which is rare. */
-class Search {
+class DifferenceSearch {
   readonly found: Difference[] = []
   readonly #path: string[]
   readonly #deepest: number
@@ -75,7 +75,7 @@ class Search {
   }
 
   #walkList(before: readonly unknown[], after: readonly unknown[]): void {
-    const by = elementNames.find((name) => namesAll(before, name) && namesAll(after, name))
+    const by = elementKeyFields.find((name) => isUniqueKey(before, name) && isUniqueKey(after, name))
     if (by !== undefined) this.#walkNamed(indexedBy(before, by), indexedBy(after, by))
     else if (before.length !== after.length && isTextSet(before) && isTextSet(after)) this.#walkSet(before, after)
     else {
@@ -89,7 +89,7 @@ class Search {
     const kept = (one: typeof before, other: typeof before) => [...one.keys()].filter((name) => other.has(name))
     const [old, fresh] = after.size > 1 ? [kept(before, after), kept(after, before)] : [[], []]
     if (old.some((name, index) => name !== fresh[index]))
-      this.found.push({ path: [...this.#path, order], before: old, after: fresh })
+      this.found.push({ path: [...this.#path, reorderedSegment], before: old, after: fresh })
     for (const [name, element] of after) this.#step(`[${name}]`, before.get(name), element)
     for (const [name, element] of before) if (!after.has(name)) this.#step(`[${name}]`, element, undefined)
   }
@@ -109,7 +109,7 @@ function isSame(before: unknown, after: unknown): boolean {
 }
 
 /** Checks that every element is an object with a unique value in this field. An empty list always passes. */
-function namesAll(list: readonly unknown[], field: string): boolean {
+function isUniqueKey(list: readonly unknown[], field: string): boolean {
   const seen = list.length > 1 ? new Set<unknown>() : null
   for (const element of list) {
     const name = isJsonObject(element) ? element[field] : undefined

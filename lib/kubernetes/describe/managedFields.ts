@@ -53,19 +53,19 @@ export function writerOf(
     .sort()
     .at(-1)
   if (before === null)
-    return owner(
+    return bestOwner(
       entries.filter((e) => e.time === last),
       changed,
     )
   const old = managersOf(before)
   // A manager that loses a field keeps its timestamp, so only a new timestamp or a new entry identifies the writer.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))
-  if (rewritten.length > 0) return owner(rewritten, changed)
+  if (rewritten.length > 0) return bestOwner(rewritten, changed)
   // A scale write or a second write in one second sets no new timestamp. Use the owner of the changed fields.
   const recent = entries.filter((e) => e.time === last || e.time === '')
   const set = changed.filter((d) => d.after !== undefined)
   const paths = set.map(({ path }) => path)
-  return set.length === 0 ? null : owner(ownersOf(recent, paths), set)
+  return set.length === 0 ? null : bestOwner(ownersOf(recent, paths), set)
 }
 
 /**
@@ -83,14 +83,14 @@ export function latestManager(object: JsonObject, setPaths: readonly (readonly s
 const mergedManagers = 'ancient-changes'
 
 /** Picks the entry whose field set covers the largest share of the changed fields. */
-function owner(entries: readonly ManagerEntry[], changed: readonly Difference[]): ManagerEntry | null {
+function bestOwner(entries: readonly ManagerEntry[], changed: readonly Difference[]): ManagerEntry | null {
   if (entries.length <= 1 || changed.length === 0) return entries.at(-1) ?? null
   const inStatus = changed.every((d) => d.path[0] === 'status')
-  const points = (entry: ManagerEntry) => {
-    const held = changed.filter((d) => ownedDepth(entry.fields, d.path) !== null).length / changed.length
-    return held + ((entry.subresource === 'status') === inStatus ? 0.5 : 0)
+  const score = (entry: ManagerEntry) => {
+    const ownedShare = changed.filter((d) => ownedDepth(entry.fields, d.path) !== null).length / changed.length
+    return ownedShare + ((entry.subresource === 'status') === inStatus ? 0.5 : 0)
   }
-  return entries.reduce((best, e) => (points(e) >= points(best) ? e : best))
+  return entries.reduce((best, e) => (score(e) >= score(best) ? e : best))
 }
 
 /**

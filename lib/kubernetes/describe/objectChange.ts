@@ -14,9 +14,9 @@ export interface ObjectChange {
 const limit = 60
 
 /** The API server maintains these fields. They change only as a result of other changes. */
-const ownFields = new Set(['managedFields', 'resourceVersion', 'generation', 'selfLink'])
+const serverManagedFields = new Set(['managedFields', 'resourceVersion', 'generation', 'selfLink'])
 /** Top-level fields that are not desired state. A storage version migration changes apiVersion but not the object. */
-const separate = new Set(['metadata', 'status', 'apiVersion', 'kind'])
+const nonContentFields = new Set(['metadata', 'status', 'apiVersion', 'kind'])
 
 /** Defaults for absent maps and lists, so that adding the first entry or removing the last is reported per entry. */
 const emptyParts: Readonly<Record<string, unknown>> = {
@@ -50,7 +50,7 @@ export function withUndecoded(
 }
 
 function contentOf(object: JsonObject): JsonObject {
-  const rest = without(object, separate)
+  const rest = without(object, nonContentFields)
   if (object.kind !== 'ConfigMap') return rest
   return { ...rest, data: rest.data ?? emptyParts.data, binaryData: rest.binaryData ?? emptyParts.binaryData }
 }
@@ -70,7 +70,7 @@ function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
 
 function metadataOf(object: JsonObject): JsonObject {
   if (!isJsonObject(object.metadata)) return {}
-  const metadata = without(object.metadata, ownFields)
+  const metadata = without(object.metadata, serverManagedFields)
   for (const part of ['annotations', 'finalizers', 'labels']) metadata[part] ??= emptyParts[part]
   return metadata
 }

@@ -17,16 +17,16 @@ export function joinPhrases(phrases: readonly string[]): string | null {
   while (shown.length > 1 && shown.join(', ').length > maxLength - 15) shown.pop()
   if (shown.length === 0) return null
   const rest = distinct.length - shown.length
-  return cut(rest === 0 ? shown.join(', ') : `${shown.join(', ')} and ${rest} more`)
+  return truncateSummary(rest === 0 ? shown.join(', ') : `${shown.join(', ')} and ${rest} more`)
 }
 
-export function cut(text: string): string {
+export function truncateSummary(text: string): string {
   const line = text.replace(/\s+/g, ' ')
   return line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`
 }
 
 /** Annotations that only mirror or count other changes. They are listed only if nothing else changed. */
-const echoes =
+const derivedAnnotations =
   /last-applied-configuration|deployment\.kubernetes\.io\/revision|last-change-trigger-time|\/bind-completed/
 
 export function updateSummary(
@@ -36,20 +36,20 @@ export function updateSummary(
   before: JsonObject,
 ): string | null {
   const special = kind === 'Event' ? eventText(after) : kind === 'Lease' ? leaseText(change, after) : null
-  if (special !== null) return cut(special)
-  const isEcho = (d: Difference) => echoes.test(d.path[2] ?? '')
+  if (special !== null) return truncateSummary(special)
+  const isDerived = (d: Difference) => derivedAnnotations.test(d.path[2] ?? '')
   const grants = rbacPhrases(before, after)
   const phrases = [
     ...change.metadata.filter((d) => d.path[1] === 'deletionTimestamp').map(metadataPhrase),
     ...grants,
     ...sortedByWeight(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(desiredPhrase),
-    ...change.metadata.filter((d) => !isEcho(d)).map(metadataPhrase),
+    ...change.metadata.filter((d) => !isDerived(d)).map(metadataPhrase),
     ...sortedByWeight(change.status).map(statusPhrase),
   ].filter((phrase) => phrase !== null)
   if (phrases.length > 0) return joinPhrases(phrases)
-  const quiet = change.metadata.map(metadataPhrase).filter((phrase) => phrase !== null)
-  if (quiet.length > 0) return joinPhrases(quiet)
-  return change.status.length > 0 ? quietStatus(change.status) : null
+  const fallbackPhrases = change.metadata.map(metadataPhrase).filter((phrase) => phrase !== null)
+  if (fallbackPhrases.length > 0) return joinPhrases(fallbackPhrases)
+  return change.status.length > 0 ? statusFallback(change.status) : null
 }
 
 /** The fields to list first, in order of priority. */
@@ -69,23 +69,25 @@ function sortedByWeight(list: readonly Difference[]): Difference[] {
   return [...list].sort((a, b) => weight(a) - weight(b))
 }
 
-function quietStatus(status: readonly Difference[]): string {
+function statusFallback(status: readonly Difference[]): string {
   const names = [...new Set(status.map((d) => d.path[1] ?? 'status'))]
-  return cut(names.slice(0, 4).join(', ').concat(' updated'))
+  return truncateSummary(names.slice(0, 4).join(', ').concat(' updated'))
 }
 
 /** Example: `created, owner checkout-5d4, 3 replicas, image web:1.4`. */
 export function createSummary(kind: string, object: JsonObject): string {
-  if (kind === 'Event') return cut(eventText(object))
+  if (kind === 'Event') return truncateSummary(eventText(object))
   const phrases = [ownerPhrase(object), joinPhrases(rbacPhrases(null, object)), ...contentPhrases(kind, object)].filter(
     (phrase) => phrase !== null,
   )
-  return cut(['created', ...phrases].join(', '))
+  return truncateSummary(['created', ...phrases].join(', '))
 }
 
 export function deleteSummary(object: JsonObject | null): string {
   const owner = object === null ? null : ownerPhrase(object)
-  return cut(['deleted', owner, joinPhrases(rbacPhrases(object, null))].filter((phrase) => phrase !== null).join(', '))
+  return truncateSummary(
+    ['deleted', owner, joinPhrases(rbacPhrases(object, null))].filter((phrase) => phrase !== null).join(', '),
+  )
 }
 
 /** The controlling owner, as kubectl shows it. */
@@ -131,11 +133,11 @@ function eventText(event: JsonObject): string {
   const message = event.message ?? event.note
   const series = isJsonObject(event.series) ? event.series.count : event.count
   const times = typeof series === 'number' && series > 1 ? ` (×${series})` : ''
-  const room = message === undefined ? '' : `: ${withoutAssignedCredentials(String(message)).slice(0, 200)}`
-  return `${String(event.type ?? 'Normal')} ${String(event.reason ?? 'Event')}${subject}${room}${times}`
+  const messageSuffix = message === undefined ? '' : `: ${withoutAssignedCredentials(String(message)).slice(0, 200)}`
+  return `${String(event.type ?? 'Normal')} ${String(event.reason ?? 'Event')}${subject}${messageSuffix}${times}`
 }
 
-const named = (holder: unknown) => String(holder || 'nobody')
+const holderName = (holder: unknown) => String(holder || 'nobody')
 
 /** Parses the holder change from a summary that {@link leaseText} produced. Returns null for any other summary. */
 export function holderChangeOf(summary: string): { readonly from: string | null; readonly to: string | null } | null {
@@ -148,6 +150,6 @@ export function holderChangeOf(summary: string): { readonly from: string | null;
 function leaseText(change: ObjectChange, lease: JsonObject): string {
   const spec = isJsonObject(lease.spec) ? lease.spec : {}
   const holder = change.desired.find((d) => d.path[1] === 'holderIdentity')
-  if (holder !== undefined) return `holder ${named(holder.before)} → ${named(holder.after)}`
-  return `renewed by ${named(spec.holderIdentity)}`
+  if (holder !== undefined) return `holder ${holderName(holder.before)} → ${holderName(holder.after)}`
+  return `renewed by ${holderName(spec.holderIdentity)}`
 }

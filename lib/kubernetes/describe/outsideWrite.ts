@@ -4,13 +4,13 @@ import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
 
 /** The summary prefix of a write that bypassed the API server. The change log and alert rules match this text. */
-export const outsideWords = 'written outside the apiserver'
+export const outsideWritePrefix = 'written outside the apiserver'
 
 /** When a write was observed live, in epoch milliseconds. `observedMs` is null for a backfilled write. */
-export interface Seen {
+export interface WriteTiming {
   readonly observedMs: number | null
   /** When the previous version of the key was observed, if that was within the last minute. */
-  readonly recentlyMs: number | null
+  readonly previousWriteMs: number | null
 }
 
 /**
@@ -19,19 +19,21 @@ export interface Seen {
  * does neither. Both versions must have the same UID and managedFields, and the change must not be one that the API
  * server makes itself.
  */
-export function proofOfOutsideWrite(
+export function evidenceOfOutsideWrite(
   before: JsonObject,
   after: JsonObject,
   change: ObjectChange,
-  seen: Seen,
+  timing: WriteTiming,
 ): string | null {
   const [old, now] = [metadataOf(before), metadataOf(after)]
   if (old.uid === undefined || old.uid !== now.uid) return null
   if (!isManaged(old) || !isManaged(now)) return null
   // A storage version migration rewrites the same object in another format.
   if (before.apiVersion !== after.apiVersion) return null
-  if (generationStoodStill(old, now, change)) return `its generation stayed ${now.generation}`
-  return nobodyWrote(old, now, change, seen) ? `no manager is entered for it, the newest at ${newestEntry(now)}` : null
+  if (specChangedWithoutGeneration(old, now, change)) return `its generation stayed ${now.generation}`
+  return changedWithoutManager(old, now, change, timing)
+    ? `no manager is entered for it, the newest at ${newestManagerTime(now)}`
+    : null
 }
 
 function metadataOf(object: JsonObject): JsonObject {
@@ -53,7 +55,7 @@ function isFilledIn({ path, before, after }: Difference): boolean {
   return (path[0] === 'spec' && before === undefined) || (isEmpty(before) && isEmpty(after))
 }
 
-function generationStoodStill(old: JsonObject, now: JsonObject, change: ObjectChange): boolean {
+function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: ObjectChange): boolean {
   if (typeof old.generation !== 'number' || old.generation !== now.generation) return false
   return change.desired.some((one) => one.path[0] === 'spec' && !isFilledIn(one))
 }
@@ -63,21 +65,23 @@ function generationStoodStill(old: JsonObject, now: JsonObject, change: ObjectCh
  * clock can also differ from the collector's. A write is therefore flagged only if it comes this long after both the
  * newest entry and the previous write.
  */
-export const longAfterMs = 60_000
+export const minQuietPeriodMs = 60_000
 
-function nobodyWrote(old: JsonObject, now: JsonObject, change: ObjectChange, seen: Seen): boolean {
-  const { observedMs, recentlyMs } = seen
+function changedWithoutManager(old: JsonObject, now: JsonObject, change: ObjectChange, timing: WriteTiming): boolean {
+  const { observedMs, previousWriteMs: recentlyMs } = timing
   if (observedMs === null || recentlyMs !== null) return false
   if (stringifyExactJson(old.managedFields) !== stringifyExactJson(now.managedFields)) return false
-  const newestMs = Date.parse(newestEntry(now))
-  if (Number.isNaN(newestMs) || observedMs - newestMs < longAfterMs) return false
-  const isGoing = now.deletionTimestamp !== undefined
-  const all = [...change.desired, ...(isGoing ? [] : [...change.metadata, ...change.status])]
-  return !all.some(isBinding) && all.some((one) => one.after !== undefined && !isOwnWrite(one) && !isFilledIn(one))
+  const newestMs = Date.parse(newestManagerTime(now))
+  if (Number.isNaN(newestMs) || observedMs - newestMs < minQuietPeriodMs) return false
+  const isTerminating = now.deletionTimestamp !== undefined
+  const all = [...change.desired, ...(isTerminating ? [] : [...change.metadata, ...change.status])]
+  return (
+    !all.some(isBinding) && all.some((one) => one.after !== undefined && !isSetByApiServer(one) && !isFilledIn(one))
+  )
 }
 
 /** Returns the newest manager timestamp, or an empty string if any entry has none. */
-function newestEntry(metadata: JsonObject): string {
+function newestManagerTime(metadata: JsonObject): string {
   const entries = Array.isArray(metadata.managedFields) ? metadata.managedFields.filter(isJsonObject) : []
   const times = entries.map(({ time }) => (typeof time === 'string' ? time : ''))
   return times.includes('') ? '' : (times.sort().at(-1) ?? '')
@@ -88,17 +92,17 @@ function isBinding({ path, before }: Difference): boolean {
   return path[0] === 'spec' && path[1] === 'nodeName' && before === undefined
 }
 
-const metadataOfServer = new Set(['deletionTimestamp', 'deletionGracePeriodSeconds', 'finalizers', 'ownerReferences'])
+const serverSetMetadata = new Set(['deletionTimestamp', 'deletionGracePeriodSeconds', 'finalizers', 'ownerReferences'])
 /** Since Kubernetes 1.21, the API server labels each namespace with its name. */
-const labelsOfServer = new Set(['kubernetes.io/metadata.name'])
+const serverSetLabels = new Set(['kubernetes.io/metadata.name'])
 /** An eviction sets this condition on the Pod before deleting it. */
-const conditionsOfServer = new Set(['[DisruptionTarget]'])
+const serverSetConditions = new Set(['[DisruptionTarget]'])
 
 /**
  * Matches the fields that the API server sets without a managedFields entry. During deletion, the caller also ignores
  * all status and metadata changes.
  */
-function isOwnWrite({ path: [part, name = '', step = ''] }: Difference): boolean {
-  if (part === 'metadata') return metadataOfServer.has(name) || (name === 'labels' && labelsOfServer.has(step))
-  return part === 'status' && name === 'conditions' && conditionsOfServer.has(step)
+function isSetByApiServer({ path: [part, name = '', step = ''] }: Difference): boolean {
+  if (part === 'metadata') return serverSetMetadata.has(name) || (name === 'labels' && serverSetLabels.has(step))
+  return part === 'status' && name === 'conditions' && serverSetConditions.has(step)
 }

@@ -2,7 +2,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isUndecodedName } from '../decode/undecoded'
 import { mayQuote, mayQuoteArgument } from '../redact/credentials'
-import { type Difference, order } from './differences'
+import { type Difference, reorderedSegment } from './differences'
 
 const maxQuoted = 60
 
@@ -48,7 +48,7 @@ const isArgument = /(args|command|arguments|argv|cmd)(\[[^\]]*\])?$/i
 /** The phrase for a difference whose values are never quoted, or null. */
 function unquotedPhrase(difference: Difference): string | null {
   const { path } = difference
-  if (path.at(-1) === order) return `${dotted(path.slice(0, -1))} reordered`
+  if (path.at(-1) === reorderedSegment) return `${dotted(path.slice(0, -1))} reordered`
   const last = path.findLastIndex(isUndecodedName)
   return last < 0 ? null : `undecoded field ${dotted(path.slice(0, last + 1))} ${verb(difference)}`
 }
@@ -62,7 +62,7 @@ export function arrowAt(label: string, { path, before, after }: Difference): str
 }
 
 /** Examples: `label x added`, `replicas 3 → 5`, `env A of web changed`. */
-function named(label: string, difference: Difference, separator = ' '): string {
+function labelledPhrase(label: string, difference: Difference, separator = ' '): string {
   const one = difference.before === undefined || difference.after === undefined
   const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(label, difference)
   return shown === null ? `${label} ${verb(difference)}` : `${label}${separator}${shown}`
@@ -79,17 +79,18 @@ export function desiredPhrase(difference: Difference): string {
   const at = path.findIndex((part) => containerLists.has(part))
   if (at >= 0 && path.length > at + 1) return containerPhrase(difference, bare(path[at + 1] ?? ''), path.slice(at + 2))
   const inner = path[0] === 'spec' && path.length > 1 ? path.slice(1) : path
-  const place = inner[0] === 'template' && inner[1] === 'spec' ? inner.slice(2) : inner
-  if (place[place.length - 1] === 'kubectl.kubernetes.io/restartedAt') return 'rollout restarted'
-  return named(dotted(place), difference)
+  const fieldPath = inner[0] === 'template' && inner[1] === 'spec' ? inner.slice(2) : inner
+  if (fieldPath[fieldPath.length - 1] === 'kubectl.kubernetes.io/restartedAt') return 'rollout restarted'
+  return labelledPhrase(dotted(fieldPath), difference)
 }
 
 function containerPhrase(difference: Difference, container: string, rest: readonly string[]): string {
   const [field, name] = rest
   if (field === undefined) return `container ${container} ${verb(difference)}`
   if (field === 'image') return imagePhrase(difference, container)
-  if (field === 'env' && name !== undefined) return named(`env ${bare(name)} of ${container}`, difference, ': ')
-  return named(`${container} ${dotted(rest)}`, difference)
+  if (field === 'env' && name !== undefined)
+    return labelledPhrase(`env ${bare(name)} of ${container}`, difference, ': ')
+  return labelledPhrase(`${container} ${dotted(rest)}`, difference)
 }
 
 /** Formats `image web: 1.4 → 1.5`. Uses the full image names if more than the tag differs. */
@@ -100,8 +101,8 @@ function imagePhrase({ before, after }: Difference, container: string): string {
   if (repositoryBefore === repositoryAfter && tagBefore !== undefined && tagAfter !== undefined) {
     return `image ${container}: ${tagBefore.slice(0, maxQuoted)} → ${tagAfter.slice(0, maxQuoted)}`
   }
-  const whole = (image: unknown) => String(image ?? 'unset').slice(0, 100)
-  return `image ${container}: ${whole(before)} → ${whole(after)}`
+  const fullName = (image: unknown) => String(image ?? 'unset').slice(0, 100)
+  return `image ${container}: ${fullName(before)} → ${fullName(after)}`
 }
 
 /** Describes a changed ConfigMap entry. If only one line of a file changed, the phrase quotes that line. */
@@ -131,9 +132,9 @@ function changedLine(before: string, after: string): { before: string; after: st
 }
 
 /** The summary phrase for a terminating object. Queries match this text. */
-export const askedToGo = 'deletion requested'
+export const deletionRequested = 'deletion requested'
 
-export function isGoing(object: JsonObject | null): boolean {
+export function hasDeletionTimestamp(object: JsonObject | null): boolean {
   return isJsonObject(object?.metadata) && object.metadata.deletionTimestamp !== undefined
 }
 
@@ -144,7 +145,7 @@ export function metadataPhrase(difference: Difference): string | null {
   if (unquoted !== null) return unquoted
   if (difference.path[0] === 'apiVersion')
     return `stored as ${String(difference.after)}, was ${String(difference.before)}`
-  if (field === 'deletionTimestamp') return askedToGo
+  if (field === 'deletionTimestamp') return deletionRequested
   if (field === 'deletionGracePeriodSeconds') return null
   if (field === 'finalizers') return finalizerPhrase(difference)
   if (field === 'ownerReferences') return `owner ${verb(difference)}`
@@ -152,11 +153,12 @@ export function metadataPhrase(difference: Difference): string | null {
     const noun = field.slice(0, -1)
     return name === undefined ? `${field} ${verb(difference)}` : metadataEntry(noun, name, difference)
   }
-  return named(dotted(difference.path.slice(1)), difference)
+  return labelledPhrase(dotted(difference.path.slice(1)), difference)
 }
 
 function metadataEntry(noun: string, name: string, difference: Difference): string {
-  if (difference.before !== undefined && difference.after !== undefined) return named(`${noun} ${name}`, difference)
+  if (difference.before !== undefined && difference.after !== undefined)
+    return labelledPhrase(`${noun} ${name}`, difference)
   return `${noun} ${name} ${verb(difference)}`
 }
 
@@ -166,28 +168,28 @@ function finalizerPhrase({ before, after }: Difference): string {
 }
 
 /** Timestamps, IDs and messages that only accompany another state change. */
-const companions =
+const incidentalFields =
   /(Time|Timestamp|At|ID|IDs|IP|IPs|message|lastTimestamp|observedGeneration|resourceVersion|lastState|resizePolicy)$/
 
 /** Returns null for a difference that is not worth reporting on its own. */
 export function statusPhrase(difference: Difference): string | null {
   const [, list, element, ...rest] = difference.path
   const last = difference.path[difference.path.length - 1] ?? ''
-  if (last === order) return null
+  if (last === reorderedSegment) return null
   if (difference.path.some(isUndecodedName)) return unquotedPhrase(difference)
   if (list === 'conditions' && element !== undefined) return conditionPhrase(difference, bare(element), rest)
-  if (companions.test(last)) return null
+  if (incidentalFields.test(last)) return null
   if (/[cC]ontainerStatuses$/.test(list ?? '') && element !== undefined) {
     return containerStatusPhrase(difference, bare(element), rest)
   }
-  return named(dotted(difference.path.slice(difference.path.length > 1 ? 1 : 0)), difference)
+  return labelledPhrase(dotted(difference.path.slice(difference.path.length > 1 ? 1 : 0)), difference)
 }
 
 /** Intermediate Pod conditions are omitted because the Ready condition is reported. */
-const stepConditions = new Set(['ContainersReady', 'Initialized', 'PodReadyToStartContainers'])
+const intermediateConditions = new Set(['ContainersReady', 'Initialized', 'PodReadyToStartContainers'])
 
 function conditionPhrase({ before, after }: Difference, type: string, rest: readonly string[]): string | null {
-  if (stepConditions.has(type)) return null
+  if (intermediateConditions.has(type)) return null
   if (rest.length === 0) {
     const state = (condition: unknown) => String((condition as { status?: unknown } | undefined)?.status ?? '')
     return after === undefined ? `condition ${type} removed` : `condition ${type} ${state(after)}`

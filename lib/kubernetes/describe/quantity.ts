@@ -10,19 +10,21 @@ const binary: Readonly<Record<string, bigint>> = { Ki: 10n, Mi: 20n, Gi: 30n, Ti
 /** Returns the amount in billionths, the smallest unit in Kubernetes, or null if it is not a quantity. */
 export function billionthsOf(value: unknown): bigint | null {
   if (typeof value !== 'string' && typeof value !== 'number') return null
-  const [, sign, whole = '', part = '', suffix = '', exponent = '0'] = pattern.exec(String(value)) ?? []
-  if (sign === undefined || whole + part === '' || whole.length + part.length > 40) return null
-  const power = 9 + (decimal[suffix] ?? 0) + Number(exponent) - part.length
-  const digits = BigInt(whole + part) << (binary[suffix] ?? 0n)
-  const amount = power >= 0 ? digits * 10n ** BigInt(power) : ceiled(digits, 10n ** BigInt(-power))
+  const [, sign, integerDigits = '', fractionDigits = '', suffix = '', exponent = '0'] =
+    pattern.exec(String(value)) ?? []
+  if (sign === undefined || integerDigits + fractionDigits === '' || integerDigits.length + fractionDigits.length > 40)
+    return null
+  const power = 9 + (decimal[suffix] ?? 0) + Number(exponent) - fractionDigits.length
+  const digits = BigInt(integerDigits + fractionDigits) << (binary[suffix] ?? 0n)
+  const amount = power >= 0 ? digits * 10n ** BigInt(power) : divideRoundingUp(digits, 10n ** BigInt(-power))
   return sign === '-' ? -amount : amount
 }
 
 /** Kubernetes rounds amounts up to its smallest unit. */
-const ceiled = (digits: bigint, by: bigint) => (digits + by - 1n) / by
+const divideRoundingUp = (digits: bigint, by: bigint) => (digits + by - 1n) / by
 
 /** Fields that contain a quantity or a map of quantities. In other fields, `1` and `1.0` are different strings. */
-const holders = new Set([
+const quantityFields = new Set([
   'allocatable',
   'averageValue',
   'capacity',
@@ -43,7 +45,7 @@ const holders = new Set([
 
 /** Checks whether the path is a quantity field and both values are the same amount. */
 export function isSameQuantity(path: readonly string[], before: unknown, after: unknown): boolean {
-  if (!holders.has(path.at(-1) ?? '') && !holders.has(path.at(-2) ?? '')) return false
+  if (!quantityFields.has(path.at(-1) ?? '') && !quantityFields.has(path.at(-2) ?? '')) return false
   const amount = billionthsOf(before)
   return amount !== null && amount === billionthsOf(after)
 }

@@ -59,21 +59,26 @@ const controlPlane = new Set([
 ])
 
 /** Like {@link isHeartbeat}, but excludes manually managed endpoints. `object` is null if it is unknown. */
-export function isBeatOf(resource: string, name: string, object: JsonObject | null, manager: string | null): boolean {
+export function isHeartbeatVersion(
+  resource: string,
+  name: string,
+  object: JsonObject | null,
+  manager: string | null,
+): boolean {
   if (!isHeartbeat(resource, name)) return false
-  return !endpointResources.has(resource) || object === null || isKept(object, manager)
+  return !endpointResources.has(resource) || object === null || isControllerManaged(object, manager)
 }
 
 /** Checks whether a controller maintains the endpoints. Without a known writer, it uses their metadata. */
-function isKept(object: JsonObject, manager: string | null): boolean {
+function isControllerManaged(object: JsonObject, manager: string | null): boolean {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {}
   const [labels, annotations] = [metadata.labels, metadata.annotations].map((part) => (isJsonObject(part) ? part : {}))
   // Older components use Endpoints for leader election.
   if (annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined) return true
   // Controllers use a domain name (`endpointslice-controller.k8s.io`), and users use a plain name (`cluster-admins`).
-  const keeper = String(labels?.['endpointslice.kubernetes.io/managed-by'] ?? '')
-  const isBuiltIn = keeper.endsWith('.k8s.io')
-  if (keeper.includes('.') && !isBuiltIn) return true
+  const managedBy = String(labels?.['endpointslice.kubernetes.io/managed-by'] ?? '')
+  const isBuiltIn = managedBy.endsWith('.k8s.io')
+  if (managedBy.includes('.') && !isBuiltIn) return true
   if (manager !== null) return controlPlane.has(manager)
   const managers = managersOf(object)
   return isBuiltIn || managers.length === 0 || managers.some((entry) => controlPlane.has(entry.manager))
@@ -90,17 +95,17 @@ function isDerived(resource: string, object: JsonObject): boolean {
 }
 
 /** Classifies a create or delete. `object` is null if it is unknown. */
-export function significanceOfLife(
+export function significanceOfCreateOrDelete(
   resource: string,
   name: string,
   object: JsonObject | null,
   manager: string | null,
 ): Significance {
-  if (isBeatOf(resource, name, object, manager)) return 'heartbeat'
+  if (isHeartbeatVersion(resource, name, object, manager)) return 'heartbeat'
   if (bookkeepingResources.has(resource)) return 'status'
   // A user can create a Job from a CronJob. Pods are not checked, because their controllers can have any name.
-  const byHand = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
-  if (object !== null && isDerived(resource, object)) return byHand ? 'spec' : 'status'
+  const isManual = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
+  if (object !== null && isDerived(resource, object)) return isManual ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
 }
 
@@ -112,7 +117,8 @@ export function significanceOfUpdate(
   manager: string | null,
 ): Significance {
   const { desired, metadata, status } = change
-  if (isBeatOf(resource, name, after, manager)) return changesHolder(resource, change) ? 'metadata' : 'heartbeat'
+  if (isHeartbeatVersion(resource, name, after, manager))
+    return changesHolder(resource, change) ? 'metadata' : 'heartbeat'
   if (desired.length + metadata.length + status.length === 0) return 'none'
   const deletion = metadata.some((d) => d.path[1] === 'deletionTimestamp')
   if (desired.length > 0 || deletion) {
@@ -122,7 +128,7 @@ export function significanceOfUpdate(
     // For example, the controller sets the revision annotation of a Deployment.
     return manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
   }
-  return status.every(isBeat) ? 'heartbeat' : 'status'
+  return status.every(isNodeHeartbeat) ? 'heartbeat' : 'status'
 }
 
 /** Matches binding, and the scaling or deletion of generated objects, but not manual edits of them. */
@@ -140,6 +146,6 @@ function isByControlPlane(
 }
 
 /** Matches a node's periodic status heartbeat. */
-function isBeat(difference: Difference): boolean {
+function isNodeHeartbeat(difference: Difference): boolean {
   return difference.path[difference.path.length - 1] === 'lastHeartbeatTime'
 }

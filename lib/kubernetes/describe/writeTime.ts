@@ -12,7 +12,7 @@ export interface WriteTime {
   readonly stamped: boolean
 }
 
-const ownNow = new Set([
+const currentTimeFields = new Set([
   'lastTransitionTime',
   'lastUpdateTime',
   'lastHeartbeatTime',
@@ -39,10 +39,10 @@ const maxVisited = 5000
 export function writeTimeOf(object: JsonObject, before: JsonObject | null, created: boolean): WriteTime | null {
   const known = before === null || created ? null : before
   const stampedMs = newest(stampsOf(object), known === null ? [] : stampsOf(known))
-  const sure = created || known !== null
-  if (stampedMs !== null && sure) return { ms: stampedMs, stamped: true }
-  const ownMs = newest(ownTimesOf(object), known === null ? [] : ownTimesOf(known))
-  const ms = Math.max(stampedMs ?? Number.NEGATIVE_INFINITY, ownMs ?? Number.NEGATIVE_INFINITY)
+  const isCertain = created || known !== null
+  if (stampedMs !== null && isCertain) return { ms: stampedMs, stamped: true }
+  const componentMs = newest(componentTimesOf(object), known === null ? [] : componentTimesOf(known))
+  const ms = Math.max(stampedMs ?? Number.NEGATIVE_INFINITY, componentMs ?? Number.NEGATIVE_INFINITY)
   return Number.isFinite(ms) ? { ms, stamped: false } : null
 }
 
@@ -64,11 +64,16 @@ function isTime(value: unknown): value is string {
 function stampsOf(object: JsonObject): string[] {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {}
   const entries = Array.isArray(metadata.managedFields) ? metadata.managedFields : []
-  return [metadata.creationTimestamp, askedToGo(metadata), ...entries.map((entry) => entry?.time)].filter(isTime)
+  return [metadata.creationTimestamp, deletionRequestTime(metadata), ...entries.map((entry) => entry?.time)].filter(
+    isTime,
+  )
 }
 
 /** The deletion timestamp is the request time plus the grace period. */
-function askedToGo({ deletionTimestamp, deletionGracePeriodSeconds: graceSeconds }: JsonObject): string | null {
+function deletionRequestTime({
+  deletionTimestamp,
+  deletionGracePeriodSeconds: graceSeconds,
+}: JsonObject): string | null {
   if (!isTime(deletionTimestamp)) return null
   const ms = Date.parse(deletionTimestamp) - (typeof graceSeconds === 'number' ? graceSeconds * 1000 : 0)
   return Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : null
@@ -76,7 +81,7 @@ function askedToGo({ deletionTimestamp, deletionGracePeriodSeconds: graceSeconds
 
 const builtInGroups = new Set(Array.from(builtInResources.values(), ({ group }) => group))
 
-function ownTimesOf(object: JsonObject): string[] {
+function componentTimesOf(object: JsonObject): string[] {
   const { apiVersion, kind } = object
   if (typeof apiVersion !== 'string') return []
   const slash = apiVersion.indexOf('/')
@@ -89,7 +94,7 @@ function ownTimesOf(object: JsonObject): string[] {
     else {
       for (const [name, inner] of Object.entries(value)) {
         if (typeof inner === 'object') walk(inner, depth + 1)
-        else if (ownNow.has(name) && isTime(inner)) times.push(inner)
+        else if (currentTimeFields.has(name) && isTime(inner)) times.push(inner)
       }
     }
   }

@@ -17,8 +17,8 @@ function autoscalerFactsOf(spec: JsonObject, conditions: readonly Condition[]): 
   const limited = conditions.find((one) => one.type === 'ScalingLimited')
   const atLimit = limited?.status === 'True' && limited.reason === 'TooManyReplicas'
   // ScalingDisabled is intentional: the target has been scaled to zero.
-  const blind = (active?.status === 'False' && active.reason !== 'ScalingDisabled') || able?.status === 'False'
-  const message = blind
+  const cannotScale = (active?.status === 'False' && active.reason !== 'ScalingDisabled') || able?.status === 'False'
+  const message = cannotScale
     ? ((active?.status === 'False' ? active.message : able?.message) ?? '')
     : atLimit
       ? (limited?.message ?? '')
@@ -27,7 +27,7 @@ function autoscalerFactsOf(spec: JsonObject, conditions: readonly Condition[]): 
     targetKind: textAt(target, 'kind') ?? '',
     targetName: textAt(target, 'name') ?? '',
     atLimit,
-    blind,
+    cannotScale,
     message,
   }
 }

@@ -2,7 +2,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { isDueAt, isTimeZone, nextRunMs } from './cronSchedule'
 import { integerAt, objectsAt, textAt } from './fields'
 import { metadataOf, timeAt } from './identity'
-import { type CronFacts, type Kind, noFigures } from './kind'
+import { type CronFacts, type Kind, noPodCounts } from './kind'
 import { alwaysReady } from './result'
 
 /** `cronSchedule.ts` computes the next run. */
@@ -12,21 +12,21 @@ export const cronJob: Kind = {
   groups: ['batch'],
   listing: 'always',
   status: alwaysReady,
-  figures: ({ status }) => ({ ...noFigures, current: Array.isArray(status.active) ? status.active.length : 0 }),
+  replicaCounts: ({ status }) => ({ ...noPodCounts, current: Array.isArray(status.active) ? status.active.length : 0 }),
   facts: ({ object, spec, status }) => ({ cron: cronFactsOf(object, spec, status) }),
 }
 
 function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): CronFacts {
   const deadline = integerAt(spec, 'startingDeadlineSeconds')
-  const freed = [editedMs(object), timeAt(status, 'lastSuccessfulTime')].filter((ms) => ms !== null)
+  const unblockTimes = [editedMs(object), timeAt(status, 'lastSuccessfulTime')].filter((ms) => ms !== null)
   return {
     schedule: textAt(spec, 'schedule') ?? '',
     timeZone: textAt(spec, 'timeZone'),
     suspended: spec.suspend === true,
     lastScheduledMs: timeAt(status, 'lastScheduleTime'),
-    isHeld: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,
+    isBlocked: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,
     deadlineMs: deadline === null ? null : deadline * 1000,
-    freedMs: freed.length === 0 ? null : Math.max(...freed),
+    unblockedMs: unblockTimes.length === 0 ? null : Math.max(...unblockTimes),
   }
 }
 
@@ -39,15 +39,15 @@ function editedMs(object: JsonObject): number | null {
 }
 
 /** Explains why late runs cannot be detected in this time zone. Returns null if they can be, or if no run is due. */
-export function zoneRemark(cron: CronFacts): string | null {
+export function timeZoneWarning(cron: CronFacts): string | null {
   const { schedule, timeZone, lastScheduledMs } = cron
   if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is not known: no run begins`
-  if (lastScheduledMs === null || isZoneTold(cron)) return null
+  if (lastScheduledMs === null || isTimeZoneKnown(cron)) return null
   return `The schedule ${schedule} is read in the time zone of the controller manager, which no object tells`
 }
 
 /** If no zone is set and the last run does not match the schedule in UTC, the controller's zone is unknown. */
-export function isZoneTold({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
+export function isTimeZoneKnown({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
   if (timeZone !== null || lastScheduledMs === null || schedule.startsWith('@every')) return true
   return nextRunMs(schedule, null, lastScheduledMs) === null || isDueAt(schedule, null, lastScheduledMs)
 }

@@ -36,14 +36,14 @@ export function nextRunMs(schedule: string, timeZone: string | null, afterMs: nu
   const every = /^@every (\d+)(s|m|h)$/.exec(schedule.trim())
   if (every !== null)
     return afterMs + Number(every[1]) * { s: 1_000, m: minuteMs, h: hourMs }[every[2] as 's' | 'm' | 'h']
-  const fields = parsed(macros[schedule.trim()] ?? schedule)
+  const fields = parseSchedule(macros[schedule.trim()] ?? schedule)
   const wallOf = fields === null ? null : wallClock(timeZone)
   if (fields === null || wallOf === null) return null
   let at = Math.floor(afterMs / minuteMs) * minuteMs + minuteMs
   const end = at + horizonDays * dayMs
   while (at < end) {
     const wall = wallOf(at)
-    if (!fields.month.has(wall.month) || !dayFits(fields, wall)) {
+    if (!fields.month.has(wall.month) || !dayMatches(fields, wall)) {
       // Advance towards midnight without passing it. With daylight saving time, a day can have 23 or 25 hours.
       at += wall.hour < lateHour ? (lateHour - wall.hour) * hourMs : (60 - wall.minute) * minuteMs
     } else if (!fields.hour.has(wall.hour)) at += (60 - wall.minute) * minuteMs
@@ -64,7 +64,7 @@ export function isTimeZone(name: string): boolean {
   return wallClock(name) !== null
 }
 
-interface Wall {
+interface WallTime {
   readonly minute: number
   readonly hour: number
   readonly day: number
@@ -72,12 +72,12 @@ interface Wall {
   readonly weekday: number
 }
 
-function dayFits(fields: Fields, wall: Wall): boolean {
+function dayMatches(fields: Fields, wall: WallTime): boolean {
   const [day, weekday] = [fields.day.has(wall.day), fields.weekday.has(wall.weekday)]
   return fields.anyDay || fields.anyWeekday ? day && weekday : day || weekday
 }
 
-function parsed(schedule: string): Fields | null {
+function parseSchedule(schedule: string): Fields | null {
   const parts = schedule.trim().split(/\s+/)
   const [minute, hour, day, month, weekday] = [
     fieldOf(parts[0], 0, 59),
@@ -107,7 +107,7 @@ function fieldOf(
     if (match === null) return null
     const [from, to] = (match[1] ?? '').split('-')
     const open = from === '*' || from === '?'
-    const first = open ? low : numberOfWord(from, low, names)
+    const first = open ? low : parseFieldValue(from, low, names)
     const last = open
       ? names === weekdays
         ? 6
@@ -116,7 +116,7 @@ function fieldOf(
         ? match[2] === undefined
           ? first
           : high
-        : numberOfWord(to, low, names)
+        : parseFieldValue(to, low, names)
     const step = match[2] === undefined ? 1 : Number(match[2])
     if (!(first >= low && last <= high && first <= last && step > 0)) return null
     for (let value = first; value <= last; value += step) found.add(value)
@@ -125,14 +125,14 @@ function fieldOf(
 }
 
 /** Names are numbered from the field's minimum: months from 1 and weekdays from 0. */
-function numberOfWord(text: string | undefined, low: number, names: readonly string[]): number {
+function parseFieldValue(text: string | undefined, low: number, names: readonly string[]): number {
   const named = names.indexOf(text ?? '')
   if (named >= 0) return named + low
   return /^\d+$/.test(text ?? '') ? Number(text) : Number.NaN
 }
 
 /** Returns null if the time zone is unknown. */
-function wallClock(timeZone: string | null): ((ms: number) => Wall) | null {
+function wallClock(timeZone: string | null): ((ms: number) => WallTime) | null {
   if (timeZone === null || timeZone === '' || /^(Etc\/)?UTC$/i.test(timeZone)) {
     return (ms) => {
       const date = new Date(ms)

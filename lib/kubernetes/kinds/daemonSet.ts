@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt } from './fields'
-import type { Figures, Kind } from './kind'
+import type { Kind, PodCounts } from './kind'
 import { current, inProgress, type ObjectStatus } from './result'
 
 export const daemonSet: Kind = {
@@ -10,10 +10,10 @@ export const daemonSet: Kind = {
   listing: 'always',
   rollsOut: true,
   status: daemonSetStatus,
-  figures: ({ status }) => daemonFigures(status),
+  replicaCounts: ({ status }) => daemonSetCounts(status),
 }
 
-export const daemonFigures = (status: JsonObject): Figures => ({
+export const daemonSetCounts = (status: JsonObject): PodCounts => ({
   desired: integerAt(status, 'desiredNumberScheduled'),
   current: integerAt(status, 'currentNumberScheduled'),
   updated: integerAt(status, 'updatedNumberScheduled') ?? 0,

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt } from './fields'
 import type { Kind } from './kind'
-import { replicated } from './replicated'
+import { podCountsOf } from './replicated'
 import { current, failed, inProgress, type ObjectStatus } from './result'
 
 export const deployment: Kind = {
@@ -11,8 +11,8 @@ export const deployment: Kind = {
   listing: 'always',
   rollsOut: true,
   status: deploymentStatus,
-  figures: ({ spec, status }) => ({
-    ...replicated(spec, status),
+  replicaCounts: ({ spec, status }) => ({
+    ...podCountsOf(spec, status),
     updated: integerAt(status, 'updatedReplicas') ?? 0,
   }),
 }

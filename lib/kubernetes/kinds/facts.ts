@@ -3,10 +3,10 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Condition, conditionsOf, integerAt, objectAt, textAt } from './fields'
 import { builtInHealth } from './health/builtInHealth'
 import { generationOf, hasPhase } from './health/conventions'
-import { customFigures, customHealth, rulesFor } from './health/customHealth'
-import type { Verdict } from './health/verdict'
+import { customHealth, customReplicaCounts, rulesFor } from './health/customHealth'
+import type { HealthAssessment } from './health/verdict'
 import { controllerOf, groupOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
-import { type Figures, noFacts, type OwnFacts, type Parts } from './kind'
+import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
 import { type ObjectStatus, statusOf } from './statusOf'
 import { restHashOf, templateHashOf } from './template'
@@ -15,7 +15,7 @@ import { restHashOf, templateHashOf } from './template'
  * The fields of one object version that workload derivation needs. They are small enough to keep in memory for an
  * entire cluster. Extracting them never throws.
  */
-export interface ObjectFacts extends OwnFacts {
+export interface ObjectFacts extends KindFacts {
   readonly kind: string
   readonly group: string
   readonly uid: string
@@ -23,13 +23,13 @@ export interface ObjectFacts extends OwnFacts {
   readonly createdMs: number | null
   readonly status: ObjectStatus
   /** The health of the object itself. The health of the workload also depends on its Pods. */
-  readonly health: Verdict
+  readonly health: HealthAssessment
   /** The integers of a custom resource by path, for its scale subresource. Null for built-in kinds. */
   readonly integers: Readonly<Record<string, number>> | null
   readonly generation: number | null
   readonly observedGeneration: number | null
   /** Null for kinds that are never listed as workloads. */
-  readonly figures: Figures | null
+  readonly replicaCounts: PodCounts | null
   readonly desired: Desired | null
 }
 
@@ -43,7 +43,7 @@ export interface Desired {
   readonly podLabels: Labels
   readonly paused: boolean
   /** The reason why the controller cannot create Pods, or null if it can. */
-  readonly refused: { readonly reason: string; readonly message: string } | null
+  readonly replicaFailure: { readonly reason: string; readonly message: string } | null
 }
 
 /**
@@ -65,11 +65,16 @@ export function factsOf(
   const listing = listingOf(resource)
   const rules = listing === 'custom' ? rulesFor(object, healthRules) : []
   const custom = listing === 'custom' ? customHealth(object, rules) : null
-  if (custom !== null && !reports(spec, statusPart, observedGeneration) && !isRecognized(custom, statusPart, rules))
+  if (
+    custom !== null &&
+    !reportsState(spec, statusPart, observedGeneration) &&
+    !isRecognized(custom, statusPart, rules)
+  )
     return null
   const conditions = conditionsOf(object) ?? []
-  const parts: Parts = { object, spec, status: statusPart, conditions }
-  const figures = custom !== null ? customFigures(object, rules) : (kindOfResource(resource)?.figures?.(parts) ?? null)
+  const parts: ObjectParts = { object, spec, status: statusPart, conditions }
+  const counts =
+    custom !== null ? customReplicaCounts(object, rules) : (kindOfResource(resource)?.replicaCounts?.(parts) ?? null)
   const status = statusOf(object, atMs)
   return {
     kind: textAt(object, 'kind') ?? '',
@@ -78,18 +83,18 @@ export function factsOf(
     owner: controllerOf(object),
     createdMs: timeAt(metadata, 'creationTimestamp'),
     status,
-    health: custom ?? builtInHealth(resource, object, status, figures),
+    health: custom ?? builtInHealth(resource, object, status, counts),
     integers: custom && Object.fromEntries([...integersIn(spec, '.spec'), ...integersIn(statusPart, '.status')]),
     generation,
     observedGeneration,
-    figures,
-    desired: figures === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
-    ...noFacts,
+    replicaCounts: counts,
+    desired: counts === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
+    ...noKindFacts,
     ...kindOfResource(resource)?.facts?.(parts),
   }
 }
 
-function reports(spec: JsonObject, status: JsonObject, observedGeneration: number | null): boolean {
+function reportsState(spec: JsonObject, status: JsonObject, observedGeneration: number | null): boolean {
   return (
     observedGeneration !== null ||
     Array.isArray(status.conditions) ||
@@ -108,7 +113,7 @@ function desiredOf(
   const spec = objectAt(object, 'spec')
   const same = before !== null && generation !== null && before.generation === generation
   const podMetadata = resource === 'pods' ? metadataOf(object) : metadataOf(objectAt(spec, 'template'))
-  const refusal = conditions.find((one) => one.type === 'ReplicaFailure' && one.status === 'True')
+  const replicaFailure = conditions.find((one) => one.type === 'ReplicaFailure' && one.status === 'True')
   return {
     generation: generation ?? 0,
     template: same ? before.template : templateHashOf(object),
@@ -116,12 +121,13 @@ function desiredOf(
     rest: same ? before.rest : hasRollouts(resource) ? restHashOf(object) : 0,
     podLabels: same && resource !== 'pods' ? before.podLabels : labelsIn(podMetadata, 'labels'),
     paused: resource === 'deployments' && spec.paused === true,
-    refused: refusal === undefined ? null : { reason: refusal.reason, message: refusal.message },
+    replicaFailure:
+      replicaFailure === undefined ? null : { reason: replicaFailure.reason, message: replicaFailure.message },
   }
 }
 
 /** Custom resources with only configuration or bookkeeping are not listed, even while they are terminating. */
-function isRecognized({ health, reason }: Verdict, status: JsonObject, rules: readonly HealthRule[]): boolean {
+function isRecognized({ health, reason }: HealthAssessment, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }
 

@@ -34,10 +34,10 @@ export function integerAt(parent: JsonObject, name: string): number | null {
 /** Returns `status.conditions`, or null if they are malformed. An object without a status has no conditions. */
 export function conditionsOf(object: JsonObject): readonly Condition[] | null {
   const { status } = object
-  if (status === undefined || status === null) return none
+  if (status === undefined || status === null) return noConditions
   if (!isJsonObject(status)) return null
   const { conditions } = status
-  if (conditions === undefined || conditions === null) return none
+  if (conditions === undefined || conditions === null) return noConditions
   if (!Array.isArray(conditions)) return null
   const read: Condition[] = []
   for (const one of conditions) {
@@ -48,15 +48,15 @@ export function conditionsOf(object: JsonObject): readonly Condition[] | null {
   return read
 }
 
-const none: readonly Condition[] = []
+const noConditions: readonly Condition[] = []
 
 function readCondition(one: JsonObject): Condition | null {
-  const [type, status, reason, message] = [one.type, one.status, one.reason, one.message].map(wordOf)
+  const [type, status, reason, message] = [one.type, one.status, one.reason, one.message].map(optionalString)
   if (type == null || status == null || reason == null || message == null) return null
   return { type, status, reason, message }
 }
 
 /** Returns an empty string for an absent value, and null for any other value that is not a string. */
-function wordOf(value: unknown): string | null {
+function optionalString(value: unknown): string | null {
   return value === undefined || value === null ? '' : typeof value === 'string' ? value : null
 }

@@ -1,6 +1,6 @@
 /** Explains what each well-known finalizer waits for. */
 
-const known: Readonly<Record<string, string>> = {
+const explanations: Readonly<Record<string, string>> = {
   'batch.kubernetes.io/job-tracking': 'waiting for the Job controller to count the Pod',
   'customresourcecleanup.apiextensions.k8s.io': 'waiting for all objects of this kind to be deleted',
   foregroundDeletion: 'waiting for dependent objects to be deleted',
@@ -12,9 +12,9 @@ const known: Readonly<Record<string, string>> = {
   'service.kubernetes.io/load-balancer-cleanup': 'waiting for the cloud provider to delete the load balancer',
 }
 
-export function finalizerWords(finalizer: string): string {
-  const words = known[finalizer]
-  if (words !== undefined) return words
+export function explainFinalizer(finalizer: string): string {
+  const explanation = explanations[finalizer]
+  if (explanation !== undefined) return explanation
   const attacher = /^external-attacher\/(.+)$/.exec(finalizer)?.[1]
   if (attacher !== undefined) return `waiting for the CSI driver ${attacher} to detach the volume`
   const [domain = '', name] = finalizer.split('/')

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields'
 import { timeAt } from './identity'
-import { type JobFacts, type Kind, noFigures } from './kind'
+import { type JobFacts, type Kind, noPodCounts } from './kind'
 import { current, failed, inProgress, type ObjectStatus } from './result'
 
 export const job: Kind = {
@@ -10,8 +10,8 @@ export const job: Kind = {
   groups: ['batch'],
   listing: 'bare',
   status: jobStatus,
-  figures: ({ spec, status }) => ({
-    ...noFigures,
+  replicaCounts: ({ spec, status }) => ({
+    ...noPodCounts,
     desired: integerAt(spec, 'completions') ?? integerAt(spec, 'parallelism') ?? 1,
     current: integerAt(status, 'active') ?? 0,
     ready: integerAt(status, 'ready') ?? 0,

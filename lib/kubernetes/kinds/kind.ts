@@ -21,15 +21,15 @@ export interface Kind {
   /** The kind-specific kstatus rule, applied after the generic rules. The default is the Ready condition. */
   readonly status?: StatusRule
   /** Absent for kinds that are never listed. */
-  readonly figures?: (parts: Parts) => Figures
+  readonly replicaCounts?: (parts: ObjectParts) => PodCounts
   /** Extracts the kind-specific facts for workload derivation. */
-  readonly facts?: (parts: Parts) => Partial<OwnFacts>
+  readonly facts?: (parts: ObjectParts) => Partial<KindFacts>
 }
 
 /** `nowMs` is the time of the version being evaluated. */
 export type StatusRule = (object: JsonObject, conditions: readonly Condition[], nowMs: number) => ObjectStatus
 
-export interface Parts {
+export interface ObjectParts {
   readonly object: JsonObject
   readonly spec: JsonObject
   readonly status: JsonObject
@@ -37,7 +37,7 @@ export interface Parts {
 }
 
 /** The Pod counts that an object reports. A count is null if the kind lacks it or it is not an integer. */
-export interface Figures {
+export interface PodCounts {
   readonly desired: number | null
   readonly current: number | null
   readonly updated: number | null
@@ -45,10 +45,10 @@ export interface Figures {
   readonly available: number | null
 }
 
-export const noFigures: Figures = { desired: null, current: null, updated: null, ready: null, available: null }
+export const noPodCounts: PodCounts = { desired: null, current: null, updated: null, ready: null, available: null }
 
 /** Each field applies to one kind and is null for all others. */
-export interface OwnFacts {
+export interface KindFacts {
   readonly pod: PodFacts | null
   readonly job: JobFacts | null
   readonly cron: CronFacts | null
@@ -61,7 +61,7 @@ export interface OwnFacts {
   readonly scale: { readonly desiredPath: string; readonly currentPath: string } | null
 }
 
-export const noFacts: OwnFacts = {
+export const noKindFacts: KindFacts = {
   pod: null,
   job: null,
   cron: null,
@@ -92,11 +92,11 @@ export interface CronFacts {
   readonly suspended: boolean
   readonly lastScheduledMs: number | null
   /** True if the previous run is still active and the concurrency policy forbids another. */
-  readonly isHeld: boolean
+  readonly isBlocked: boolean
   /** A run is skipped if it cannot start within this time of its schedule. Null if there is no deadline. */
   readonly deadlineMs: number | null
   /** The later of the last edit and the last successful run, either of which can unblock the next run. */
-  readonly freedMs: number | null
+  readonly unblockedMs: number | null
 }
 
 export interface ServiceFacts {
@@ -123,6 +123,6 @@ export interface AutoscalerFacts {
   readonly targetKind: string
   readonly targetName: string
   readonly atLimit: boolean
-  readonly blind: boolean
+  readonly cannotScale: boolean
   readonly message: string
 }

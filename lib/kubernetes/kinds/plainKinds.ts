@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, objectAt, objectsAt, textAt } from './fields'
-import type { Kind, OwnFacts } from './kind'
+import type { Kind, KindFacts } from './kind'
 import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './result'
 
 /** Defines a kind that has a kstatus rule but is not a workload. */
@@ -26,10 +26,10 @@ export const plainKinds: readonly Kind[] = [
 ]
 
 /** etcd stores definitions as v1beta1, which has the subresources in the spec if all versions share them. */
-function scaleOf(spec: JsonObject): OwnFacts['scale'] {
+function scaleOf(spec: JsonObject): KindFacts['scale'] {
   const stored = objectsAt(spec, 'versions').filter((version) => version.storage === true)
-  for (const holder of [...stored, spec]) {
-    const scale = objectAt(objectAt(holder, 'subresources'), 'scale')
+  for (const parent of [...stored, spec]) {
+    const scale = objectAt(objectAt(parent, 'subresources'), 'scale')
     const [desiredPath, currentPath] = [textAt(scale, 'specReplicasPath'), textAt(scale, 'statusReplicasPath')]
     if (desiredPath !== null && currentPath !== null) return { desiredPath, currentPath }
   }

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, objectAt, objectsAt, textAt } from './fields'
 import { labelsIn, metadataOf } from './identity'
-import { type Kind, noFigures, type PodFacts } from './kind'
+import { type Kind, noPodCounts, type PodFacts } from './kind'
 import { podStateOf } from './podState'
 import { current, failed, inProgress, type ObjectStatus, unknown } from './result'
 
@@ -11,9 +11,9 @@ export const pod: Kind = {
   groups: [''],
   listing: 'bare',
   status: podStatus,
-  figures: ({ conditions }) => {
+  replicaCounts: ({ conditions }) => {
     const ready = conditions.some((one) => one.type === 'Ready' && one.status === 'True')
-    return { ...noFigures, desired: 1, current: 1, ready: ready ? 1 : 0 }
+    return { ...noPodCounts, desired: 1, current: 1, ready: ready ? 1 : 0 }
   },
   facts: ({ object, spec, conditions }) => ({ pod: podFactsOf(object, spec, conditions) }),
 }

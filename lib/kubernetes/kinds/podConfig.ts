@@ -2,7 +2,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export type ConfigKind = 'ConfigMap' | 'Secret'
-export type ConfigWay = 'env' | 'envFrom' | 'volume' | 'subPath' | 'imagePullSecrets'
+export type ConfigMethod = 'env' | 'envFrom' | 'volume' | 'subPath' | 'imagePullSecrets'
 
 export interface ConfigUse {
   readonly container: string
@@ -10,7 +10,7 @@ export interface ConfigUse {
   readonly startedAt: string
   readonly kind: ConfigKind
   readonly name: string
-  readonly way: ConfigWay
+  readonly way: ConfigMethod
   /** The entries that the container reads, or null if it reads all of them. */
   readonly keys: readonly string[] | null
 }
@@ -39,7 +39,7 @@ export function configUsesOf(pod: JsonObject): ConfigUse[] {
       ...mountsOf(container, volumes),
       ...pull.map((ref) => ({ ...ref, way: 'imagePullSecrets' as const, keys: null })),
     ]
-    return joined(found).map((use) => ({ container: name, startedAt: since, ...use }))
+    return mergeUses(found).map((use) => ({ container: name, startedAt: since, ...use }))
   })
 }
 
@@ -48,13 +48,13 @@ type Use = Ref & Pick<ConfigUse, 'keys' | 'way'>
 type Source = Ref & { readonly items: readonly JsonObject[] }
 
 /** Merges the uses of the same object and method into one that lists all of their keys. */
-function joined(uses: readonly Use[]): Use[] {
+function mergeUses(uses: readonly Use[]): Use[] {
   const found = new Map<string, Use>()
   for (const use of uses) {
     const id = `${use.kind} ${use.name} ${use.way}`
     const before = found.get(id)
-    const isWhole = use.keys === null || before?.keys === null
-    const keys = isWhole ? null : [...new Set([...(before?.keys ?? []), ...(use.keys ?? [])])].sort()
+    const readsAllKeys = use.keys === null || before?.keys === null
+    const keys = readsAllKeys ? null : [...new Set([...(before?.keys ?? []), ...(use.keys ?? [])])].sort()
     found.set(id, { ...use, keys })
   }
   return [...found.values()]
@@ -68,13 +68,13 @@ function envOf(container: JsonObject): Use[] {
       ...entryOf('Secret', objectIn(from, 'secretKeyRef')),
     ]
   })
-  const whole = objectsIn(container, 'envFrom').flatMap((one) =>
+  const bulk = objectsIn(container, 'envFrom').flatMap((one) =>
     [
       ...refOf('ConfigMap', objectIn(one, 'configMapRef').name),
       ...refOf('Secret', objectIn(one, 'secretRef').name),
     ].map((ref) => ({ ...ref, way: 'envFrom' as const, keys: null })),
   )
-  return [...single, ...whole]
+  return [...single, ...bulk]
 }
 
 function entryOf(kind: ConfigKind, { name, key }: JsonObject): Use[] {
@@ -85,7 +85,7 @@ function entryOf(kind: ConfigKind, { name, key }: JsonObject): Use[] {
 function mountsOf(container: JsonObject, volumes: ReadonlyMap<string, readonly Source[]>): Use[] {
   return objectsIn(container, 'volumeMounts').flatMap((mount) => {
     const pinned = [mount.subPath, mount.subPathExpr].some((path) => typeof path === 'string' && path !== '')
-    const way: ConfigWay = pinned ? 'subPath' : 'volume'
+    const way: ConfigMethod = pinned ? 'subPath' : 'volume'
     const file = typeof mount.subPath === 'string' && mount.subPath !== '' ? mount.subPath : null
     return (volumes.get(String(mount.name)) ?? []).flatMap(({ items, ...ref }) => {
       const keys = keysOf(items, file)

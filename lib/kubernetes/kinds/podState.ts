@@ -40,7 +40,7 @@ const imageReasons = new Set([
 ])
 const crashReasons = new Set(['CrashLoopBackOff', 'RunContainerError', 'StartError', 'PostStartHookError'])
 /** Waiting reasons that are part of a normal startup. */
-const quietReasons = new Set(['', 'ContainerCreating', 'PodInitializing'])
+const startupReasons = new Set(['', 'ContainerCreating', 'PodInitializing'])
 
 interface ContainerState {
   readonly name: string
@@ -77,7 +77,7 @@ function stateOf(
   }
   if (phase === 'Succeeded') return { phase: 'succeeded', reason: null, problem: null }
   if (phase === 'Failed') return failedState(status, containers)
-  const stuck = containers.find((one) => one.waiting !== null && !quietReasons.has(one.waiting))
+  const stuck = containers.find((one) => one.waiting !== null && !startupReasons.has(one.waiting))
   if (stuck !== undefined) return waitingState(stuck)
   if (phase === 'Pending') return pendingState(pod, conditions, containers)
   if (phase === 'Running') return runningState(pod, conditions, containers)
@@ -87,7 +87,7 @@ function stateOf(
 function failedState(status: JsonObject, containers: readonly ContainerState[]): Omit<PodState, 'restarts'> {
   const ended = containers.find((one) => one.terminated !== null && one.exitCode !== 0)
   const reason = textAt(status, 'reason') ?? ended?.terminated ?? 'Failed'
-  const detail = textAt(status, 'message') ?? exitWords(ended?.exitCode ?? null)
+  const detail = textAt(status, 'message') ?? exitCodeText(ended?.exitCode ?? null)
   return { phase: 'failed', reason, problem: problem('PodsFailed', reason, detail, null) }
 }
 
@@ -98,7 +98,7 @@ function waitingState(stuck: ContainerState): Omit<PodState, 'restarts'> {
   }
   if (crashReasons.has(reason)) {
     const before = stuck.lastReason === null || stuck.lastReason === 'Error' ? '' : stuck.lastReason
-    const detail = [`container ${stuck.name}`, before, exitWords(stuck.lastExitCode)].filter((word) => word !== '')
+    const detail = [`container ${stuck.name}`, before, exitCodeText(stuck.lastExitCode)].filter((word) => word !== '')
     return { phase: 'waiting', reason, problem: problem('PodsCrashing', reason, detail.join(', '), null) }
   }
   return { phase: 'waiting', reason, problem: problem('PodsNotReady', reason, stuck.waitingMessage, null) }
@@ -110,15 +110,15 @@ function pendingState(
   containers: readonly ContainerState[],
 ): Omit<PodState, 'restarts'> {
   const createdMs = timeAt(metadataOf(pod), 'creationTimestamp')
-  const unplaced = conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False')
+  const unscheduled = conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False')
   const gates = objectsAt(objectAt(pod, 'spec'), 'schedulingGates').map((gate) => textAt(gate, 'name') ?? '')
-  if (unplaced?.reason === 'SchedulingGated' || (unplaced === undefined && gates.length > 0)) {
+  if (unscheduled?.reason === 'SchedulingGated' || (unscheduled === undefined && gates.length > 0)) {
     return { phase: 'pending', reason: 'SchedulingGated', problem: problem('PodsGated', '', gates.join(', '), null) }
   }
-  if (unplaced !== undefined) {
-    const reason = unplaced.reason || 'Unschedulable'
+  if (unscheduled !== undefined) {
+    const reason = unscheduled.reason || 'Unschedulable'
     const fromMs = createdMs === null ? null : createdMs + scheduleWindowMs
-    return { phase: 'pending', reason, problem: problem('PodsUnschedulable', reason, unplaced.message, fromMs) }
+    return { phase: 'pending', reason, problem: problem('PodsUnschedulable', reason, unscheduled.message, fromMs) }
   }
   const reason = containers.find((one) => one.waiting)?.waiting ?? null
   const fromMs = createdMs === null ? null : createdMs + startWindowMs
@@ -137,7 +137,7 @@ function runningState(
   const reason = ended?.terminated ?? ready?.reason ?? null
   const unready = containers.filter((one) => !one.ready && one.terminated === null).map((one) => one.name)
   const detail =
-    ended === undefined ? `not ready: ${unready.join(', ') || 'its readiness gates'}` : exitWords(ended.exitCode)
+    ended === undefined ? `not ready: ${unready.join(', ') || 'its readiness gates'}` : exitCodeText(ended.exitCode)
   const sinceMs = readySinceMs(pod)
   const fromMs = sinceMs === null ? null : sinceMs + readyWindowMs
   return {
@@ -175,7 +175,7 @@ function containerOf(status: JsonObject): ContainerState {
   }
 }
 
-function exitWords(code: number | null): string {
+function exitCodeText(code: number | null): string {
   return code === null ? '' : `exit code ${code}`
 }
 

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt } from './fields'
 import type { Kind } from './kind'
-import { replicated } from './replicated'
+import { podCountsOf } from './replicated'
 import { current, inProgress, type ObjectStatus } from './result'
 
 export const replicaSet: Kind = {
@@ -11,7 +11,7 @@ export const replicaSet: Kind = {
   listing: 'bare',
   rollsOut: true,
   status: replicaSetStatus,
-  figures: ({ spec, status }) => replicated(spec, status),
+  replicaCounts: ({ spec, status }) => podCountsOf(spec, status),
 }
 
 /** The predecessor of ReplicaSets and Deployments. */
@@ -21,7 +21,7 @@ export const replicationController: Kind = {
   groups: [''],
   listing: 'always',
   rollsOut: true,
-  figures: ({ spec, status }) => replicated(spec, status),
+  replicaCounts: ({ spec, status }) => podCountsOf(spec, status),
 }
 
 function replicaSetStatus(object: JsonObject, conditions: readonly Condition[]): ObjectStatus {

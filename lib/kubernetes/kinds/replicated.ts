@@ -1,9 +1,9 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt } from './fields'
-import type { Figures } from './kind'
+import type { PodCounts } from './kind'
 
 /** Reads the counts of a kind with `spec.replicas`. The API server omits zero counts from the status. */
-export function replicated(spec: JsonObject, status: JsonObject): Figures {
+export function podCountsOf(spec: JsonObject, status: JsonObject): PodCounts {
   return {
     desired: integerAt(spec, 'replicas') ?? 1,
     current: integerAt(status, 'replicas') ?? 0,

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt, textAt } from './fields'
 import type { Kind } from './kind'
-import { replicated } from './replicated'
+import { podCountsOf } from './replicated'
 import { current, inProgress, type ObjectStatus } from './result'
 
 export const statefulSet: Kind = {
@@ -11,8 +11,8 @@ export const statefulSet: Kind = {
   listing: 'always',
   rollsOut: true,
   status: statefulSetStatus,
-  figures: ({ spec, status }) => ({
-    ...replicated(spec, status),
+  replicaCounts: ({ spec, status }) => ({
+    ...podCountsOf(spec, status),
     updated: integerAt(status, 'updatedReplicas') ?? 0,
   }),
 }

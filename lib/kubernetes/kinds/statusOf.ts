@@ -33,8 +33,8 @@ export function statusOf(object: JsonObject, nowMs: number): ObjectStatus {
   )
 }
 
-function unreadable(what: string): ObjectStatus {
-  return unknown('Unreadable', `The object cannot be evaluated: ${what}.`)
+function unreadable(problem: string): ObjectStatus {
+  return unknown('Unreadable', `The object cannot be evaluated: ${problem}.`)
 }
 
 function ruleOf({ apiVersion, kind }: JsonObject): StatusRule | undefined {

@@ -1,9 +1,9 @@
-import type { Words } from './redactPaths'
+import type { PathSegments } from './redactPaths'
 
 /** Controllers copy fields to other objects and paths. A rule for the original field also covers those copies. */
 
 /** The path of the copy of a pod template, by resource. */
-const podTemplates: Readonly<Record<string, Words>> = {
+const podTemplates: Readonly<Record<string, PathSegments>> = {
   controllerrevisions: ['data', 'spec', 'template'],
   jobs: ['spec', 'template'],
   pods: [],
@@ -12,15 +12,15 @@ const podTemplates: Readonly<Record<string, Words>> = {
 }
 
 /** Empty unless the path leads to a field inside a pod template. The owner of a copy is not checked. */
-export function podTemplateCopies(path: Words): { resource: string; path: Words }[] {
-  const at = path.findLastIndex((word, i) => word === 'template' && /^(spec|metadata)$/.test(path[i + 1] ?? ''))
+export function podTemplateCopies(path: PathSegments): { resource: string; path: PathSegments }[] {
+  const at = path.findLastIndex((segment, i) => segment === 'template' && /^(spec|metadata)$/.test(path[i + 1] ?? ''))
   const rest = path.slice(at + 1)
   if (at < 0 || rest.length < 2) return []
   return Object.entries(podTemplates).map(([resource, template]) => ({ resource, path: [...template, ...rest] }))
 }
 
 /** Operators such as Argo CD repeat parts of the spec in the status, or in a pending operation. */
-export function statusCopies([first, ...rest]: Words): Words[] {
+export function statusCopies([first, ...rest]: PathSegments): PathSegments[] {
   if (first !== 'spec' || rest.length === 0 || rest[0] === '*' || rest.includes('template')) return []
   return ['status', 'operation'].map((field) => [field, '**', ...rest])
 }

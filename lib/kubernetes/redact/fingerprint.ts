@@ -13,8 +13,8 @@ import { type Encryption, encryptionOf, readEncryption, writeEncryption } from '
 import { readEntries, type SecretEntry, secretEntries, writeEntries } from './secretEntries'
 import { readSecretMetadata, type SecretMetadata, writeSecretMetadata } from './secretMetadata'
 
-const halfBytes = 8
-const wholeBytes = 2 * halfBytes
+const hmacBytes = 8
+const digestBytes = 2 * hmacBytes
 
 export function fingerprintOf(
   key: Uint8Array,
@@ -23,23 +23,23 @@ export function fingerprintOf(
   keepMetadata = false,
 ): Uint8Array {
   const content = object === null ? value : contentBytes(object, value)
-  const whole = [half(key, 'content', content), half(key, 'value', value)]
-  const written = object === null ? formOfEncrypted(value) : formOfEntries(key, object)
+  const digest = [truncatedHmac(key, 'content', content), truncatedHmac(key, 'value', value)]
+  const details = object === null ? encodeEncryption(value) : encodeEntries(key, object)
   const metadata = keepMetadata && object?.kind === 'Secret' ? [writeSecretMetadata(object)] : []
-  return Buffer.concat([...whole, ...metadata, ...(written === null ? [] : [written])])
+  return Buffer.concat([...digest, ...metadata, ...(details === null ? [] : [details])])
 }
 
-function formOfEncrypted(value: Uint8Array): Uint8Array | null {
+function encodeEncryption(value: Uint8Array): Uint8Array | null {
   const encryption = encryptionOf(value)
   return encryption === null ? null : writeEncryption(encryption)
 }
 
-function formOfEntries(key: Uint8Array, object: JsonObject): Uint8Array | null {
+function encodeEntries(key: Uint8Array, object: JsonObject): Uint8Array | null {
   const entries = secretEntries(object, (entry) => fingerprintOfEntry(key, entry))
   return entries === null ? null : writeEntries(entries)
 }
 
-export interface ReadFingerprint {
+export interface ParsedFingerprint {
   readonly whole: Uint8Array
   readonly secret: SecretMetadata | null
   /** Null if the fingerprint has no per-entry data. */
@@ -48,14 +48,19 @@ export interface ReadFingerprint {
   readonly encryption: Encryption | null
 }
 
-export function readFingerprint(stored: Uint8Array): ReadFingerprint {
-  const { secret, rest } = readSecretMetadata(stored.subarray(wholeBytes))
-  return { whole: stored.subarray(0, wholeBytes), secret, entries: readEntries(rest), encryption: readEncryption(rest) }
+export function readFingerprint(stored: Uint8Array): ParsedFingerprint {
+  const { secret, rest } = readSecretMetadata(stored.subarray(digestBytes))
+  return {
+    whole: stored.subarray(0, digestBytes),
+    secret,
+    entries: readEntries(rest),
+    encryption: readEncryption(rest),
+  }
 }
 
 /** Fingerprints a Secret entry or a part redacted by path. Equal content gives an equal fingerprint in any object. */
 export function fingerprintOfEntry(key: Uint8Array, entry: Uint8Array): Buffer {
-  return half(key, 'entry', entry)
+  return truncatedHmac(key, 'entry', entry)
 }
 
 /**
@@ -73,12 +78,12 @@ function contentBytes(object: JsonObject, value: Uint8Array): Uint8Array {
   return Buffer.from(stringifyExactJson(content))
 }
 
-function half(key: Uint8Array, purpose: string, bytes: Uint8Array): Buffer {
-  return createHmac('sha256', key).update(purpose).update('\0').update(bytes).digest().subarray(0, halfBytes)
+function truncatedHmac(key: Uint8Array, purpose: string, bytes: Uint8Array): Buffer {
+  return createHmac('sha256', key).update(purpose).update('\0').update(bytes).digest().subarray(0, hmacBytes)
 }
 
 export function compareFingerprints(before: Uint8Array, after: Uint8Array): 'same' | 'rewritten' | 'changed' {
   const equal = (from: number) => Buffer.compare(before.subarray(from, from + 8), after.subarray(from, from + 8)) === 0
   if (!equal(0)) return 'changed'
-  return equal(halfBytes) ? 'same' : 'rewritten'
+  return equal(hmacBytes) ? 'same' : 'rewritten'
 }

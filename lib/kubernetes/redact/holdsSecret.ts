@@ -8,19 +8,19 @@ import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '.
 import type { ObjectType } from '../decode/objectType'
 import { parseContainer } from '../decode/recogniseValue'
 
-export function holdsSecret(value: Uint8Array, type: ObjectType | null): boolean {
+export function containsSecret(value: Uint8Array, type: ObjectType | null): boolean {
   const bytes = bufferOf(value)
   if (!bytes.includes('Secret')) return false
   if (isKubernetesProtobuf(bytes)) {
     if (bytes.includes('k8s\0', 4) && bytes.includes('\x12\x06Secret')) return true
     // Decoding is expensive, and most kinds only mention Secrets in the names of their fields.
-    const mayHold = type?.kind === 'ConfigMap' || /kind\W{1,8}Secret/.test(bytes.toString('latin1'))
-    if (!mayHold) return false
+    const mayContain = type?.kind === 'ConfigMap' || /kind\W{1,8}Secret/.test(bytes.toString('latin1'))
+    if (!mayContain) return false
     const { object } = decodeValue(bytes)
-    return object === null || isOrHolds(object)
+    return object === null || isOrContainsSecret(object)
   }
   const text = bytes.toString('utf8')
-  return mayHaveData.test(text) && textHolds(text, 0)
+  return mayHaveData.test(text) && textContainsSecret(text, 0)
 }
 
 /** A field with one of these names, also after an escaped line break. `metadata` does not match. */
@@ -31,18 +31,18 @@ const yamlData = /^[\s-]*["']?(?:data|stringData)["']?\s*:/m
 /** The nesting limit for documents inside strings. An annotation of an object in a list is at level three. */
 const maxDepth = 4
 
-function textHolds(text: string, depth: number): boolean {
+function textContainsSecret(text: string, depth: number): boolean {
   if (depth > maxDepth || !text.includes('Secret')) return false
   const parsed = parseContainer(text)
-  return parsed === undefined ? yamlKind.test(text) && yamlData.test(text) : isOrHolds(parsed, depth + 1)
+  return parsed === undefined ? yamlKind.test(text) && yamlData.test(text) : isOrContainsSecret(parsed, depth + 1)
 }
 
 /** A loop instead of recursion, because a value can be nested thousands of levels deep. */
-function isOrHolds(root: unknown, depth = 0): boolean {
+function isOrContainsSecret(root: unknown, depth = 0): boolean {
   const pending = [root]
   while (pending.length > 0) {
     const part = pending.pop()
-    if (typeof part === 'string' ? textHolds(part, depth) : isJsonObject(part) && isSecret(part)) return true
+    if (typeof part === 'string' ? textContainsSecret(part, depth) : isJsonObject(part) && isSecret(part)) return true
     if (typeof part === 'object' && part !== null) for (const inner of Object.values(part)) pending.push(inner)
   }
   return false

@@ -10,20 +10,20 @@ import { isUndecodedName } from '../decode/undecoded'
 import { isPlaceholder } from './placeholder'
 
 /** A path split at dots and slashes. `*` matches any field, `**` any depth, and `=x` the element named x. */
-export type Words = readonly string[]
+export type PathSegments = readonly string[]
 
-export function wordsOf(path: readonly PathStep[]): Words {
+export function segmentsOf(path: readonly PathStep[]): PathSegments {
   return path.flatMap((step) => {
-    if (typeof step !== 'object') return wordsOfName(String(step))
+    if (typeof step !== 'object') return segmentsOfName(String(step))
     return 'name' in step ? `=${step.name.toLowerCase()}` : '*'
   })
 }
 
-export function wordsOfName(name: string): Words {
+export function segmentsOfName(name: string): PathSegments {
   return name
     .toLowerCase()
     .split(/[./]+/)
-    .filter((word) => word !== '')
+    .filter((segment) => segment !== '')
 }
 
 /** Returns the replacement for a part, or null to keep it. */
@@ -33,14 +33,14 @@ type Redact = (part: unknown) => string | null
 export class PathNotEvaluated extends Error {}
 
 /** Replaces matching parts in place, including JSON or compressed copies in annotations, and counts them. */
-export function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): number {
+export function replaceAll(object: unknown, paths: readonly PathSegments[], redact: Redact): number {
   let found = 0
   for (const path of paths) found += replace(object, path, redact)
   const annotations = isJsonObject(object) && isJsonObject(object.metadata) ? object.metadata.annotations : null
   if (paths.length === 0 || !isJsonObject(annotations)) return found
   for (const [name, text] of Object.entries(annotations)) {
     if (typeof text !== 'string') continue
-    const copy = /^\s*\{\s*"/.test(text) ? parsed(text) : packed.test(text) ? null : undefined
+    const copy = /^\s*\{\s*"/.test(text) ? parseOrNull(text) : gzipBase64.test(text) ? null : undefined
     if (copy === undefined) continue
     const inside = copy === null ? 1 : replaceAll(copy, paths, redact)
     if (inside > 0) annotations[name] = copy === null ? (redact(text) ?? text) : stringifyExactJson(copy)
@@ -50,11 +50,11 @@ export function replaceAll(object: unknown, paths: readonly Words[], redact: Red
 }
 
 /** Counts the parts of a stored value that match a path. */
-export function partsAt(path: readonly PathStep[], value: Uint8Array): number {
+export function countPartsAt(path: readonly PathStep[], value: Uint8Array): number {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 0
   try {
-    return replace(recognised.object, wordsOf(path), () => '')
+    return replace(recognised.object, segmentsOf(path), () => '')
   } catch (error) {
     if (error instanceof PathNotEvaluated) return 1
     throw error
@@ -62,9 +62,9 @@ export function partsAt(path: readonly PathStep[], value: Uint8Array): number {
 }
 
 /** Matches base64-encoded gzip data. */
-const packed = /^H4sI/
+const gzipBase64 = /^H4sI/
 
-function parsed(text: string): unknown {
+function parseOrNull(text: string): unknown {
   try {
     return parseExactJson(text)
   } catch {
@@ -74,19 +74,19 @@ function parsed(text: string): unknown {
 
 const maxDepth = 200
 
-function replace(within: unknown, path: Words, redact: Redact, depth = 0): number {
+function replace(within: unknown, path: PathSegments, redact: Redact, depth = 0): number {
   if (typeof within !== 'object' || within === null || path.length === 0) return 0
   if (depth > maxDepth) throw new PathNotEvaluated()
   if (path[0] === '**') return replaceAtAnyDepth(within, path, redact, depth)
   const container = within as Record<string, unknown>
   let [found, isMatched] = [0, false]
   for (const [name, part] of Object.entries(container)) {
-    const taken = wordsTaken(name, part, path, Array.isArray(within))
-    isMatched ||= taken !== null
-    if (taken === null || part === null) continue
-    const rest = path.slice(taken)
+    const consumed = segmentsConsumed(name, part, path, Array.isArray(within))
+    isMatched ||= consumed !== null
+    if (consumed === null || part === null) continue
+    const rest = path.slice(consumed)
     if (rest.length > 0 && typeof part === 'object') found += replace(part, rest, redact, depth + 1)
-    else if (rest.length === 0 || mayHold(part, rest, path[0] === '*' || rest[0] === '**')) {
+    else if (rest.length === 0 || mayContainPath(part, rest, path[0] === '*' || rest[0] === '**')) {
       const redacted = redact(part)
       if (redacted === null) continue
       container[name] = redacted
@@ -97,17 +97,17 @@ function replace(within: unknown, path: Words, redact: Redact, depth = 0): numbe
   return found
 }
 
-function replaceAtAnyDepth(within: object, path: Words, redact: Redact, depth: number): number {
+function replaceAtAnyDepth(within: object, path: PathSegments, redact: Redact, depth: number): number {
   const rest = path.slice(1)
   const names = Array.isArray(within) ? [] : Object.keys(within)
-  const startsHere = names.some((name) => wordsTaken(name, null, rest, false) !== null)
+  const startsHere = names.some((name) => segmentsConsumed(name, null, rest, false) !== null)
   let found = startsHere ? replace(within, rest, redact, depth + 1) : 0
   for (const part of Object.values(within)) found += replace(part, path, redact, depth + 1)
   return found
 }
 
 /** Returns the number of path segments that this field or element consumes, or null if it does not match. */
-function wordsTaken(name: string, part: unknown, path: Words, isElement: boolean): number | null {
+function segmentsConsumed(name: string, part: unknown, path: PathSegments, isElement: boolean): number | null {
   const [first = ''] = path
   if (first === '*') return 1
   if (isElement && first.startsWith('=')) {
@@ -115,18 +115,18 @@ function wordsTaken(name: string, part: unknown, path: Words, isElement: boolean
   }
   // For a list of users, `users.password` matches the password of each user.
   if (isElement) return /^\d+$/.test(first) ? (first === name ? 1 : null) : 0
-  const words = wordsOfName(name)
-  return words.length > 0 && words.every((word, i) => path[i] === word) ? words.length : null
+  const segments = segmentsOfName(name)
+  return segments.length > 0 && segments.every((segment, i) => path[i] === segment) ? segments.length : null
 }
 
 /**
  * Checks whether the path can continue inside a string, such as YAML. After a wildcard, the string must mention the
  * remaining segments, because wildcards also reach unrelated strings.
  */
-function mayHold(part: unknown, rest: Words, byWildcard: boolean): boolean {
+function mayContainPath(part: unknown, rest: PathSegments, byWildcard: boolean): boolean {
   if (!byWildcard || isPlaceholder(part)) return true
   return (
     typeof part === 'string' &&
-    rest.every((word) => word[0] === '*' || part.toLowerCase().includes(word.replace(/^=/, '')))
+    rest.every((segment) => segment[0] === '*' || part.toLowerCase().includes(segment.replace(/^=/, '')))
   )
 }

@@ -11,7 +11,7 @@ export interface TextPattern {
   redact(text: string, fingerprintKey: Uint8Array): string
 }
 
-const inline = (secret: string, key: Uint8Array) => `[${placeholderOf(secret, key)}]`
+const inlinePlaceholder = (secret: string, key: Uint8Array) => `[${placeholderOf(secret, key)}]`
 
 const unescaped = (text: string) =>
   text.replace(/\\+(?:u(00[0-9a-f]{2})|(\/)|[nrt])/gi, (_, code, slash) =>
@@ -40,7 +40,7 @@ function redactPem(text: string, key: Uint8Array): string {
   return text.replace(pemSpan, (span, body: string, end: string | undefined) => {
     const redacted = redactPlainPem(span, key)
     const isDone = redacted !== span && (end === undefined || !redacted.endsWith(end))
-    return isDone || !/^.{0,200}?[A-Za-z0-9+/%]{40}/s.test(body) ? redacted : inline(span, key)
+    return isDone || !/^.{0,200}?[A-Za-z0-9+/%]{40}/s.test(body) ? redacted : inlinePlaceholder(span, key)
   })
 }
 
@@ -49,7 +49,7 @@ function redactPlainPem(text: string, key: Uint8Array): string {
     const content = unescaped(body).replace(/[\s\\",]/g, '')
     // Documentation often mentions the first line of a key.
     if (!/[A-Za-z0-9+/]{40}/.test(unescaped(body))) return match
-    return inline(content, key)
+    return inlinePlaceholder(content, key)
   })
 }
 
@@ -93,7 +93,7 @@ export const privateKeys: TextPattern = {
     redactPem(text, key).replace(base64Run, (run) => {
       if (run.length < minBase64 || !encodesPem(run)) return run
       const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
-      return inline(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
+      return inlinePlaceholder(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
     }),
 }
 
@@ -115,7 +115,7 @@ const queryPassword = new RegExp(
 const oraclePassword = /(jdbc:oracle:\w{1,10}:[^\s"\\/@]{1,128}\\*\/)([^\s@]{1,512})(?=@)/g
 
 const replacePassword = (key: Uint8Array) => (match: string, before: string, password: string) =>
-  notAPassword.test(unescaped(password)) ? match : before + inline(unescaped(password), key)
+  notAPassword.test(unescaped(password)) ? match : before + inlinePlaceholder(unescaped(password), key)
 
 const [scheme, escapedScheme, oracleScheme] = [Buffer.from('://'), Buffer.from('\\/'), Buffer.from('jdbc:oracle:')]
 

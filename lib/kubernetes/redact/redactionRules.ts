@@ -6,11 +6,11 @@ import type { RedactionDefault, RedactionRule } from '../../core/redactionRule'
 import { decodeValue } from '../decode/decodedObjects'
 import { isJsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'
-import { meansResource, meansType } from '../decode/typedResource'
+import { matchesObjectType, matchesResource } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
 import { mayQuote } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
-import { type Words, wordsOf, wordsOfName } from './redactPaths'
+import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { Subject } from './subject'
 
@@ -25,16 +25,16 @@ export interface RedactionRules {
 export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false }
 
 /** The parts of a value to redact. */
-export interface Plan {
+export interface RedactionPlan {
   /** From the user's rules. */
-  readonly paths: readonly Words[]
+  readonly paths: readonly PathSegments[]
   /** From the defaults. They match only strings. */
-  readonly fields: readonly Words[]
+  readonly fields: readonly PathSegments[]
   readonly patterns: readonly TextPattern[]
 }
 
 export interface CompiledRules {
-  planFor(subject: Subject, value: Buffer): Plan | 'whole'
+  planFor(subject: Subject, value: Buffer): RedactionPlan | 'whole'
   covers(subject: Subject): boolean
   /** The patterns that apply to every value. */
   readonly patterns: readonly TextPattern[]
@@ -46,34 +46,37 @@ type Covers = (subject: Subject) => boolean
 export function compileRules(
   settings: RedactionRules,
   prefixes: readonly string[],
-  ofApplications: readonly DefaultRule[],
+  profileRules: readonly DefaultRule[],
 ): CompiledRules {
   const { rules, credentialConfigMaps, disabledDefaults = [] } = settings
-  const whole = rules.filter(({ path }) => path === null).map((rule) => coverOf(rule, prefixes))
+  const whole = rules.filter(({ path }) => path === null).map((rule) => matcherOf(rule, prefixes))
   const parts = rules.flatMap((rule) => pathRulesOf(rule, prefixes))
-  const defaults = [...defaultRules, ...ofApplications].filter(
+  const defaults = [...defaultRules, ...profileRules].filter(
     ({ name }) => name === undefined || !disabledDefaults.includes(name),
   )
   const specific = defaults.filter(({ applies }) => applies !== undefined)
   const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
-  const general: Plan = { paths: [], fields: [], patterns }
+  const general: RedactionPlan = { paths: [], fields: [], patterns }
   const isConfigMap = ({ resource, type }: Subject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
   return {
     patterns,
     planFor(subject, value) {
       if (whole.some((covers) => covers(subject))) return 'whole'
-      if (isConfigMap(subject) && (helmRelease.test(subject.text) || (credentialConfigMaps && holdsCredential(value))))
+      if (
+        isConfigMap(subject) &&
+        (helmRelease.test(subject.text) || (credentialConfigMaps && containsCredential(value)))
+      )
         return 'whole'
-      const own = specific.filter(({ applies }) => applies?.(subject, value))
-      if (own.length + parts.length === 0) return general
-      if (own.some((rule) => rule.whole)) return 'whole'
+      const applicable = specific.filter(({ applies }) => applies?.(subject, value))
+      if (applicable.length + parts.length === 0) return general
+      if (applicable.some((rule) => rule.whole)) return 'whole'
       return {
         paths: [
           ...parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
-          ...own.flatMap(({ paths = [] }) => paths.map(wordsOfName)),
+          ...applicable.flatMap(({ paths = [] }) => paths.map(segmentsOfName)),
         ],
-        fields: own.flatMap(({ fields = [] }) => fields.map(wordsOfName)),
-        patterns: [...patterns, ...own.flatMap(({ text }) => text ?? [])],
+        fields: applicable.flatMap(({ fields = [] }) => fields.map(segmentsOfName)),
+        patterns: [...patterns, ...applicable.flatMap(({ text }) => text ?? [])],
       }
     },
     covers: (subject) =>
@@ -84,12 +87,12 @@ export function compileRules(
   }
 }
 
-function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: Words; covers: Covers }[] {
+function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: PathSegments; covers: Covers }[] {
   if (rule.path === null) return []
-  const [words, covers] = [wordsOf(rule.path), coverOf(rule, prefixes)]
+  const [segments, covers] = [segmentsOf(rule.path), matcherOf(rule, prefixes)]
   return [
-    ...[words, ...statusCopies(words)].map((path) => ({ path, covers })),
-    ...podTemplateCopies(words).map(({ resource, path }) => ({
+    ...[segments, ...statusCopies(segments)].map((path) => ({ path, covers })),
+    ...podTemplateCopies(segments).map(({ resource, path }) => ({
       path,
       covers: (subject: Subject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
@@ -98,23 +101,23 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: 
 }
 
 /** Returns a predicate that matches the rule against a key or the object stored under it. */
-function coverOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly string[]): Covers {
-  if (keyPrefix !== null) return ({ text }) => isBelow(text, keyPrefix, prefixes)
+function matcherOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly string[]): Covers {
+  if (keyPrefix !== null) return ({ text }) => isUnderPrefix(text, keyPrefix, prefixes)
   if (resource === null) return () => false
-  const byResource = remembered((word) => meansResource(resource, word))
-  const byType = remembered((type) => {
+  const byResource = memoize((name) => matchesResource(resource, name))
+  const byType = memoize((type) => {
     const [apiVersion = '', kind = ''] = type.split(' ')
-    return meansType(resource, { apiVersion, kind })
+    return matchesObjectType(resource, { apiVersion, kind })
   })
-  return ({ resource: word, type }) =>
-    (word !== null && byResource(word)) || (type !== null && byType(`${type.apiVersion} ${type.kind}`))
+  return ({ resource: name, type }) =>
+    (name !== null && byResource(name)) || (type !== null && byType(`${type.apiVersion} ${type.kind}`))
 }
 
 /**
  * Matches the prefix with or without leading slashes, or relative to a Kubernetes prefix. etcd allows both
  * `app/tokens/x` and `/app/tokens/x`, and users write `secrets/x` for `/registry/secrets/x`.
  */
-function isBelow(text: string, prefix: string, kubernetes: readonly string[]): boolean {
+function isUnderPrefix(text: string, prefix: string, kubernetes: readonly string[]): boolean {
   let start = 0
   while (text.charCodeAt(start) === slash) start++
   if (text.startsWith(prefix, start)) return true
@@ -122,24 +125,24 @@ function isBelow(text: string, prefix: string, kubernetes: readonly string[]): b
 }
 
 /** Returns the non-overlapping key prefixes that {@link isUnderPrefix} matches. */
-export function prefixesBelow(prefix: string, kubernetes: readonly string[]): readonly string[] {
+export function matchedPrefixes(prefix: string, kubernetes: readonly string[]): readonly string[] {
   const all = ['', '/', ...keyPrefixes(kubernetes)].map((each) => each + prefix)
   return all.filter((one, i) => !all.some((other, j) => one.startsWith(other) && (one !== other || j < i)))
 }
 
 const slash = 0x2f
-const maxRemembered = 4096
+const maxMemoized = 4096
 
 /** The cache is bounded because resource and kind names come from untrusted keys and values. */
-function remembered(ask: (word: string) => boolean): (word: string) => boolean {
+function memoize(compute: (name: string) => boolean): (name: string) => boolean {
   const known = new Map<string, boolean>()
-  return (word) => {
-    const held = known.get(word)
-    if (held !== undefined) return held
-    if (known.size >= maxRemembered) known.clear()
-    const answer = ask(word)
-    known.set(word, answer)
-    return answer
+  return (name) => {
+    const cached = known.get(name)
+    if (cached !== undefined) return cached
+    if (known.size >= maxMemoized) known.clear()
+    const result = compute(name)
+    known.set(name, result)
+    return result
   }
 }
 
@@ -148,7 +151,7 @@ const helmRelease = /(?:^|\/)sh\.helm\.release\.v\d+\.[^/]*$/
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
-function holdsCredential(value: Uint8Array): boolean {
+function containsCredential(value: Uint8Array): boolean {
   const { object } = decodeValue(value)
   const { data, binaryData, metadata } = object ?? {}
   const annotations = isJsonObject(metadata) && isJsonObject(metadata.annotations) ? metadata.annotations : {}

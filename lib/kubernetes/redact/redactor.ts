@@ -2,7 +2,7 @@ import { stringifyExactJson } from '../../core/exactJson'
 import { bufferOf, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
 import {
-  isSecretText,
+  isSecretKeyText,
   keyPrefixes,
   type ParsedKey,
   parseKeyText,
@@ -12,9 +12,9 @@ import {
 import { plainText } from '../decode/plainText'
 import { parseContainer, recogniseValue } from '../decode/recogniseValue'
 import type { DefaultRule } from './defaultRules'
-import { holdsSecret } from './holdsSecret'
+import { containsSecret } from './holdsSecret'
 import { isPlaceholder, placeholderOf } from './placeholder'
-import { compileRules, noRules, type Plan, type RedactionRules } from './redactionRules'
+import { compileRules, noRules, type RedactionPlan, type RedactionRules } from './redactionRules'
 import { PathNotEvaluated, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { Subject } from './subject'
@@ -55,10 +55,10 @@ export interface Redactor {
 /** Use `createRedactor` of `lib/applications`, which supplies the rules of the profiles. */
 export function redactorOf(
   { fingerprintKey, ...options }: RedactorOptions,
-  ofApplications: readonly DefaultRule[],
+  profileRules: readonly DefaultRule[],
 ): Redactor {
   const prefixes = keyPrefixes(options.prefixes)
-  const rules = compileRules(options.redact ?? noRules, prefixes, ofApplications)
+  const rules = compileRules(options.redact ?? noRules, prefixes, profileRules)
   return {
     subjectOf(key, value) {
       const printable = textOfKey(key)
@@ -67,7 +67,7 @@ export function redactorOf(
       const text = printable === '' ? bufferOf(key).toString('latin1', 0, 1024) : printable
       const type = value === null ? null : objectTypeOf(value)
       const resource = parsed?.resource ?? plainResourceOfText(printable)
-      const isSecret = isSecretText(text, prefixes) || type?.kind === 'Secret'
+      const isSecret = isSecretKeyText(text, prefixes) || type?.kind === 'Secret'
       return { text, printable, parsed, resource, type, isSecret, isKubernetesKey: parsed !== null }
     },
     redact(subject, value) {
@@ -75,14 +75,14 @@ export function redactorOf(
       if (plan === 'whole') return 'whole'
       // A path rule for a Secret can only target its metadata, so the metadata is not kept.
       if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
-      return holdsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
+      return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
     },
     covers: rules.covers,
     redactText: (text) => applyPatterns(rules.patterns, text, fingerprintKey),
   }
 }
 
-function redactParts(plan: Plan, value: Buffer, key: Uint8Array): Redacted {
+function redactParts(plan: RedactionPlan, value: Buffer, key: Uint8Array): Redacted {
   const byPath = plan.paths.length + plan.fields.length === 0 ? null : redactPaths(plan, value, key)
   if (byPath === 'whole') return byPath
   const patterns = plan.patterns.filter(({ mayMatch }) => mayMatch(value))
@@ -92,7 +92,7 @@ function redactParts(plan: Plan, value: Buffer, key: Uint8Array): Redacted {
 /** APISIX can refer to a secret instead of containing it. */
 const isCredential = (part: unknown) => typeof part === 'string' && !/^$|^\$(secret|env):\/\//i.test(part)
 
-function redactPaths({ paths, fields }: Plan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
+function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') {
     // A value that is encrypted at rest has no field that a default could protect.

@@ -14,7 +14,7 @@ export interface SecretEntry {
   readonly fingerprint: Uint8Array
 }
 
-const formVersion = 1
+const formatVersion = 1
 const maxEntries = 256
 const maxBytes = 4096
 const fingerprintBytes = 8
@@ -44,7 +44,7 @@ export function secretEntries(
 
 /** Returns null if the encoded entries exceed 4 KiB. */
 export function writeEntries(entries: readonly SecretEntry[]): Uint8Array | null {
-  const parts: Uint8Array[] = [Uint8Array.of(formVersion)]
+  const parts: Uint8Array[] = [Uint8Array.of(formatVersion)]
   for (const { name, valueBytes, fingerprint } of entries) {
     const length = Buffer.alloc(4)
     length.writeUInt32LE(valueBytes)
@@ -57,7 +57,7 @@ export function writeEntries(entries: readonly SecretEntry[]): Uint8Array | null
 /** Returns null if the input is empty, truncated or in another format version. */
 export function readEntries(stored: Uint8Array): readonly SecretEntry[] | null {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength)
-  if (bytes[0] !== formVersion) return null
+  if (bytes[0] !== formatVersion) return null
   const entries: SecretEntry[] = []
   for (let at = 1; at < bytes.length; ) {
     const nameEnd = at + 1 + (bytes[at] ?? 0)
@@ -83,7 +83,7 @@ export function entriesSummary(
   if (before === null || after === null) return null
   const old = new Map(before.map((entry) => [entry.name, entry]))
   const now = new Map(after.map((entry) => [entry.name, entry]))
-  const words = [
+  const phrases = [
     ...after.flatMap(({ name, fingerprint }) => {
       const known = old.get(name)
       if (known === undefined) return [`${name} added`]
@@ -91,9 +91,9 @@ export function entriesSummary(
     }),
     ...before.flatMap(({ name }) => (now.has(name) ? [] : [`${name} removed`])),
   ]
-  if (words.length === 0) return null
-  const shown = words.slice(0, maxNamed).map((word, i) => `${i === 0 ? 'Secret entry' : 'entry'} ${word}`)
-  const more = words.length > maxNamed ? ` and ${words.length - maxNamed} more` : ''
+  if (phrases.length === 0) return null
+  const shown = phrases.slice(0, maxNamed).map((phrase, i) => `${i === 0 ? 'Secret entry' : 'entry'} ${phrase}`)
+  const more = phrases.length > maxNamed ? ` and ${phrases.length - maxNamed} more` : ''
   const text = `${shown.join(', ')}${more}`
   return text.length > 300 ? `${text.slice(0, 299)}…` : text
 }

@@ -6,7 +6,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
  * length and JSON.
  */
 
-const formVersion = 3
+const formatVersion = 3
 const maxBytes = 4096
 const safeAnnotations =
   /^(meta\.helm\.sh\/release-(name|namespace)|helm\.sh\/(resource-policy|hook)|kubernetes\.io\/service-account\.name|argocd\.argoproj\.io\/tracking-id|cert-manager\.io\/(certificate-name|issuer-(name|kind|group)))$/
@@ -30,7 +30,7 @@ export function writeSecretMetadata({ type, immutable, metadata }: JsonObject): 
     }),
   )
   if (json.length > maxBytes) return new Uint8Array(0)
-  return Buffer.concat([Uint8Array.of(formVersion, json.length & 0xff, json.length >> 8), json])
+  return Buffer.concat([Uint8Array.of(formatVersion, json.length & 0xff, json.length >> 8), json])
 }
 
 export interface SecretMetadata {
@@ -41,7 +41,7 @@ export interface SecretMetadata {
 
 /** `secret` is null for versions that were recorded before format 6. */
 export function readSecretMetadata(stored: Uint8Array): { secret: SecretMetadata | null; rest: Uint8Array } {
-  if (stored[0] !== formVersion) return { secret: null, rest: stored }
+  if (stored[0] !== formatVersion) return { secret: null, rest: stored }
   const end = 3 + (stored[1] ?? 0) + ((stored[2] ?? 0) << 8)
   try {
     // writeSecretMetadata wrote it, and the hash chain covers it.

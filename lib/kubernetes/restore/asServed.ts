@@ -3,17 +3,17 @@
  * object predates an upgrade or because the storage version must be readable by the previous release.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { definitionOfToday, keepingUnknownFields } from './definitionOfToday'
+import { convertCrd, preservingUnknownFields } from './definitionOfToday'
 import {
-  disruptionBudgetOfToday,
-  endpointSliceOfToday,
-  ingressOfToday,
-  priorityLevelOfToday,
-  resourceClaimOfToday,
-  resourceClaimTemplateOfToday,
-  resourceSliceOfToday,
-  specOfToday,
-  webhooksOfToday,
+  convertDisruptionBudget,
+  convertEndpointSlice,
+  convertIngress,
+  convertPriorityLevel,
+  convertResourceClaim,
+  convertResourceClaimTemplate,
+  convertResourceSlice,
+  convertWebhooks,
+  specConverter,
 } from './formsOfToday'
 
 export interface Served {
@@ -32,8 +32,8 @@ interface Successor {
 const apps: Successor = { version: 'apps/v1', since: '1.9' }
 const batch: Successor = { version: 'batch/v1', since: '1.21' }
 const flowControl: Successor = { version: 'flowcontrol.apiserver.k8s.io/v1', since: '1.29' }
-const priorityLevel: Successor = { ...flowControl, convert: priorityLevelOfToday }
-const ingress: Successor = { version: 'networking.k8s.io/v1', since: '1.19', convert: ingressOfToday }
+const priorityLevel: Successor = { ...flowControl, convert: convertPriorityLevel }
+const ingress: Successor = { version: 'networking.k8s.io/v1', since: '1.19', convert: convertIngress }
 const policies: Successor = { version: 'admissionregistration.k8s.io/v1', since: '1.30' }
 const rbac: Successor = { version: 'rbac.authorization.k8s.io/v1', since: '1.8' }
 const resource: Successor = { version: 'resource.k8s.io/v1', since: '1.34' }
@@ -41,7 +41,7 @@ const storage = (since: string): Successor => ({ version: 'storage.k8s.io/v1', s
 const webhookConfiguration: Successor = {
   version: 'admissionregistration.k8s.io/v1',
   since: '1.16',
-  convert: webhooksOfToday,
+  convert: convertWebhooks,
 }
 
 const noLimit = 2_147_483_647
@@ -58,13 +58,13 @@ const table: Readonly<Record<string, Readonly<Record<string, Successor>>>> = {
     ValidatingWebhookConfiguration: webhookConfiguration,
   },
   'apiextensions.k8s.io/v1beta1': {
-    CustomResourceDefinition: { version: 'apiextensions.k8s.io/v1', since: '1.16', convert: definitionOfToday },
+    CustomResourceDefinition: { version: 'apiextensions.k8s.io/v1', since: '1.16', convert: convertCrd },
   },
   'apiregistration.k8s.io/v1beta1': { APIService: { version: 'apiregistration.k8s.io/v1', since: '1.10' } },
   'apps/v1beta1': {
     ControllerRevision: apps,
-    Deployment: { ...apps, convert: specOfToday({ revisionHistoryLimit: 2 }, 'rollbackTo') },
-    StatefulSet: { ...apps, convert: specOfToday(onDelete) },
+    Deployment: { ...apps, convert: specConverter({ revisionHistoryLimit: 2 }, 'rollbackTo') },
+    StatefulSet: { ...apps, convert: specConverter(onDelete) },
   },
   'apps/v1beta2': { ControllerRevision: apps, DaemonSet: apps, Deployment: apps, ReplicaSet: apps, StatefulSet: apps },
   'autoscaling/v2beta2': { HorizontalPodAutoscaler: { version: 'autoscaling/v2', since: '1.23' } },
@@ -73,13 +73,13 @@ const table: Readonly<Record<string, Readonly<Record<string, Successor>>>> = {
   'certificates.k8s.io/v1beta1': { CertificateSigningRequest: { version: 'certificates.k8s.io/v1', since: '1.19' } },
   'coordination.k8s.io/v1beta1': { Lease: { version: 'coordination.k8s.io/v1', since: '1.14' } },
   'discovery.k8s.io/v1beta1': {
-    EndpointSlice: { version: 'discovery.k8s.io/v1', since: '1.21', convert: endpointSliceOfToday },
+    EndpointSlice: { version: 'discovery.k8s.io/v1', since: '1.21', convert: convertEndpointSlice },
   },
   'extensions/v1beta1': {
-    DaemonSet: { ...apps, convert: specOfToday(onDelete, 'templateGeneration') },
+    DaemonSet: { ...apps, convert: specConverter(onDelete, 'templateGeneration') },
     Deployment: {
       ...apps,
-      convert: specOfToday({ progressDeadlineSeconds: noLimit, revisionHistoryLimit: noLimit }, 'rollbackTo'),
+      convert: specConverter({ progressDeadlineSeconds: noLimit, revisionHistoryLimit: noLimit }, 'rollbackTo'),
     },
     Ingress: ingress,
     NetworkPolicy: { version: 'networking.k8s.io/v1', since: '1.7' },
@@ -95,13 +95,13 @@ const table: Readonly<Record<string, Readonly<Record<string, Successor>>>> = {
     ServiceCIDR: { version: 'networking.k8s.io/v1', since: '1.33' },
   },
   'node.k8s.io/v1beta1': { RuntimeClass: { version: 'node.k8s.io/v1', since: '1.20' } },
-  'policy/v1beta1': { PodDisruptionBudget: { version: 'policy/v1', since: '1.21', convert: disruptionBudgetOfToday } },
+  'policy/v1beta1': { PodDisruptionBudget: { version: 'policy/v1', since: '1.21', convert: convertDisruptionBudget } },
   'rbac.authorization.k8s.io/v1beta1': { ClusterRole: rbac, ClusterRoleBinding: rbac, Role: rbac, RoleBinding: rbac },
   'resource.k8s.io/v1beta1': {
     DeviceClass: resource,
-    ResourceClaim: { ...resource, convert: resourceClaimOfToday },
-    ResourceClaimTemplate: { ...resource, convert: resourceClaimTemplateOfToday },
-    ResourceSlice: { ...resource, convert: resourceSliceOfToday },
+    ResourceClaim: { ...resource, convert: convertResourceClaim },
+    ResourceClaimTemplate: { ...resource, convert: convertResourceClaimTemplate },
+    ResourceSlice: { ...resource, convert: convertResourceSlice },
   },
   'resource.k8s.io/v1beta2': {
     DeviceClass: resource,
@@ -147,26 +147,27 @@ export function asServed(stored: JsonObject, live: JsonObject | null = null): Se
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)
   const remark = unconverted.get(id)
-  if (successor === undefined) return withRules(stored, live, remark === undefined ? [] : [remark])
+  if (successor === undefined) return applyValidationRules(stored, live, remark === undefined ? [] : [remark])
   const { version, since, convert = (object) => object } = successor
-  return withRules({ ...convert(stored), apiVersion: version }, live, [
+  return applyValidationRules({ ...convert(stored), apiVersion: version }, live, [
     `stored as ${stored.apiVersion}; converted to ${version}, available since Kubernetes ${since}`,
   ])
 }
 
-function withRules(object: JsonObject, live: JsonObject | null, remarks: readonly string[]): Served {
+function applyValidationRules(object: JsonObject, live: JsonObject | null, remarks: readonly string[]): Served {
   if (object.kind === 'CustomResourceDefinition') {
-    const kept = keepingUnknownFields(object, live)
+    const kept = preservingUnknownFields(object, live)
     return { object: kept.object, remarks: [...remarks, ...kept.remarks] }
   }
-  const untold = live === null || untoldEffects(live).length === 0 ? untoldEffects(object) : []
-  if (untold.length === 0) return { object, remarks }
-  const effects = `sideEffects of ${untold.join(', ')} must be None or NoneOnDryRun, or the apiserver rejects the object`
+  const unsafeWebhooks =
+    live === null || webhooksWithSideEffects(live).length === 0 ? webhooksWithSideEffects(object) : []
+  if (unsafeWebhooks.length === 0) return { object, remarks }
+  const effects = `sideEffects of ${unsafeWebhooks.join(', ')} must be None or NoneOnDryRun, or the apiserver rejects the object`
   return { object, remarks: [...remarks, `${effects}: ask the webhook's maintainer which value applies`] }
 }
 
 /** Returns the names of the webhooks that can have side effects during a dry run. */
-function untoldEffects({ kind, webhooks }: JsonObject): string[] {
+function webhooksWithSideEffects({ kind, webhooks }: JsonObject): string[] {
   if (!/^(Mutating|Validating)WebhookConfiguration$/.test(String(kind)) || !Array.isArray(webhooks)) return []
   return webhooks
     .filter(isJsonObject)

@@ -4,10 +4,10 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 export const isJob = ({ kind }: JsonObject) => kind === 'Job'
 
 /** Returns the object without the field at the path. A parent map that becomes empty is removed too. */
-export function omitted(object: JsonObject, [step = '', ...rest]: readonly string[]): JsonObject {
+export function withoutField(object: JsonObject, [step = '', ...rest]: readonly string[]): JsonObject {
   if (!Object.hasOwn(object, step)) return object
   const inner = object[step]
-  const kept = rest.length > 0 && isJsonObject(inner) ? omitted(inner, rest) : null
+  const kept = rest.length > 0 && isJsonObject(inner) ? withoutField(inner, rest) : null
   if (rest.length > 0 && (kept === null || kept === inner)) return object
   if (kept !== null && Object.keys(kept).length > 0) return { ...object, [step]: kept }
   const { [step]: _gone, ...others } = object
@@ -28,7 +28,7 @@ const jobLabels = [
 ])
 
 /** The fields to remove from a re-created object. An existing object keeps them, because most are immutable. */
-const boundOnce: Readonly<Record<string, readonly Path[]>> = {
+const instanceFields: Readonly<Record<string, readonly Path[]>> = {
   Job: [['spec', 'selector'], ...jobLabels],
   PersistentVolume: [
     annotation('pv.kubernetes.io/bound-by-controller'),
@@ -54,10 +54,10 @@ export function withoutBinding(
   live: JsonObject | null,
 ): { readonly object: JsonObject; readonly remarks: readonly string[] } {
   const isManual = isJob(object) && isJsonObject(object.spec) && object.spec.manualSelector === true
-  const paths = live !== null || isManual ? [] : (boundOnce[String(object.kind)] ?? [])
-  const free = paths.reduce(omitted, object)
-  if (object.kind === 'Pod' && live !== null) return { object: withDebuggers(free, live), remarks: [] }
-  return object.kind === 'PersistentVolume' ? freedVolume(free, live) : { object: free, remarks: [] }
+  const paths = live !== null || isManual ? [] : (instanceFields[String(object.kind)] ?? [])
+  const unbound = paths.reduce(withoutField, object)
+  if (object.kind === 'Pod' && live !== null) return { object: withEphemeralContainers(unbound, live), remarks: [] }
+  return object.kind === 'PersistentVolume' ? withSafeClaimRef(unbound, live) : { object: unbound, remarks: [] }
 }
 
 /** A volume stays reserved for its previous claim, and cannot bind to a new one until that UID is removed. */
@@ -66,7 +66,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
   if (typeof volume !== 'string' || volume === '') return []
   const uid = isJsonObject(metadata) ? metadata.uid : undefined
   const remark = `its data is on volume ${volume}: if the claim stays Pending, the volume is still Released`
-  if (![volume, uid].every((word) => /^[a-z0-9][a-z0-9.-]*$/.test(String(word)))) return [remark]
+  if (![volume, uid].every((identifier) => /^[a-z0-9][a-z0-9.-]*$/.test(String(identifier)))) return [remark]
   // The test operation makes the patch fail if the volume is now bound to another claim.
   const path = '/spec/claimRef/uid'
   const patch = JSON.stringify([
@@ -77,7 +77,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
 }
 
 /** Ephemeral containers cannot be removed from a Pod, so the API server rejects a manifest without them. */
-function withDebuggers(pod: JsonObject, live: JsonObject): JsonObject {
+function withEphemeralContainers(pod: JsonObject, live: JsonObject): JsonObject {
   const now = isJsonObject(live.spec) ? live.spec.ephemeralContainers : undefined
   if (now === undefined || !isJsonObject(pod.spec)) return pod
   return { ...pod, spec: { ...pod.spec, ephemeralContainers: now } }
@@ -87,11 +87,11 @@ function withDebuggers(pod: JsonObject, live: JsonObject): JsonObject {
  * If a volume's claim has a different UID, the volume is released and its reclaim policy runs, which can delete the
  * disk. A bound volume therefore keeps its current claim. Any other volume waits for a claim with the recorded name.
  */
-function freedVolume(volume: JsonObject, live: JsonObject | null) {
+function withSafeClaimRef(volume: JsonObject, live: JsonObject | null) {
   const claim = isJsonObject(volume.spec) ? volume.spec.claimRef : undefined
   if (!isJsonObject(claim) || !isJsonObject(volume.spec)) return { object: volume, remarks: [] }
   const now = live !== null && phaseOf(live) === 'Bound' && isJsonObject(live.spec) ? live.spec.claimRef : undefined
-  const claimRef = isJsonObject(now) ? now : omitted(omitted(claim, ['uid']), ['resourceVersion'])
+  const claimRef = isJsonObject(now) ? now : withoutField(withoutField(claim, ['uid']), ['resourceVersion'])
   const policy = String(volume.spec.persistentVolumeReclaimPolicy ?? 'Retain')
   const check = live === null ? [`check first that its disk still exists (its reclaim policy was ${policy})`] : []
   return { object: { ...volume, spec: { ...volume.spec, claimRef } }, remarks: check }

@@ -1,12 +1,12 @@
 /** Converts CustomResourceDefinitions from v1beta1, which etcd stores, to v1, which API servers require. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { omitted } from './boundFields'
+import { withoutField } from './boundFields'
 
-const keeps = 'x-kubernetes-preserve-unknown-fields'
+const preserveUnknownExtension = 'x-kubernetes-preserve-unknown-fields'
 const intOrString = 'x-kubernetes-int-or-string'
 
 /** In v1, each version repeats the settings that v1beta1 shared between versions. */
-export function definitionOfToday(object: JsonObject): JsonObject {
+export function convertCrd(object: JsonObject): JsonObject {
   if (!isJsonObject(object.spec)) return object
   const {
     additionalPrinterColumns,
@@ -29,7 +29,7 @@ export function definitionOfToday(object: JsonObject): JsonObject {
     spec: {
       ...spec,
       versions: each.map((one) => withColumns({ schema: validation ?? {}, ...shared, ...one })),
-      ...(isJsonObject(conversion) ? { conversion: conversionOfToday(conversion) } : {}),
+      ...(isJsonObject(conversion) ? { conversion: convertConversionSettings(conversion) } : {}),
       // v1beta1 preserves unknown fields by default.
       ...(preserveUnknownFields === false ? {} : { preserveUnknownFields: true }),
     },
@@ -43,7 +43,7 @@ function withColumns(version: JsonObject): JsonObject {
   return { ...version, additionalPrinterColumns: renamed }
 }
 
-function conversionOfToday({ conversionReviewVersions, webhookClientConfig, ...rest }: JsonObject): JsonObject {
+function convertConversionSettings({ conversionReviewVersions, webhookClientConfig, ...rest }: JsonObject): JsonObject {
   if (webhookClientConfig === undefined) return rest
   const versions = conversionReviewVersions ?? ['v1beta1']
   return { ...rest, webhook: { clientConfig: webhookClientConfig, conversionReviewVersions: versions } }
@@ -54,7 +54,7 @@ function conversionOfToday({ conversionReviewVersions, webhookClientConfig, ...r
  * `preserveUnknownFields`, it can continue to. Otherwise the schema must declare it, or unknown fields are pruned,
  * including from existing objects.
  */
-export function keepingUnknownFields(
+export function preservingUnknownFields(
   definition: JsonObject,
   live: JsonObject | null,
 ): { readonly object: JsonObject; readonly remarks: readonly string[] } {
@@ -62,7 +62,7 @@ export function keepingUnknownFields(
   if (!isJsonObject(spec) || !Array.isArray(spec.versions)) return { object: definition, remarks: [] }
   const { preserveUnknownFields, ...rest } = spec
   const isKept = preserveUnknownFields === true
-  const stays = isKept && live !== null && keepsByField(live)
+  const stays = isKept && live !== null && usesPreserveUnknownFields(live)
   const versions = spec.versions.filter(isJsonObject).map((version) => {
     const schema = isJsonObject(version.schema) ? version.schema.openAPIV3Schema : undefined
     if (isJsonObject(schema) && (stays || !isKept)) return version
@@ -75,32 +75,35 @@ export function keepingUnknownFields(
     object: { ...definition, spec: { ...rest, versions, ...(stays ? { preserveUnknownFields } : {}) } },
     remarks:
       isKept && !stays
-        ? [`${keeps} was added to preserve fields that the schema does not define`, ...looseSchema(definition)]
+        ? [
+            `${preserveUnknownExtension} was added to preserve fields that the schema does not define`,
+            ...nonStructuralRemarks(definition),
+          ]
         : [],
   }
 }
 
-function keepsByField({ apiVersion, spec }: JsonObject): boolean {
-  const said = isJsonObject(spec) ? spec.preserveUnknownFields : undefined
-  return apiVersion === 'apiextensions.k8s.io/v1' ? said === true : said !== false
+function usesPreserveUnknownFields({ apiVersion, spec }: JsonObject): boolean {
+  const setting = isJsonObject(spec) ? spec.preserveUnknownFields : undefined
+  return apiVersion === 'apiextensions.k8s.io/v1' ? setting === true : setting !== false
 }
 
 /** Reports the violations in the NonStructuralSchema condition that this conversion does not fix. */
-function looseSchema({ status }: JsonObject): string[] {
+function nonStructuralRemarks({ status }: JsonObject): string[] {
   const conditions =
     isJsonObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isJsonObject) : []
   const found = conditions.find((one) => one.type === 'NonStructuralSchema' && one.status === 'True')
   const violations = String(found?.message ?? '')
     .replace(/^\[(.*)\]$/s, '$1')
     .split(/, (?=spec\.)/)
-  const left = violations.filter((violation) => violation !== '' && !mended.test(violation))
+  const left = violations.filter((violation) => violation !== '' && !fixedViolations.test(violation))
   return left.length === 0 ? [] : [`kubectl create may reject its schema: ${left.join(', ')}`]
 }
 
-const mended = /Required value: must (not be empty|be specified)|preserveUnknownFields: Invalid value/
+const fixedViolations = /Required value: must (not be empty|be specified)|preserveUnknownFields: Invalid value/
 
 /** The API server defines these fields, and a schema must not extend them. */
-const ownFields = new Set(['apiVersion', 'kind', 'metadata'])
+const reservedFields = new Set(['apiVersion', 'kind', 'metadata'])
 const scalars = new Set<unknown>(['boolean', 'integer', 'number', 'string'])
 
 /** Preservation stops at each declared property, so every nested object must enable it again. */
@@ -111,20 +114,20 @@ function openSchema(schema: JsonObject, isResource = schema['x-kubernetes-embedd
   const { properties, additionalProperties, items } = schema
   const open = {
     // `additionalProperties: true` would keep the field names but prune their values.
-    ...(additionalProperties === true ? omitted(schema, ['additionalProperties']) : schema),
+    ...(additionalProperties === true ? withoutField(schema, ['additionalProperties']) : schema),
     ...(isJsonObject(additionalProperties) ? { additionalProperties: openSchema(additionalProperties) } : {}),
     ...(isJsonObject(properties) ? { properties: openProperties(properties, isResource) } : {}),
     ...(isJsonObject(items) ? { items: openSchema(items) } : {}),
   }
-  if (schema.type !== 'array') return { ...open, [keeps]: true }
-  return isJsonObject(items) ? open : { ...open, items: { [keeps]: true } }
+  if (schema.type !== 'array') return { ...open, [preserveUnknownExtension]: true }
+  return isJsonObject(items) ? open : { ...open, items: { [preserveUnknownExtension]: true } }
 }
 
 function openProperties(properties: JsonObject, isResource: boolean): JsonObject {
   return Object.fromEntries(
     Object.entries(properties).map(([name, schema]) => [
       name,
-      isJsonObject(schema) && !(isResource && ownFields.has(name)) ? openSchema(schema) : schema,
+      isJsonObject(schema) && !(isResource && reservedFields.has(name)) ? openSchema(schema) : schema,
     ]),
   )
 }

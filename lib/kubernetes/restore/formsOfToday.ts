@@ -1,49 +1,51 @@
 /** Converts objects whose schema changed between a beta version and its stable successor. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { omitted } from './boundFields'
+import { withoutField } from './boundFields'
 
 /** Fills in the old version's defaults, because the new version has different ones. */
-const missing = (object: JsonObject, meant: JsonObject): JsonObject => ({ ...object, ...meant, ...object })
+const withDefaults = (object: JsonObject, defaults: JsonObject): JsonObject => ({ ...object, ...defaults, ...object })
 
-function inPart(object: JsonObject, name: string, change: (part: JsonObject) => JsonObject): JsonObject {
+function mapField(object: JsonObject, name: string, change: (part: JsonObject) => JsonObject): JsonObject {
   const part = object[name]
   return isJsonObject(part) ? { ...object, [name]: change(part) } : object
 }
 
-function inEach(object: JsonObject, name: string, change: (one: JsonObject) => JsonObject): JsonObject {
+function mapElements(object: JsonObject, name: string, change: (one: JsonObject) => JsonObject): JsonObject {
   const list = object[name]
   if (!Array.isArray(list)) return object
   return { ...object, [name]: list.map((one) => (isJsonObject(one) ? change(one) : one)) }
 }
 
 /** `defaults` are the spec defaults of the old version. `removedField` is a spec field that no longer exists. */
-export function specOfToday(meant: JsonObject, gone?: string): (object: JsonObject) => JsonObject {
+export function specConverter(defaults: JsonObject, removedField?: string): (object: JsonObject) => JsonObject {
   return (object) =>
-    inPart(gone === undefined ? object : omitted(object, ['spec', gone]), 'spec', (spec) => missing(spec, meant))
+    mapField(removedField === undefined ? object : withoutField(object, ['spec', removedField]), 'spec', (spec) =>
+      withDefaults(spec, defaults),
+    )
 }
 
-export function ingressOfToday(ingress: JsonObject): JsonObject {
-  return inPart(ingress, 'spec', ({ backend, ...spec }) => ({
-    ...(isJsonObject(backend) ? { defaultBackend: backendOfToday(backend) } : {}),
-    ...inEach(spec, 'rules', (rule) =>
-      inPart(rule, 'http', (http) =>
-        inEach(http, 'paths', (path) =>
-          missing(inPart(path, 'backend', backendOfToday), { pathType: 'ImplementationSpecific' }),
+export function convertIngress(ingress: JsonObject): JsonObject {
+  return mapField(ingress, 'spec', ({ backend, ...spec }) => ({
+    ...(isJsonObject(backend) ? { defaultBackend: convertBackend(backend) } : {}),
+    ...mapElements(spec, 'rules', (rule) =>
+      mapField(rule, 'http', (http) =>
+        mapElements(http, 'paths', (path) =>
+          withDefaults(mapField(path, 'backend', convertBackend), { pathType: 'ImplementationSpecific' }),
         ),
       ),
     ),
   }))
 }
 
-function backendOfToday({ serviceName, servicePort, ...backend }: JsonObject): JsonObject {
+function convertBackend({ serviceName, servicePort, ...backend }: JsonObject): JsonObject {
   if (serviceName === undefined && servicePort === undefined) return backend
   const port = typeof servicePort === 'string' ? { name: servicePort } : { number: servicePort }
   return { ...backend, service: { name: serviceName, port } }
 }
 
-export function webhooksOfToday(configuration: JsonObject): JsonObject {
-  return inEach(configuration, 'webhooks', (webhook) =>
-    missing(webhook, {
+export function convertWebhooks(configuration: JsonObject): JsonObject {
+  return mapElements(configuration, 'webhooks', (webhook) =>
+    withDefaults(webhook, {
       failurePolicy: 'Ignore',
       matchPolicy: 'Exact',
       sideEffects: 'Unknown',
@@ -54,8 +56,8 @@ export function webhooksOfToday(configuration: JsonObject): JsonObject {
 }
 
 /** An empty selector matched no Pods in v1beta1, but matches all Pods in v1. Kubernetes converts it in the same way. */
-export function disruptionBudgetOfToday(budget: JsonObject): JsonObject {
-  return inPart(budget, 'spec', (spec) =>
+export function convertDisruptionBudget(budget: JsonObject): JsonObject {
+  return mapField(budget, 'spec', (spec) =>
     isJsonObject(spec.selector) && Object.keys(spec.selector).length === 0
       ? { ...spec, selector: { matchExpressions: [{ key: emptySelector, operator: 'Exists' }] } }
       : spec,
@@ -64,9 +66,9 @@ export function disruptionBudgetOfToday(budget: JsonObject): JsonObject {
 
 const emptySelector = 'pdb.kubernetes.io/deprecated-v1beta1-empty-selector-match'
 
-export function priorityLevelOfToday(level: JsonObject): JsonObject {
-  return inPart(omitted(level, ['metadata', 'annotations', zeroMark]), 'spec', (spec) =>
-    inPart(spec, 'limited', ({ assuredConcurrencyShares, ...limited }) =>
+export function convertPriorityLevel(level: JsonObject): JsonObject {
+  return mapField(withoutField(level, ['metadata', 'annotations', zeroSharesAnnotation]), 'spec', (spec) =>
+    mapField(spec, 'limited', ({ assuredConcurrencyShares, ...limited }) =>
       assuredConcurrencyShares === undefined
         ? limited
         : { ...limited, nominalConcurrencyShares: assuredConcurrencyShares },
@@ -75,35 +77,35 @@ export function priorityLevelOfToday(level: JsonObject): JsonObject {
 }
 
 /** In v1beta3, this annotation marks a share of 0 as intentional. v1 does not need it and rejects it. */
-const zeroMark = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares'
+const zeroSharesAnnotation = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares'
 
 /** v1 keeps only the node and zone from an endpoint's topology. */
-export function endpointSliceOfToday(slice: JsonObject): JsonObject {
-  return inEach(slice, 'endpoints', ({ topology, ...endpoint }) => {
+export function convertEndpointSlice(slice: JsonObject): JsonObject {
+  return mapElements(slice, 'endpoints', ({ topology, ...endpoint }) => {
     const { 'kubernetes.io/hostname': nodeName, 'topology.kubernetes.io/zone': zone } = isJsonObject(topology)
       ? topology
       : {}
-    return missing(endpoint, {
+    return withDefaults(endpoint, {
       ...(nodeName === undefined ? {} : { nodeName }),
       ...(zone === undefined ? {} : { zone }),
     })
   })
 }
 
-export const resourceClaimOfToday = (claim: JsonObject) => inPart(claim, 'spec', requestsOfToday)
+export const convertResourceClaim = (claim: JsonObject) => mapField(claim, 'spec', convertRequests)
 
-export const resourceClaimTemplateOfToday = (template: JsonObject) =>
-  inPart(template, 'spec', (spec) => inPart(spec, 'spec', requestsOfToday))
+export const convertResourceClaimTemplate = (template: JsonObject) =>
+  mapField(template, 'spec', (spec) => mapField(spec, 'spec', convertRequests))
 
-function requestsOfToday(spec: JsonObject): JsonObject {
-  return inPart(spec, 'devices', (devices) =>
-    inEach(devices, 'requests', ({ name, firstAvailable, ...exactly }) =>
+function convertRequests(spec: JsonObject): JsonObject {
+  return mapField(spec, 'devices', (devices) =>
+    mapElements(devices, 'requests', ({ name, firstAvailable, ...exactly }) =>
       firstAvailable === undefined ? { name, exactly } : { name, firstAvailable },
     ),
   )
 }
 
-export const resourceSliceOfToday = (slice: JsonObject) =>
-  inPart(slice, 'spec', (spec) =>
-    inEach(spec, 'devices', ({ basic, ...device }) => ({ ...device, ...(isJsonObject(basic) ? basic : {}) })),
+export const convertResourceSlice = (slice: JsonObject) =>
+  mapField(slice, 'spec', (spec) =>
+    mapElements(spec, 'devices', ({ basic, ...device }) => ({ ...device, ...(isJsonObject(basic) ? basic : {}) })),
   )

@@ -8,7 +8,7 @@ const selector: Path = ['spec', 'selector']
 const roleRef: Path = ['roleRef']
 
 /** The immutable paths of each kind. */
-const locked: Readonly<Record<string, readonly Path[]>> = {
+const immutablePaths: Readonly<Record<string, readonly Path[]>> = {
   ClusterRoleBinding: [roleRef],
   DaemonSet: [selector],
   Deployment: [selector],
@@ -35,23 +35,25 @@ const locked: Readonly<Record<string, readonly Path[]>> = {
 const immutableContent: readonly Path[] = [['data'], ['binaryData'], ['immutable']]
 
 /** Names the fields that block `kubectl replace`, and how to re-create the object. Returns null if there are none. */
-export function lockedRemark(recorded: JsonObject, live: JsonObject): string | null {
+export function immutableFieldsRemark(recorded: JsonObject, live: JsonObject): string | null {
   const kind = String(recorded.kind)
-  const paths = live.immutable === true ? immutableContent : (locked[kind] ?? [])
-  const changed = paths.filter((path) => !isDeepStrictEqual(at(recorded, path), at(live, path)))
+  const paths = live.immutable === true ? immutableContent : (immutablePaths[kind] ?? [])
+  const changed = paths.filter(
+    (path) => !isDeepStrictEqual(comparableValueAt(recorded, path), comparableValueAt(live, path)),
+  )
   if (changed.length === 0) return null
   const fields = changed.map((path) => path.join('.')).join(', ')
-  return `${fields} cannot be changed in place: ${anewBy(kind)}`
+  return `${fields} cannot be changed in place: ${recreateAdvice(kind)}`
 }
 
-function anewBy(kind: string): string {
+function recreateAdvice(kind: string): string {
   if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then run kubectl create'
   if (kind === 'PersistentVolumeClaim') return 'keep the claim as it is, because re-creating it could delete its data'
   if (kind === 'Job' || kind === 'Pod') return 'kubectl replace --force re-creates it, and it runs again'
   return 'kubectl replace --force re-creates it'
 }
 
-function at(object: JsonObject, path: Path): unknown {
+function comparableValueAt(object: JsonObject, path: Path): unknown {
   const found = path.reduce<unknown>((part, step) => (isJsonObject(part) ? part[step] : undefined), object)
   // Only the image of a Pod's containers is mutable.
   if (object.kind !== 'Pod' || !Array.isArray(found)) return found

@@ -20,7 +20,7 @@ const names: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Returns entries such as `secrets/name`. In the names of StatefulSet claims, `#` replaces the ordinal. */
-export function needsOf(object: JsonObject): ReadonlySet<string> {
+export function requiredObjectsOf(object: JsonObject): ReadonlySet<string> {
   const { kind, spec, template, imagePullSecrets } = object
   const found = new Set<string>()
   collect({ spec, template, imagePullSecrets }, found)

@@ -7,7 +7,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
 import { asServed } from './asServed'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
-import { lockedRemark } from './lockedFields'
+import { immutableFieldsRemark } from './lockedFields'
 import { restorableService } from './restorableService'
 
 export interface Restorable {
@@ -30,7 +30,7 @@ const serverMetadata = new Set([
   'selfLink',
   'uid',
 ])
-const ownAnnotations = new Set([
+const generatedAnnotations = new Set([
   'deployment.kubernetes.io/revision',
   // The recorded value describes an outdated manifest. kubectl writes a new one on the next apply.
   'kubectl.kubernetes.io/last-applied-configuration',
@@ -45,8 +45,8 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
   const service = kind === 'Service' ? restorableService(recorded, live) : null
   const spec = service === null ? {} : { spec: service.spec }
   const owners = live === null ? undefined : metadataOf(live).ownerReferences
-  const own = { ...ownMetadata(metadata), ...(owners === undefined ? {} : { ownerReferences: owners }) }
-  const bound = withoutBinding({ apiVersion, kind, metadata: own, ...content, ...spec }, live)
+  const restoredMetadata = { ...userMetadata(metadata), ...(owners === undefined ? {} : { ownerReferences: owners }) }
+  const bound = withoutBinding({ apiVersion, kind, metadata: restoredMetadata, ...content, ...spec }, live)
   return {
     object: bound.object,
     remarks: [
@@ -55,7 +55,7 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
       ...(service?.remarks ?? []),
       ...(live === null && isDefaultAccount(recorded) ? [defaultAccountRemark] : []),
       ...volumeRemarks(recorded, live),
-      ...lockedRemarks(served.object, live),
+      ...immutableRemarks(served.object, live),
       ...(owners === undefined ? ownerRemarks(metadata) : []),
       ...(metadata.deletionTimestamp === undefined
         ? []
@@ -65,8 +65,8 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
   }
 }
 
-function lockedRemarks(recorded: JsonObject, live: JsonObject | null): string[] {
-  const remark = live === null ? null : lockedRemark(recorded, live)
+function immutableRemarks(recorded: JsonObject, live: JsonObject | null): string[] {
+  const remark = live === null ? null : immutableFieldsRemark(recorded, live)
   return remark === null ? [] : [remark]
 }
 
@@ -74,7 +74,7 @@ function metadataOf(object: JsonObject): JsonObject {
   return isJsonObject(object.metadata) ? object.metadata : {}
 }
 
-function ownMetadata(metadata: JsonObject): JsonObject {
+function userMetadata(metadata: JsonObject): JsonObject {
   const kept: JsonObject = {}
   for (const [name, value] of Object.entries(metadata)) {
     if (serverMetadata.has(name)) continue
@@ -82,7 +82,7 @@ function ownMetadata(metadata: JsonObject): JsonObject {
       kept[name] = value
       continue
     }
-    const annotations = Object.entries(value).filter(([annotation]) => !ownAnnotations.has(annotation))
+    const annotations = Object.entries(value).filter(([annotation]) => !generatedAnnotations.has(annotation))
     if (annotations.length > 0) kept[name] = Object.fromEntries(annotations)
   }
   return kept
@@ -99,8 +99,8 @@ function whyLeftOut(recorded: JsonObject): string | null {
   if (recorded.kind === 'PersistentVolumeClaim' && owner?.kind !== 'Pod') return null
   if (owner !== undefined) return `${oneLine(owner.kind)} ${oneLine(owner.name)} re-creates it`
   const managers = managersOf(recorded)
-  const isTheirs = managers.length > 0 && managers.every(({ manager }) => controlPlane.has(manager))
-  if (isTheirs || isBareAccount(recorded) || kindsOfControlPlane.has(String(recorded.kind)))
+  const isControlPlaneOnly = managers.length > 0 && managers.every(({ manager }) => controlPlane.has(manager))
+  if (isControlPlaneOnly || isBareAccount(recorded) || kindsOfControlPlane.has(String(recorded.kind)))
     return 'the control plane re-creates it'
   return hasFinished(recorded) ? 'it had finished and would run again if restored' : null
 }
@@ -115,7 +115,7 @@ const isDefaultAccount = ({ kind, metadata }: JsonObject) =>
 function isBareAccount({ kind, metadata, ...rest }: JsonObject): boolean {
   if (kind !== 'ServiceAccount' || !isJsonObject(metadata) || metadata.name !== 'default') return false
   const { apiVersion: _version, ...content } = rest
-  return Object.keys({ ...content, ...ownMetadata(metadata) }).every((name) => name === 'name' || name === 'namespace')
+  return Object.keys({ ...content, ...userMetadata(metadata) }).every((name) => name === 'name' || name === 'namespace')
 }
 
 function hasFinished(object: JsonObject): boolean {

@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
-import { omitted } from './boundFields'
+import { withoutField } from './boundFields'
 
 /** Leaves out the addresses and ports that the API server assigned, because another Service may have them by now. */
 export function restorableService(service: JsonObject, live: JsonObject | null): { spec: unknown; remarks: string[] } {
@@ -9,14 +9,15 @@ export function restorableService(service: JsonObject, live: JsonObject | null):
   const fieldSets = managersOf(service).map(({ fields }) => fields)
   const isChosen = (field: string) => fieldSets.some((fields) => fields.includes(`"f:${field}"`))
   let spec = service.spec
-  if (spec.clusterIP !== 'None' && !isChosen('clusterIP')) spec = omitted(omitted(spec, ['clusterIP']), ['clusterIPs'])
+  if (spec.clusterIP !== 'None' && !isChosen('clusterIP'))
+    spec = withoutField(withoutField(spec, ['clusterIP']), ['clusterIPs'])
 
   const assigned: unknown[] = []
   const withoutAssigned = (object: JsonObject, field: string, isKept: boolean) => {
     // Without managedFields, nothing shows that the port was assigned.
     if (object[field] === undefined || isKept || fieldSets.length === 0) return object
     assigned.push(object[field])
-    return omitted(object, [field])
+    return withoutField(object, [field])
   }
   const hasChosenNodePort = ({ port, protocol = 'TCP' }: JsonObject) => {
     const entry = JSON.stringify(`k:{"port":${port},"protocol":"${protocol}"}`)

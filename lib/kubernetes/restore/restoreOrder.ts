@@ -33,8 +33,8 @@ export function restoreRank(key: Uint8Array): number {
 }
 
 /** The control plane creates these in large numbers, and old ones are not worth restoring. */
-const fleeting = new Set(['events', 'leases', 'masterleases', 'peerserverleases', 'leasecandidates'])
+const shortLivedResources = new Set(['events', 'leases', 'masterleases', 'peerserverleases', 'leasecandidates'])
 
-export function isFleeting(key: Uint8Array): boolean {
-  return fleeting.has(parseKey(key, [])?.resource ?? '')
+export function isShortLivedResource(key: Uint8Array): boolean {
+  return shortLivedResources.has(parseKey(key, [])?.resource ?? '')
 }

@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
-import { resourcesTyped } from '../../kubernetes/decode/typedResource'
-import { askedToGo } from '../../kubernetes/describe/phrases'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
+import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { AuditRequest, ClusterRef } from '../../store'
 import type { ChangeFilter, ChangeRow } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -39,7 +39,7 @@ export async function causeOf(
   if (owner === null) return null
   const known = await scope.reader.resourcesOf(cluster)
   const filter: ChangeFilter = {
-    resources: resourcesTyped(owner.kind, known),
+    resources: resolveTypedResource(owner.kind, known),
     name: owner.name,
     ...(row.namespace === null ? {} : { namespaces: [row.namespace, ''] }),
   }
@@ -67,7 +67,7 @@ function controllerOf({ user, agent }: AuditRequest): string {
 /** The number of versions of one object that are examined. */
 const looked = 50
 
-const isMark = ({ op, summary }: ChangeRow) => op === 'update' && summary?.includes(askedToGo) === true
+const isMark = ({ op, summary }: ChangeRow) => op === 'update' && summary?.includes(deletionRequested) === true
 
 /** Returns the object before this change or, for a creation, the created object. */
 async function objectBefore(scope: Scope, cluster: ClusterRef, row: ChangeRow): Promise<JsonObject | null> {

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { resourcesTyped } from '../../kubernetes/decode/typedResource'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
@@ -40,7 +40,7 @@ export async function changeFilter(scope: Scope, cluster: ClusterRow, input: Nar
   const typed = input.resource ?? []
   if (typed.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)
-  const meant = (words: readonly string[]) => words.flatMap((text) => resourcesTyped(text, known))
+  const meant = (words: readonly string[]) => words.flatMap((text) => resolveTypedResource(text, known))
   const wanted = typed.filter((text) => !text.startsWith('-'))
   const left = typed.filter((text) => text.startsWith('-')).map((text) => text.slice(1))
   if (wanted.length > 0) filter.resources = meant(wanted)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { describeBetween } from '../../applications/betweenClusters'
 import type { CompareItem, InputOf, ResponseOf } from '../../contract'
-import { isFleeting } from '../../kubernetes/restore/restoreOrder'
+import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
@@ -125,7 +125,7 @@ async function itemOf(
   pair: Pair,
   app: string | undefined,
 ): Promise<CompareItem | null> {
-  if (isFleeting(pair.key)) return null
+  if (isShortLivedResource(pair.key)) return null
   const [before, after] = await Promise.all(
     ([pair.from, pair.to] as const).map((row, i) =>
       row === undefined ? null : readRow(scope, sides[i as 0 | 1], row),

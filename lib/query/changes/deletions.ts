@@ -1,8 +1,8 @@
 import type { InputOf, PendingDeletion, ResponseOf } from '../../contract'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
-import { askedToGo } from '../../kubernetes/describe/phrases'
+import { deletionRequested } from '../../kubernetes/describe/phrases'
 import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
-import { finalizerWords } from '../../kubernetes/kinds/finalizers'
+import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
 import { timeAt } from '../../kubernetes/kinds/identity'
 import type { ChangeRow, ClusterRef, RecordReader } from '../../store/store'
 import { timeOf } from '../common/instant'
@@ -53,7 +53,7 @@ export async function askedDeletions(
   const found = new Map(known?.found)
   const since = known === null ? {} : { fromMs: known.atMs - overlapMs }
   for (let after: { epoch: number; revision: bigint; ordinal: number } | null = null; ; ) {
-    const filter = { text: askedToGo, significances, notResources: ['pods'], toMs, ...since }
+    const filter = { text: deletionRequested, significances, notResources: ['pods'], toMs, ...since }
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'asc', limit: rowsRead, after })
     for (const row of rows) {
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
@@ -154,7 +154,7 @@ function itemOf(row: ChangeRow, object: JsonObject): PendingDeletion {
     ...placeOf(row),
     kind: textAt(object, 'kind') ?? '',
     since: timeOf(askedMs(object) ?? row.atMs),
-    waitsFor: finalizers.map((finalizer) => ({ finalizer, words: finalizerWords(finalizer) })),
+    waitsFor: finalizers.map((finalizer) => ({ finalizer, words: explainFinalizer(finalizer) })),
     remarks: remarksOf(object, finalizers.length > 0),
   }
 }

@@ -2,7 +2,7 @@ import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
 import { classificationOf } from '../../contract/leaderTransition'
 import { ScopeError } from '../../core/errors'
 import { readRevision } from '../../core/typedTime'
-import { resourcesTyped } from '../../kubernetes/decode/typedResource'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ClusterRow, FoundKey } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
@@ -32,7 +32,7 @@ async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked)
     .filter((word) => word !== '')
   const terms = words.map((text) => ({
     text,
-    resources: resourcesTyped(text, known).filter((one) => known.includes(one)),
+    resources: resolveTypedResource(text, known).filter((one) => known.includes(one)),
   }))
   const found = await scope.reader.findKeys(cluster, terms, {})
   const kinds = await kindNames(scope, cluster)

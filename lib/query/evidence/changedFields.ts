@@ -2,7 +2,7 @@ import type { DiffResponse } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
-import { omitted } from '../../kubernetes/restore/boundFields'
+import { withoutField } from '../../kubernetes/restore/boundFields'
 import type { ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store/store'
 import { redactedEntries, redactedText } from '../values/redactedText'
 import { structuralDiff } from '../values/structuralDiff'
@@ -56,7 +56,10 @@ function contentOf(row: ValueRow | null): { value: unknown; note: string | null 
   if (isJsonObject(object) && object.kind === 'Secret') return { value: 'redacted', note: 'The value is redacted.' }
   if (encoding === 'kubernetes' && isJsonObject(object)) {
     // These two change with every write.
-    return { value: omitted(omitted(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion']), note }
+    return {
+      value: withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion']),
+      note,
+    }
   }
   return { value: object ?? text ?? { base64: Buffer.from(row.value).toString('base64') }, note }
 }

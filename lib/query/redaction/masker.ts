@@ -1,7 +1,7 @@
 import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/redactSettings'
 import { ScopeError } from '../../core/errors'
-import { outsideWords } from '../../kubernetes/describe/outsideWrite'
+import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, RecordReader, Replacement, StoredChange } from '../../store'
 
 /** Computes how a change would be stored under the current rules. Reads return the result, and a purge stores it. */
@@ -76,8 +76,8 @@ export function createMasker(
         stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
       const now = describe(key, value, leaseId, previous, change.op === 'create')
       // Whether a write bypassed the API server depends on when it was observed, so it cannot be derived again.
-      const wasOutside = change.summary?.startsWith(outsideWords) && !now.summary?.startsWith(outsideWords)
-      const summary = wasOutside ? `${outsideWords}: ${now.summary}` : now.summary
+      const wasOutside = change.summary?.startsWith(outsideWritePrefix) && !now.summary?.startsWith(outsideWritePrefix)
+      const summary = wasOutside ? `${outsideWritePrefix}: ${now.summary}` : now.summary
       if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }
       // Prefer the stored fingerprint, because it was computed from the original value in etcd.
       return { value: now.value, fingerprint: fingerprint ?? now.fingerprint, summary }

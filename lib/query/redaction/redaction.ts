@@ -6,9 +6,9 @@ import type { ResourceSelector } from '../../core/typedNames'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
-import { meansResource, meansType } from '../../kubernetes/decode/typedResource'
-import { prefixesBelow } from '../../kubernetes/redact/redactionRules'
-import { partsAt, wordsOf } from '../../kubernetes/redact/redactPaths'
+import { matchesObjectType, matchesResource } from '../../kubernetes/decode/typedResource'
+import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
+import { countPartsAt, segmentsOf } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRow } from '../../store/store'
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -42,7 +42,7 @@ async function ruleItem(
   const found = resource === null ? none : await resourcesMeant(scope, cluster, resource, known, prefixes)
   const selection = {
     resources: found.resources,
-    prefixes: keyPrefix === null ? [] : prefixesBelow(keyPrefix, prefixes).map(bytesOfText),
+    prefixes: keyPrefix === null ? [] : matchedPrefixes(keyPrefix, prefixes).map(bytesOfText),
   }
   const stored = await scope.reader.storedValues(cluster, selection, scope.signal)
   const parts = path === null ? null : await partsOf(scope, cluster, path, stored.examples)
@@ -69,7 +69,7 @@ async function ruleItem(
 const workloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'jobs', 'replicasets', 'statefulsets'])
 
 function missesCopies(resources: readonly string[], path: RedactionRule['path']): boolean {
-  const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(wordsOf(path).at(-1) ?? '')
+  const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(segmentsOf(path).at(-1) ?? '')
   return isWholeTemplate && resources.some((resource) => workloads.has(resource))
 }
 
@@ -88,10 +88,10 @@ async function resourcesMeant(
   known: readonly string[],
   prefixes: readonly string[],
 ): Promise<Meant> {
-  const byName = known.filter((word) => meansResource(typed, word))
+  const byName = known.filter((word) => matchesResource(typed, word))
   if (byName.length > 0) return { resources: byName, nearest: null }
   const kinds = await customKinds(scope, cluster, prefixes)
-  const byKind = kinds.filter((kind) => meansType(typed, kind)).map(({ resource }) => resource)
+  const byKind = kinds.filter((kind) => matchesObjectType(typed, kind)).map(({ resource }) => resource)
   if (byKind.length > 0) return { resources: byKind, nearest: null }
   const short = kinds.find(({ shortNames }) => shortNames.includes(typed.name))
   const name = typed.group === null ? typed.name : `${typed.name}.${typed.group}`
@@ -156,7 +156,7 @@ async function partsOf(
     const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
     if (row === null || row.op === 'delete') continue
     // A null value could not be parsed and was redacted entirely, so it counts as a match.
-    if (row.value !== null && partsAt(path, row.value) === 0) continue
+    if (row.value !== null && countPartsAt(path, row.value) === 0) continue
     sum.matched++
     if (row.isMasked) sum.inClear++
   }

@@ -1,7 +1,7 @@
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
-import { needsOf } from '../../kubernetes/restore/needs'
+import { requiredObjectsOf } from '../../kubernetes/restore/needs'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
-import { isFleeting } from '../../kubernetes/restore/restoreOrder'
+import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ValueRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { isOfApp, recordedObject } from './recordedObject'
@@ -21,11 +21,11 @@ export async function membersOf(scope: Scope, then: Then, owned: boolean): Promi
   const needs = new Map<string, ReadonlySet<string>>()
   for (const place of then.places.filter(({ volumesOf }) => volumesOf === undefined)) {
     for await (const key of rowsIn(scope, then, place)) {
-      const row = !owned && isFleeting(key.key) ? null : await readRow(scope, then, key)
+      const row = !owned && isShortLivedResource(key.key) ? null : await readRow(scope, then, key)
       if (row === null) continue
       const object = recordedObject(row)
       const isMade = object !== null && !owned && restorableObject(object, null)?.leftOut !== null
-      if (object !== null && !isMade) needs.set(idOf(row), needsOf(object))
+      if (object !== null && !isMade) needs.set(idOf(row), requiredObjectsOf(object))
       if (isOfApp(row, app) || (row.resource === 'namespaces' && !(await liveOf(scope, then, row)).isThere)) {
         members.add(idOf(row))
       }

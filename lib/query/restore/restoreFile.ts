@@ -1,6 +1,6 @@
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
-import { isFleeting, restoreRank } from '../../kubernetes/restore/restoreOrder'
+import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { KeyAtRow, ValueRow } from '../../store/store'
 import { comment, restorePart, unknownPart } from '../changes/exportLines'
 import { timeOf } from '../common/instant'
@@ -47,7 +47,7 @@ async function* partsOf(scope: Scope, then: Then, owned: boolean): AsyncGenerato
   const listed: Listed[] = []
   for (const place of then.places) {
     for await (const key of rowsIn(scope, then, place)) {
-      if (owned || !isFleeting(key.key)) listed.push({ key, place })
+      if (owned || !isShortLivedResource(key.key)) listed.push({ key, place })
       else yield { kind: 'leftOut', text: '' }
     }
   }
@@ -71,7 +71,7 @@ async function* newcomers(scope: Scope, then: Then): AsyncGenerator<string> {
     for await (const key of rowsIn(scope, present, place)) {
       // `createRevision` is 0 if the API server did not expose it.
       const isOld = isSameEpoch && key.createRevision > 0n && key.createRevision <= then.moment.revision
-      if (isFleeting(key.key) || isOld || !wasRecorded(key.key)) continue
+      if (isShortLivedResource(key.key) || isOld || !wasRecorded(key.key)) continue
       const before = await scope.reader.valueAt(then.cluster, then.moment.epoch, key.key, then.moment.revision)
       if (before !== null && before.op !== 'delete') continue
       const row = await readRow(scope, present, key)

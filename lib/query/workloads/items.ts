@@ -1,7 +1,7 @@
 import type { WorkloadItem } from '../../contract'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
-import { zoneRemark } from '../../kubernetes/kinds/cronJob'
+import { timeZoneWarning } from '../../kubernetes/kinds/cronJob'
 import { factsOf } from '../../kubernetes/kinds/facts'
 import { conditionsOf, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { statusConditions } from '../../kubernetes/kinds/health/conventions'
@@ -144,7 +144,7 @@ function refusalOf(object: JsonObject, insights: readonly StoredInsight[]): stri
 
 function scheduleRemark({ resource }: TrackedRow, object: JsonObject, atMs: number): string | null {
   const cron = resource === 'cronjobs' ? factsOf(resource, object, atMs, null)?.cron : null
-  return cron == null ? null : zoneRemark(cron)
+  return cron == null ? null : timeZoneWarning(cron)
 }
 
 async function shownSteps(

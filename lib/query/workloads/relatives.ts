@@ -186,7 +186,7 @@ async function autoscalerOf(
       current: integerAt(status, 'currentReplicas'),
       desired: integerAt(status, 'desiredReplicas'),
       atLimit: facts.atLimit,
-      blind: facts.blind,
+      blind: facts.cannotScale,
       message: facts.message || null,
     }
   }

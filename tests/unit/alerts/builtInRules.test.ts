@@ -3,7 +3,7 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { alertRuleInput } from '@/lib/contract'
-import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
+import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
 import { changeRow, clusterRow } from '../../support/fakeReader'
 import { eventsOf, recordPlain } from '../../support/plainHistory'
 import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './alertRecord'
@@ -477,7 +477,7 @@ const cases: Readonly<Record<string, Case>> = {
     fires: (r) =>
       r.record.rows.push(
         changeRow('/registry/pods/default/p', 1, {
-          summary: `${outsideWords}: image`,
+          summary: `${outsideWritePrefix}: image`,
           atMs: atMinute(faultMinute + 0.4),
         }),
       ),

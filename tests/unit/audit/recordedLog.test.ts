@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { attribute } from '@/lib/audit/attribution/attribute'
 import { type RecordedChange, versionsOf } from '@/lib/audit/attribution/versions'
 import { parseKey } from '@/lib/kubernetes/decode/parseKey'
-import { askedToGo } from '@/lib/kubernetes/describe/phrases'
+import { deletionRequested } from '@/lib/kubernetes/describe/phrases'
 import type { AuditRequest } from '@/lib/store'
 import { readAuditRequests, readAuditRevisions, readAuditTruth } from '../../support/recordedAudit'
 
@@ -26,7 +26,7 @@ beforeAll(() => {
       ...{ revision, resource, namespace, name, atMs, manager: null, fingerprint: null },
       ...({ significance: 'spec', atSource: 'observed', origin: 'watch' } as const),
       op: op === 'delete' ? 'delete' : isNew ? 'create' : 'update',
-      summary: isMark ? askedToGo : null,
+      summary: isMark ? deletionRequested : null,
     }
   })
 })

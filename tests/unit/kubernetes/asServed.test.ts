@@ -54,10 +54,12 @@ function unknownFields(value: unknown, message: string, path = ''): string[] {
 
 describe('an object in a version that has a successor', () => {
   // These versions are no longer in the tables. Definitions are tested separately because their schema is recursive.
-  const untold = ['autoscaling/v2beta2 HorizontalPodAutoscaler', 'batch/v2alpha1 CronJob']
-  const told = [...successors.keys()].filter((id) => !untold.includes(id) && !id.endsWith('CustomResourceDefinition'))
+  const unsupported = ['autoscaling/v2beta2 HorizontalPodAutoscaler', 'batch/v2alpha1 CronJob']
+  const supported = [...successors.keys()].filter(
+    (id) => !unsupported.includes(id) && !id.endsWith('CustomResourceDefinition'),
+  )
 
-  it.each(told)("converts %s to an object with only the successor's fields", (id) => {
+  it.each(supported)("converts %s to an object with only the successor's fields", (id) => {
     const [apiVersion = '', kind = ''] = id.split(' ')
     const stored = { apiVersion, kind, ...full(messageOfKind(apiVersion, kind) ?? '') }
     const { apiVersion: version, kind: _, status: __, ...content } = asServed(stored).object
@@ -206,8 +208,8 @@ it.each<[string, string, object, object]>([
       },
     },
   ],
-])('preserves the meaning of %s %s', (apiVersion, kind, stored, today) => {
-  expect(converted(apiVersion, kind, stored).rest).toEqual(today)
+])('preserves the meaning of %s %s', (apiVersion, kind, stored, expected) => {
+  expect(converted(apiVersion, kind, stored).rest).toEqual(expected)
 })
 
 it.each<[string, string, object, object | null, RegExp[]]>([

@@ -11,23 +11,23 @@ const plain = (text: string, rest = {}) => ({
 })
 const written = (data: Record<string, string>) =>
   plain(JSON.stringify(data), { object: { kind: 'ConfigMap', data }, isObject: true })
-const madeByOwner = plain('k8s\0 bytes of its own', { isObject: true })
+const generated = plain('k8s\0 bytes of its own', { isObject: true })
 
 describe('describeBetween', () => {
   it.each([
     ['reports a key that is only in the first cluster', plain('a'), null, 'only in east'],
     ['reports a key that is only in the second cluster', null, plain('a'), 'only in west'],
     ['ignores equal values', plain('a'), plain('a'), undefined],
-    ['ignores generated objects', madeByOwner, plain('other', { isObject: true }), undefined],
+    ['ignores generated objects', generated, plain('other', { isObject: true }), undefined],
     [
       'reports generated in west only',
       written({ a: '1' }),
-      madeByOwner,
+      generated,
       'made by its owner in west, written by people in east',
     ],
     [
       'reports generated in east only',
-      madeByOwner,
+      generated,
       written({ a: '1' }),
       'made by its owner in east, written by people in west',
     ],

@@ -7,12 +7,12 @@ const claim = (spec: object, uid = 'u-9') => ({
   metadata: { name: 'data', uid },
   spec,
 })
-const frees =
+const releaseAdvice =
   "its data is on volume disk-1: if the claim stays Pending, the volume is still Released; to make it available, run: kubectl patch pv disk-1 --type=json -p '" +
   '[{"op":"test","path":"/spec/claimRef/uid","value":"u-9"},{"op":"remove","path":"/spec/claimRef/uid"}]\''
 
 it.each<[string, object, object | null, string[]]>([
-  ['was deleted and had a volume', claim({ volumeName: 'disk-1' }), null, [frees]],
+  ['was deleted and had a volume', claim({ volumeName: 'disk-1' }), null, [releaseAdvice]],
   ['was deleted and had no volume', claim({}), null, []],
   ['still exists', claim({ volumeName: 'disk-1' }), claim({ volumeName: 'disk-1' }), []],
   [

@@ -19,19 +19,19 @@ function schemasOf({ spec }: JsonObject): JsonObject[] {
   )
 }
 
-const keeps = 'x-kubernetes-preserve-unknown-fields'
-const own = ['apiVersion', 'kind', 'metadata']
+const preserveUnknownExtension = 'x-kubernetes-preserve-unknown-fields'
+const reservedFields = ['apiVersion', 'kind', 'metadata']
 
 /** Prunes a custom resource as the API server does, dropping fields that the schema does not define or preserve. */
 function pruned(value: unknown, schema: JsonObject | null, isResource = false): unknown {
   const items = isJsonObject(schema?.items) ? schema.items : null
-  const isKept = schema?.[keeps] === true
+  const isKept = schema?.[preserveUnknownExtension] === true
   if (Array.isArray(value)) return isKept && items === null ? value : value.map((one) => pruned(one, items))
   if (!isJsonObject(value)) return value
   const { properties, additionalProperties: others } = schema ?? {}
   const named = isJsonObject(properties) ? properties : {}
   const isMeta = (name: string) =>
-    (isResource || schema?.['x-kubernetes-embedded-resource'] === true) && own.includes(name)
+    (isResource || schema?.['x-kubernetes-embedded-resource'] === true) && reservedFields.includes(name)
   return Object.fromEntries(
     Object.entries(value).flatMap(([name, inner]) => {
       if (isMeta(name)) return [[name, inner]]
@@ -43,21 +43,22 @@ function pruned(value: unknown, schema: JsonObject | null, isResource = false): 
 }
 
 /** Lists the violations of the structural schema rules that concern field preservation. */
-function refusals(schema: JsonObject, at = ''): string[] {
+function violationsOf(schema: JsonObject, at = ''): string[] {
   const isNumberOrText = schema['x-kubernetes-int-or-string'] === true
   const found: string[] = []
-  if (schema.type === undefined && schema[keeps] !== true && !isNumberOrText) found.push(`${at} has no type`)
-  if (schema[keeps] === true && isNumberOrText) found.push(`${at} is int-or-string and keeps fields`)
+  if (schema.type === undefined && schema[preserveUnknownExtension] !== true && !isNumberOrText)
+    found.push(`${at} has no type`)
+  if (schema[preserveUnknownExtension] === true && isNumberOrText) found.push(`${at} is int-or-string and keeps fields`)
   if (schema.type === 'array' && schema.items === undefined) found.push(`${at} has no items`)
   if (at === '' && schema.additionalProperties !== undefined) found.push('the root has additionalProperties')
   const inner = [schema.items, schema.additionalProperties].filter(isJsonObject)
   const properties = Object.entries(isJsonObject(schema.properties) ? schema.properties : {})
   for (const [name, property] of properties) {
-    if (at === '' && name === 'metadata' && isJsonObject(property) && keeps in property)
+    if (at === '' && name === 'metadata' && isJsonObject(property) && preserveUnknownExtension in property)
       found.push('metadata is extended')
-    else if (isJsonObject(property)) found.push(...refusals(property, `${at}.${name}`))
+    else if (isJsonObject(property)) found.push(...violationsOf(property, `${at}.${name}`))
   }
-  return [...found, ...inner.flatMap((one) => refusals(one, `${at}[]`))]
+  return [...found, ...inner.flatMap((one) => violationsOf(one, `${at}[]`))]
 }
 
 const more = { unnamed: { deep: [{ a: 1 }] } }
@@ -129,10 +130,12 @@ describe('a definition that preserves unknown fields', () => {
     const schemas = schemasOf(object)
     expect(schemas.length).toBeGreaterThan(0)
     for (const each of schemas) {
-      expect(refusals(each)).toEqual([])
+      expect(violationsOf(each)).toEqual([])
       expect(pruned(gadget, each, true)).toEqual(gadget)
     }
-    expect(remarks).toContain(`${keeps} was added to preserve fields that the schema does not define`)
+    expect(remarks).toContain(
+      `${preserveUnknownExtension} was added to preserve fields that the schema does not define`,
+    )
   })
 
   it('stays unchanged if the live definition uses preserveUnknownFields', () => {

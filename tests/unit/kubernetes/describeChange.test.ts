@@ -50,7 +50,7 @@ const configMap = '/registry/configmaps/shop/x'
 const deployment = '/registry/deployments/shop/x'
 const podKey = '/registry/pods/shop/x'
 
-const byHand = {
+const editedManually = {
   managedFields: [{ manager: 'kubectl-edit', operation: 'Update', time: '2026-01-01T00:00:00Z', fieldsV1: {} }],
 }
 
@@ -333,7 +333,7 @@ describe('updates of Kubernetes objects', () => {
       'manually edited endpoints',
       '/registry/services/endpoints/ns/e',
       object('Endpoints', { subsets: [] }),
-      object('Endpoints', { subsets: [{ addresses: [] }] }, byHand),
+      object('Endpoints', { subsets: [{ addresses: [] }] }, editedManually),
       'spec',
       'subsets[0] added',
     ],
@@ -426,15 +426,15 @@ describe('endpoints', () => {
     managedFields: [entry(manager, '2026-01-01T00:00:00Z', {})],
     ...metadata,
   })
-  const keptBy = (keeper: string) => ({ labels: { 'endpointslice.kubernetes.io/managed-by': keeper } })
+  const managedBy = (controller: string) => ({ labels: { 'endpointslice.kubernetes.io/managed-by': controller } })
 
   it.each<[string, Json, string]>([
     ['Lens', by('node-fetch'), 'spec'],
-    ['a client library', by('OpenAPI-Generator', keptBy('cluster-admins')), 'spec'],
+    ['a client library', by('OpenAPI-Generator', managedBy('cluster-admins')), 'spec'],
     ['curl', by('curl'), 'spec'],
-    ['the control plane', by('kube-controller-manager', keptBy('endpointslice-controller.k8s.io')), 'heartbeat'],
-    ['the control plane of K3s', by('k3s', keptBy('endpointslice-controller.k8s.io')), 'heartbeat'],
-    ['a third-party controller', by('lighthouse', keptBy('lighthouse.acme.example')), 'heartbeat'],
+    ['the control plane', by('kube-controller-manager', managedBy('endpointslice-controller.k8s.io')), 'heartbeat'],
+    ['the control plane of K3s', by('k3s', managedBy('endpointslice-controller.k8s.io')), 'heartbeat'],
+    ['a third-party controller', by('lighthouse', managedBy('lighthouse.acme.example')), 'heartbeat'],
     [
       'an election',
       by('provisioner', { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } }),
@@ -442,9 +442,9 @@ describe('endpoints', () => {
     ],
   ])('classifies a write by %s', (_writer, metadata, significance) => {
     const [before, after] = [slice([], metadata), slice([{ addresses: ['10.0.0.1'] }], metadata)]
-    const lives = [{ after }, { before, after }, { before }, { after, unknown: true }]
-    const found = lives.map((life) => describeChange({ key, ...life }).significance)
-    expect(found).toEqual(lives.map(() => significance))
+    const changes = [{ after }, { before, after }, { before }, { after, unknown: true }]
+    const found = changes.map((change) => describeChange({ key, ...change }).significance)
+    expect(found).toEqual(changes.map(() => significance))
   })
 })
 

@@ -31,8 +31,8 @@ const writers = {
 type Provider = keyof typeof writers
 const varint = (n: number) => (n < 128 ? [n] : [(n & 127) | 128, n >> 7])
 
-const object = (kind: string, word: string) =>
-  Buffer.from(JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'x' }, data: { a: word } }))
+const object = (kind: string, text: string) =>
+  Buffer.from(JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'x' }, data: { a: text } }))
 
 const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32) })
 
@@ -51,13 +51,13 @@ function write(resource: string, before: Buffer, after: Buffer) {
 }
 
 const providers: Provider[] = ['identity', 'aescbc', 'aesgcm', 'secretbox', 'kms']
-const ways = providers.flatMap((from) => providers.map((to) => [from, to] as const))
+const providerPairs = providers.flatMap((from) => providers.map((to) => [from, to] as const))
 
 describe.each([
   ['configmaps', 'ConfigMap'],
   ['secrets', 'Secret'],
 ])('re-encryption of %s', (resource, kind) => {
-  it.each(ways)('is not a content change from %s to %s', (from, to) => {
+  it.each(providerPairs)('is not a content change from %s to %s', (from, to) => {
     const content = object(kind, 'YWJj')
     const { significance, summary } = write(resource, writers[from](content, 'k1'), writers[to](content, 'k2'))
     if (from === 'identity' && to === 'identity') return expect(significance).toBe('none')

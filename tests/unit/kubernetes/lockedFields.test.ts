@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { lockedRemark } from '@/lib/kubernetes/restore/lockedFields'
+import { immutableFieldsRemark } from '@/lib/kubernetes/restore/lockedFields'
 
 it.each<[string, object, object, RegExp | null]>([
   ['RoleBinding', { roleRef: { name: 'view' } }, { roleRef: { name: 'edit' } }, /^roleRef cannot .*replace --force/],
@@ -15,7 +15,7 @@ it.each<[string, object, object, RegExp | null]>([
   ['Pod', { spec: { containers: [{ image: 'a' }] } }, { spec: { containers: [{ image: 'b' }] } }, null],
   ['Deployment', { spec: { replicas: 1 } }, { spec: { replicas: 2 } }, null],
 ])('checks the immutable fields of a %s recorded as %j and now %j', (kind, recorded, live, remark) => {
-  const said = lockedRemark({ kind, ...recorded }, { kind, ...live })
-  if (remark === null) expect(said).toBeNull()
-  else expect(said).toMatch(remark)
+  const actual = immutableFieldsRemark({ kind, ...recorded }, { kind, ...live })
+  if (remark === null) expect(actual).toBeNull()
+  else expect(actual).toMatch(remark)
 })

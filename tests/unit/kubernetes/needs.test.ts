@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { needsOf } from '@/lib/kubernetes/restore/needs'
+import { requiredObjectsOf } from '@/lib/kubernetes/restore/needs'
 
 const pod = {
   serviceAccountName: 'runner',
@@ -22,7 +22,7 @@ const pod = {
     { emptyDir: {} },
   ],
 }
-const ofPod = [
+const requiredByPod = [
   'configmaps/eight',
   'configmaps/five',
   'configmaps/one',
@@ -37,10 +37,10 @@ const ofPod = [
 ]
 
 it.each<[string, object, readonly string[]]>([
-  ['Pod', { spec: pod }, ofPod],
-  ['Deployment', { spec: { template: { spec: pod } } }, ofPod],
-  ['CronJob', { spec: { jobTemplate: { spec: { template: { spec: pod } } } } }, ofPod],
-  ['PodTemplate', { template: { spec: pod } }, ofPod],
+  ['Pod', { spec: pod }, requiredByPod],
+  ['Deployment', { spec: { template: { spec: pod } } }, requiredByPod],
+  ['CronJob', { spec: { jobTemplate: { spec: { template: { spec: pod } } } } }, requiredByPod],
+  ['PodTemplate', { template: { spec: pod } }, requiredByPod],
   [
     'StatefulSet',
     { metadata: { name: 'db' }, spec: { volumeClaimTemplates: [{ metadata: { name: 'data' } }] } },
@@ -49,6 +49,6 @@ it.each<[string, object, readonly string[]]>([
   ['ServiceAccount', { imagePullSecrets: [{ name: 'pull' }], secrets: [{ name: 'token' }] }, ['secrets/pull']],
   ['Ingress', { spec: { tls: [{ secretName: 'certificate' }] } }, ['secrets/certificate']],
   ['ConfigMap', { data: { secretName: 'text' } }, []],
-])('lists the objects that a %s requires', (kind, object, needs) => {
-  expect([...needsOf({ kind, ...object })].sort()).toEqual(needs)
+])('lists the objects that a %s requires', (kind, object, expected) => {
+  expect([...requiredObjectsOf({ kind, ...object })].sort()).toEqual(expected)
 })

@@ -9,8 +9,11 @@ const absent: NetSide = { value: null, fingerprint: null }
 const plain = (text: string): NetSide => ({ value: bytes(text), fingerprint: null })
 const redacted = (content: string, whole: string, entry?: string): NetSide => {
   const entries = entry === undefined ? null : [{ name: 'tls.crt', valueBytes: 1, fingerprint: bytes(entry.padEnd(8)) }]
-  const behind = entries && writeEntries(entries)
-  return { value: null, fingerprint: Buffer.concat([bytes(content.padEnd(8) + whole.padEnd(8)), behind ?? bytes('')]) }
+  const encodedEntries = entries && writeEntries(entries)
+  return {
+    value: null,
+    fingerprint: Buffer.concat([bytes(content.padEnd(8) + whole.padEnd(8)), encodedEntries ?? bytes('')]),
+  }
 }
 const deployment = (replicas: number, metadata: object = {}, status: object = {}) =>
   plain(
@@ -72,8 +75,8 @@ describe('describeDifference', () => {
     ['a plain text', key, plain('on'), plain('off'), 'on → off', 'spec'],
     ['a heartbeat resource', lease, plain('1'), plain('2'), '1 → 2', 'heartbeat'],
     ['bytes', key, plain('\u0000\u0001'), plain('\u0000\u0002\u0003'), '2 B → 3 B', 'spec'],
-  ] as const)('summarises %s', (_what, place, before, after, summary, significance) => {
-    const found = describeDifference(builtInProfiles, { ...place, leaseId: 0n }, before, after)
+  ] as const)('summarises %s', (_what, subject, before, after, summary, significance) => {
+    const found = describeDifference(builtInProfiles, { ...subject, leaseId: 0n }, before, after)
     expect(found.significance).toBe(significance)
     expect(found.summary).toContain(summary)
   })

@@ -180,7 +180,7 @@ describe('detection of writes outside the API server', () => {
   it('flags none of the 12,000 recorded writes of a real API server', () => {
     const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32) })
     const previous = new Map<string, { value: Uint8Array | null; fingerprint: Uint8Array | null }>()
-    const accused: string[] = []
+    const flagged: string[] = []
     let updates = 0
     for (const { op, key, value, version, leaseId, modRevision } of readRecordedHistory()) {
       const before = previous.get(key.toString())
@@ -194,11 +194,11 @@ describe('detection of writes outside the API server', () => {
         previousFingerprint: before?.fingerprint ?? null,
       })
       if (result.op === 'update') updates++
-      if (outside.test(result.summary ?? '')) accused.push(`${modRevision} ${result.summary}`)
+      if (outside.test(result.summary ?? '')) flagged.push(`${modRevision} ${result.summary}`)
       if (op === 'put') previous.set(key.toString(), result)
       else previous.delete(key.toString())
     }
     expect(updates).toBeGreaterThan(8_000)
-    expect(accused).toEqual([])
+    expect(flagged).toEqual([])
   })
 })

@@ -4,7 +4,7 @@ import { podStateOf } from '@/lib/kubernetes/kinds/podState'
 
 const created = '2026-11-22T12:00:00Z'
 const createdMs = Date.parse(created)
-const made = (status: object, metadata: object = {}) => ({
+const podWith = (status: object, metadata: object = {}) => ({
   metadata: { creationTimestamp: created, ...metadata },
   status,
 })
@@ -22,14 +22,14 @@ const unready = {
   reason: 'ContainersNotReady',
   lastTransitionTime: '2026-11-22T12:10:00Z',
 }
-const waitsFor = (reason: string, more: object = {}) =>
-  made({ phase: 'Pending', containerStatuses: [container({ waiting: { reason } }, more)] })
+const waitingPod = (reason: string, more: object = {}) =>
+  podWith({ phase: 'Pending', containerStatuses: [container({ waiting: { reason } }, more)] })
 
 it.each<[string, object, string, string | null, string | null]>([
-  ['it is new', made({ phase: 'Pending' }), 'pending', null, 'PodsNotReady'],
+  ['it is new', podWith({ phase: 'Pending' }), 'pending', null, 'PodsNotReady'],
   [
     'it is unschedulable',
-    made({
+    podWith({
       phase: 'Pending',
       conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: '0/3 nodes' }],
     }),
@@ -37,34 +37,34 @@ it.each<[string, object, string, string | null, string | null]>([
     'Unschedulable',
     'PodsUnschedulable',
   ],
-  ['its containers are starting', waitsFor('ContainerCreating'), 'pending', 'ContainerCreating', 'PodsNotReady'],
-  ['its image cannot be pulled', waitsFor('ImagePullBackOff'), 'waiting', 'ImagePullBackOff', 'PodsImage'],
-  ['its image name is invalid', waitsFor('InvalidImageName'), 'waiting', 'InvalidImageName', 'PodsImage'],
+  ['its containers are starting', waitingPod('ContainerCreating'), 'pending', 'ContainerCreating', 'PodsNotReady'],
+  ['its image cannot be pulled', waitingPod('ImagePullBackOff'), 'waiting', 'ImagePullBackOff', 'PodsImage'],
+  ['its image name is invalid', waitingPod('InvalidImageName'), 'waiting', 'InvalidImageName', 'PodsImage'],
   [
     'its configuration is missing',
-    waitsFor('CreateContainerConfigError'),
+    waitingPod('CreateContainerConfigError'),
     'waiting',
     'CreateContainerConfigError',
     'PodsNotReady',
   ],
-  ['it crashes', waitsFor('CrashLoopBackOff'), 'waiting', 'CrashLoopBackOff', 'PodsCrashing'],
+  ['it crashes', waitingPod('CrashLoopBackOff'), 'waiting', 'CrashLoopBackOff', 'PodsCrashing'],
   [
     'an init container crashes',
-    made({ phase: 'Pending', initContainerStatuses: [container({ waiting: { reason: 'CrashLoopBackOff' } })] }),
+    podWith({ phase: 'Pending', initContainerStatuses: [container({ waiting: { reason: 'CrashLoopBackOff' } })] }),
     'waiting',
     'CrashLoopBackOff',
     'PodsCrashing',
   ],
   [
     'it runs and is not ready',
-    made({ phase: 'Running', conditions: [unready], containerStatuses: [container({ running: {} })] }),
+    podWith({ phase: 'Running', conditions: [unready], containerStatuses: [container({ running: {} })] }),
     'notReady',
     'ContainersNotReady',
     'PodsNotReady',
   ],
   [
     'a container was killed',
-    made({
+    podWith({
       phase: 'Running',
       conditions: [unready],
       containerStatuses: [container({ terminated: { reason: 'OOMKilled', exitCode: 137 } })],
@@ -75,7 +75,7 @@ it.each<[string, object, string, string | null, string | null]>([
   ],
   [
     'a container has exited successfully',
-    made({
+    podWith({
       phase: 'Running',
       conditions: [unready],
       containerStatuses: [container({ terminated: { reason: 'Completed', exitCode: 0 } })],
@@ -86,35 +86,35 @@ it.each<[string, object, string, string | null, string | null]>([
   ],
   [
     'it is ready',
-    made({ phase: 'Running', conditions: [{ ...unready, status: 'True', reason: '' }] }),
+    podWith({ phase: 'Running', conditions: [{ ...unready, status: 'True', reason: '' }] }),
     'ready',
     null,
     null,
   ],
-  ['it has succeeded', made({ phase: 'Succeeded' }), 'succeeded', null, null],
+  ['it has succeeded', podWith({ phase: 'Succeeded' }), 'succeeded', null, null],
   [
     'it was evicted',
-    made({ phase: 'Failed', reason: 'Evicted', message: 'low on memory' }),
+    podWith({ phase: 'Failed', reason: 'Evicted', message: 'low on memory' }),
     'failed',
     'Evicted',
     'PodsFailed',
   ],
   [
     'it failed',
-    made({ phase: 'Failed', containerStatuses: [container({ terminated: { reason: 'Error', exitCode: 3 } })] }),
+    podWith({ phase: 'Failed', containerStatuses: [container({ terminated: { reason: 'Error', exitCode: 3 } })] }),
     'failed',
     'Error',
     'PodsFailed',
   ],
   [
     'it is being deleted, regardless of its phase',
-    made({ phase: 'Failed' }, { deletionTimestamp: created }),
+    podWith({ phase: 'Failed' }, { deletionTimestamp: created }),
     'terminating',
     null,
     null,
   ],
-  ['its node is lost', made({ phase: 'Unknown', reason: 'NodeLost' }), 'unknown', 'NodeLost', null],
-  ['it has no status', made({}), 'unknown', null, null],
+  ['its node is lost', podWith({ phase: 'Unknown', reason: 'NodeLost' }), 'unknown', 'NodeLost', null],
+  ['it has no status', podWith({}), 'unknown', null, null],
 ])('derives the state of a Pod when %s', (_, pod, phase, reason, problem) => {
   const state = podStateOf({ ...pod }, conditionsOf({ ...pod }) ?? [])
   expect([state.phase, state.reason, state.problem?.kind ?? null]).toEqual([phase, reason, problem])
@@ -123,23 +123,23 @@ it.each<[string, object, string, string | null, string | null]>([
 it.each<[string, object, number | null]>([
   [
     'a Pod without a node: 15 s after its creation',
-    made({ phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] }),
+    podWith({ phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] }),
     createdMs + 15_000,
   ],
-  ['a Pod that does not start: 5 min after its creation', waitsFor('ContainerCreating'), createdMs + 300_000],
+  ['a Pod that does not start: 5 min after its creation', waitingPod('ContainerCreating'), createdMs + 300_000],
   [
     'a Pod that is not ready: a minute after it became unready',
-    made({ phase: 'Running', conditions: [unready] }),
+    podWith({ phase: 'Running', conditions: [unready] }),
     Date.parse('2026-11-22T12:11:00Z'),
   ],
-  ['a Pod that crashes: immediately', waitsFor('CrashLoopBackOff'), null],
+  ['a Pod that crashes: immediately', waitingPod('CrashLoopBackOff'), null],
 ])('sets the time from which the problem counts for %s', (_, pod, fromMs) => {
   expect(podStateOf({ ...pod }, conditionsOf({ ...pod }) ?? []).problem?.fromMs).toBe(fromMs)
 })
 
 it('reports the crash details and the total restarts of all containers', () => {
   const crashed = { lastState: { terminated: { reason: 'OOMKilled', exitCode: 137 } }, restartCount: 4 }
-  const pod = made({
+  const pod = podWith({
     phase: 'Running',
     containerStatuses: [
       container({ waiting: { reason: 'CrashLoopBackOff' } }, crashed),

@@ -43,7 +43,7 @@ function secret(labels: Record<string, string>, data: Record<string, string>): s
 }
 
 /** Renders all of a description, with its bytes in several encodings, so that tests can search it for leaks. */
-function everything(described: Described): string {
+function renderAll(described: Described): string {
   const bytes = [described.value, described.fingerprint].map((b) =>
     b === null ? '' : ['latin1', 'utf8', 'hex', 'base64'].map((form) => Buffer.from(b).toString(form as 'hex')).join(),
   )
@@ -63,9 +63,9 @@ describe('redaction of Secrets', () => {
     const described = put(key, value)
     expect(described).toMatchObject({ value: null, op: 'create', significance: 'spec' })
     expect(described.fingerprint?.length).toBeGreaterThanOrEqual(16)
-    expect(everything(described)).not.toContain(canary)
-    expect(everything(described)).not.toContain(base64)
-    expect(everything(described)).not.toContain(Buffer.from(canary).toString('hex'))
+    expect(renderAll(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(base64)
+    expect(renderAll(described)).not.toContain(Buffer.from(canary).toString('hex'))
     expect(described.summary).toMatch(/^value redacted, \d.* B, created$/)
   })
 
@@ -74,7 +74,7 @@ describe('redaction of Secrets', () => {
     let entries = 0
     for (const { op, key, value, version } of readRecordedHistory()) {
       if (op !== 'put' || !key.toString().startsWith('/registry/secrets/')) continue
-      const shown = everything(
+      const shown = renderAll(
         describer.describe({
           op,
           key,
@@ -107,7 +107,7 @@ describe('redaction of Secrets', () => {
       previousFingerprint: null,
     })
     expect(described).toMatchObject({ op: 'delete', value: null, fingerprint: null, significance: 'spec' })
-    expect(everything(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(canary)
   })
 })
 
@@ -120,11 +120,11 @@ describe('fingerprint comparison', () => {
     ['another label', secret({ tier: 'a' }, { password: base64 }), 'metadata', 'same content, only labels'],
     ['another entry', secret({}, { password: base64, more: 'eA==' }), 'spec', 'Secret entry more added'],
     ['another value', secret({}, { password: 'eA==' }), 'spec', 'Secret entry password replaced'],
-  ])('classifies a write with %s', (_name, value, significance, words) => {
+  ])('classifies a write with %s', (_name, value, significance, phrase) => {
     expect(put(key, value, first)).toMatchObject({
       op: 'update',
       significance,
-      summary: expect.stringContaining(words),
+      summary: expect.stringContaining(phrase),
     })
   })
 
@@ -160,7 +160,7 @@ describe('the fingerprint of Secret entries', () => {
     expect(hex(other, 'user')).not.toBe(hex(first, 'user'))
     const text = put(key, JSON.stringify({ kind: 'Secret', apiVersion: 'v1', metadata: {}, stringData: { p: canary } }))
     expect(hex(text, 'p')).toBe(hex(first, 'password'))
-    expect(everything(text)).not.toContain(canary)
+    expect(renderAll(text)).not.toContain(canary)
     const elsewhere = put(key, secret({}, { pass: base64 }), null, Buffer.from('another key'))
     expect(hex(elsewhere, 'pass')).not.toBe(hex(first, 'password'))
   })
@@ -174,12 +174,12 @@ describe('the fingerprint of Secret entries', () => {
   ])('names the entries that differ in %j', (data, summary) => {
     const described = put(key, secret({}, data), first)
     expect(described).toMatchObject({ summary, significance: 'spec' })
-    expect(everything(described)).not.toContain(base64)
+    expect(renderAll(described)).not.toContain(base64)
   })
   it('reports a deletion request', () => {
-    const made = JSON.parse(secret({}, { user: encoded('shop') }))
-    const metadata = { ...made.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' }
-    expect(put(key, JSON.stringify({ ...made, metadata }), first).summary).toMatch(/, deletion requested$/)
+    const original = JSON.parse(secret({}, { user: encoded('shop') }))
+    const metadata = { ...original.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' }
+    expect(put(key, JSON.stringify({ ...original, metadata }), first).summary).toMatch(/, deletion requested$/)
   })
   it('is not compared if the previous version has only an overall fingerprint', () => {
     const old = { ...first, fingerprint: first.fingerprint?.subarray(0, 16) ?? null }
@@ -196,7 +196,7 @@ describe('the fingerprint of Secret entries', () => {
   ])('omits entries that are %s', (_why, data) => {
     const described = put(key, JSON.stringify({ kind: 'Secret', apiVersion: 'v1', metadata: {}, data }))
     expect(entriesOf(described)).toBeNull()
-    expect(everything(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(canary)
   })
   it('reads only complete entries from truncated or random bytes', () => {
     const stored = first.fingerprint ?? new Uint8Array()
@@ -247,12 +247,12 @@ describe('configured redaction of entire values', () => {
     const first = write(key, value)
     expect(first.value).toBeNull()
     expect(first.fingerprint?.length).toBeGreaterThanOrEqual(16)
-    expect(everything(first)).not.toContain(canary)
+    expect(renderAll(first)).not.toContain(canary)
     const same = write(key, value, first)
     expect([same.significance, same.fingerprint]).toEqual(['none', first.fingerprint])
     const changed = write(key, value.replace(canary, `${canary}2`), first)
     expect(changed.significance).toBe('spec')
-    expect(everything(changed)).not.toContain(canary)
+    expect(renderAll(changed)).not.toContain(canary)
   })
 
   it('keeps the resource and name, so that the change can still be found', () => {
@@ -311,7 +311,7 @@ describe('configured redaction by path', () => {
 
   it('replaces matching parts with placeholders, including the last-applied copy, and keeps the rest', () => {
     const described = write(database, object(canary))
-    expect(everything(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(canary)
     const { spec } = stored(described)
     expect(spec.size).toBe(1)
     expect(spec.users[0].name).toBe('app')
@@ -327,7 +327,7 @@ describe('configured redaction by path', () => {
     expect(stored(resized).spec.users).toEqual(stored(first).spec.users)
     const rotated = write(database, object(`${canary}2`, 2), resized)
     expect(rotated.significance).toBe('spec')
-    expect(everything(rotated)).not.toContain(canary)
+    expect(renderAll(rotated)).not.toContain(canary)
     expect(stored(rotated).spec.users).not.toEqual(stored(first).spec.users)
     expect(write(database, object(canary), first).significance).toBe('none')
   })
@@ -335,8 +335,8 @@ describe('configured redaction by path', () => {
   it('redacts objects, numbers and lists', () => {
     for (const part of [{ deep: canary }, [canary], 4711_0815]) {
       const described = write(database, object(part))
-      expect(everything(described)).not.toContain(canary)
-      expect(everything(described)).not.toContain('47110815')
+      expect(renderAll(described)).not.toContain(canary)
+      expect(renderAll(described)).not.toContain('47110815')
     }
   })
 
@@ -363,7 +363,7 @@ describe('configured redaction by path', () => {
 
   it('redacts parts of plain JSON under a prefix', () => {
     const described = write('/app/one', { login: canary, mode: 'fast' })
-    expect(everything(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(canary)
     expect(stored(described).mode).toBe('fast')
   })
 
@@ -374,7 +374,7 @@ describe('configured redaction by path', () => {
   ])('redacts the entire value if it cannot be parsed: %s', (_, key, value) => {
     const described = write(key, value)
     expect(described.value).toBeNull()
-    expect(everything(described)).not.toContain(canary)
+    expect(renderAll(described)).not.toContain(canary)
   })
 
   it('leaves a value without matching parts unchanged', () => {

@@ -4,8 +4,8 @@ import { createDescriber } from '@/lib/applications'
 import { redactOf } from '@/lib/config/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { objectTypeOf } from '@/lib/kubernetes/decode/objectType'
-import { resourcesTyped } from '@/lib/kubernetes/decode/typedResource'
-import { holdsSecret } from '@/lib/kubernetes/redact/holdsSecret'
+import { resolveTypedResource } from '@/lib/kubernetes/decode/typedResource'
+import { containsSecret } from '@/lib/kubernetes/redact/holdsSecret'
 import { readRecordedHistory } from '../../support/recordedHistory'
 
 const canary = 'hunter2-canary'
@@ -33,7 +33,7 @@ function put(redact: Redact, key: string, value: unknown, previous: unknown = nu
 }
 
 /** Renders the stored description with its value as text. */
-const kept = (described: Described) =>
+const storedText = (described: Described) =>
   inspect({ ...described, value: Buffer.from(described.value ?? []).toString() }, { depth: null })
 
 const object = (kind: string, apiVersion: string, part: object) => ({
@@ -67,7 +67,7 @@ describe('a resource rule', () => {
       if (key !== tokenKey && typed.startsWith('/registry')) continue
       const described = put({ resources: [typed] }, key, token)
       expect(described.value).toBeNull()
-      expect(kept(described)).not.toContain(canary)
+      expect(storedText(described)).not.toContain(canary)
     }
   })
 
@@ -107,7 +107,7 @@ it.each([
   ['no such thing', ['no such thing']],
 ])('resolves the filter %s to %j', (typed, resources) => {
   const known = ['/app', 'databases.a.io', 'databases.b.io', 'deployments', 'pods']
-  expect(resourcesTyped(typed, known)).toEqual(resources)
+  expect(resolveTypedResource(typed, known)).toEqual(resources)
 })
 
 describe('a key prefix rule', () => {
@@ -140,9 +140,9 @@ describe('a path rule', () => {
   ])('matches when written as %j', (paths) => {
     const redact = { paths: paths.map((path) => ({ resource: 'Database', path })) }
     const described = put(redact, databaseKey, database(spec))
-    expect(kept(described)).not.toContain(canary)
-    expect(kept(described)).toContain('"size":"small"')
-    expect(kept(described)).toContain('"name":"app"')
+    expect(storedText(described)).not.toContain(canary)
+    expect(storedText(described)).toContain('"size":"small"')
+    expect(storedText(described)).toContain('"name":"app"')
   })
 
   it.each([
@@ -154,8 +154,8 @@ describe('a path rule', () => {
   ])('matches despite %s', (_, path, data) => {
     const value = object('ConfigMap', 'v1', { data: { ...data, mode: 'fast' } })
     const described = put({ paths: [{ resource: 'cm', path }] }, '/registry/configmaps/shop/x', value)
-    expect(kept(described)).not.toContain(canary)
-    expect(kept(described)).toContain('"mode":"fast"')
+    expect(storedText(described)).not.toContain(canary)
+    expect(storedText(described)).toContain('"mode":"fast"')
   })
 
   it('redacts copies in annotations, and entire annotations that cannot be parsed', () => {
@@ -166,8 +166,8 @@ describe('a path rule', () => {
     }
     const redact = { paths: [{ resource: 'databases', path: 'spec.password' }] }
     const described = put(redact, databaseKey, database({ password: canary }, copies))
-    expect(kept(described)).not.toContain(canary)
-    expect(kept(described)).toContain('"note":"kept"')
+    expect(storedText(described)).not.toContain(canary)
+    expect(storedText(described)).toContain('"note":"kept"')
   })
 
   it('does not quote a previous version that was stored before the rule existed', () => {
@@ -176,7 +176,7 @@ describe('a path rule', () => {
     expect(put(undefined, databaseKey, ...change).summary).toContain(canary)
     const described = put(redact, databaseKey, ...change)
     expect(described.summary).toContain('size 1 → 2')
-    expect(kept(described)).not.toContain(canary)
+    expect(storedText(described)).not.toContain(canary)
   })
 })
 
@@ -203,7 +203,7 @@ describe('detection of embedded Secrets', () => {
   ])('redacts %s without any rule', (_, key, value) => {
     const described = put(undefined, key, value)
     expect(described.value).toBeNull()
-    expect(kept(described)).not.toContain(canary)
+    expect(storedText(described)).not.toContain(canary)
   })
 
   it('ignores a reference to a Secret', () => {
@@ -213,9 +213,9 @@ describe('detection of embedded Secrets', () => {
   })
 
   it('has no false positives in the recorded cluster', () => {
-    const holding = readRecordedHistory().filter(
-      ({ key, value }) => !key.includes('/secrets/') && holdsSecret(value, objectTypeOf(value)),
+    const matching = readRecordedHistory().filter(
+      ({ key, value }) => !key.includes('/secrets/') && containsSecret(value, objectTypeOf(value)),
     )
-    expect(holding.map(({ key }) => key.toString())).toEqual([])
+    expect(matching.map(({ key }) => key.toString())).toEqual([])
   })
 })

@@ -17,7 +17,7 @@ const object = (apiVersion: string, kind: string, { metadata = {}, ...rest }: Pa
   ...rest,
 })
 const condition = (type: string, status: string, reason = '', message = '') => ({ type, status, reason, message })
-const said = (parts: Record<string, unknown>) => {
+const statusText = (parts: Record<string, unknown>) => {
   const { status, reason } = statusOf(parts, nowMs)
   return reason === null ? status : `${status} ${reason}`
 }
@@ -95,7 +95,7 @@ describe('the generic rules', () => {
       object('v1', 'ConfigMap', { status: { conditions: [condition('Stalled', 'True', 'B')] } }),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('kinds without a rule, custom resources included', () => {
@@ -120,20 +120,20 @@ describe('kinds without a rule, custom resources included', () => {
       object('example.org/v1', 'Deployment', { spec: { replicas: 3 } }),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('Deployment', () => {
-  const whole = { replicas: 3, updatedReplicas: 3, readyReplicas: 3, availableReplicas: 3 }
+  const allReady = { replicas: 3, updatedReplicas: 3, readyReplicas: 3, availableReplicas: 3 }
   const good = [condition('Progressing', 'True', 'NewReplicaSetAvailable'), condition('Available', 'True')]
-  const made = (
+  const build = (
     status: object,
     spec: object = { replicas: 3, progressDeadlineSeconds: 600 },
     conditions: unknown = good,
-  ) => object('apps/v1', 'Deployment', { spec, status: { ...whole, ...status, conditions } })
+  ) => object('apps/v1', 'Deployment', { spec, status: { ...allReady, ...status, conditions } })
   const one = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 }
   const rows: Rows = [
-    ['fully available', 'Current', made({})],
+    ['fully available', 'Current', build({})],
     [
       'the old group has the same rule',
       'InProgress LessReplicas',
@@ -142,32 +142,32 @@ describe('Deployment', () => {
     [
       'deadline exceeded comes before every number',
       'Failed ProgressDeadlineExceeded',
-      made({}, { replicas: 3 }, [condition('Progressing', 'False', 'ProgressDeadlineExceeded'), ...good]),
+      build({}, { replicas: 3 }, [condition('Progressing', 'False', 'ProgressDeadlineExceeded'), ...good]),
     ],
     [
       'the deadline reason is ignored on other conditions',
       'Current',
-      made({}, undefined, [...good, condition('Other', 'False', 'ProgressDeadlineExceeded')]),
+      build({}, undefined, [...good, condition('Other', 'False', 'ProgressDeadlineExceeded')]),
     ],
-    ['fewer replicas', 'InProgress LessReplicas', made({ replicas: 2 })],
+    ['fewer replicas', 'InProgress LessReplicas', build({ replicas: 2 })],
     ['no status at all', 'InProgress LessReplicas', object('apps/v1', 'Deployment', { spec: { replicas: 1 } })],
-    ['fewer updated', 'InProgress LessUpdated', made({ updatedReplicas: 2 })],
-    ['more replicas than wanted', 'InProgress ExtraPods', made({ replicas: 4 })],
-    ['fewer available than updated', 'InProgress LessAvailable', made({ availableReplicas: 2 })],
-    ['fewer ready than wanted', 'InProgress LessReady', made({ readyReplicas: 2 })],
-    ['replicas before updated', 'InProgress LessReplicas', made({ replicas: 2, updatedReplicas: 1 })],
-    ['updated before extra', 'InProgress LessUpdated', made({ replicas: 4, updatedReplicas: 1 })],
-    ['extra before available', 'InProgress ExtraPods', made({ replicas: 4, availableReplicas: 1 })],
-    ['available before ready', 'InProgress LessAvailable', made({ availableReplicas: 1, readyReplicas: 1 })],
+    ['fewer updated', 'InProgress LessUpdated', build({ updatedReplicas: 2 })],
+    ['more replicas than wanted', 'InProgress ExtraPods', build({ replicas: 4 })],
+    ['fewer available than updated', 'InProgress LessAvailable', build({ availableReplicas: 2 })],
+    ['fewer ready than wanted', 'InProgress LessReady', build({ readyReplicas: 2 })],
+    ['replicas before updated', 'InProgress LessReplicas', build({ replicas: 2, updatedReplicas: 1 })],
+    ['updated before extra', 'InProgress LessUpdated', build({ replicas: 4, updatedReplicas: 1 })],
+    ['extra before available', 'InProgress ExtraPods', build({ replicas: 4, availableReplicas: 1 })],
+    ['available before ready', 'InProgress LessAvailable', build({ availableReplicas: 1, readyReplicas: 1 })],
     [
       'the new ReplicaSet is not there yet',
       'InProgress ReplicaSetNotAvailable',
-      made({}, undefined, [condition('Progressing', 'True', 'ReplicaSetUpdated'), condition('Available', 'True')]),
+      build({}, undefined, [condition('Progressing', 'True', 'ReplicaSetUpdated'), condition('Available', 'True')]),
     ],
     [
       'Progressing=False with the right reason is not enough',
       'InProgress ReplicaSetNotAvailable',
-      made({}, undefined, [
+      build({}, undefined, [
         condition('Progressing', 'False', 'NewReplicaSetAvailable'),
         condition('Available', 'True'),
       ]),
@@ -175,22 +175,22 @@ describe('Deployment', () => {
     [
       'Progressing is not required without a deadline',
       'Current',
-      made({}, { replicas: 3 }, [condition('Available', 'True')]),
+      build({}, { replicas: 3 }, [condition('Available', 'True')]),
     ],
     [
       'the maximum int32 means no deadline',
       'Current',
-      made({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_647 }, [condition('Available', 'True')]),
+      build({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_647 }, [condition('Available', 'True')]),
     ],
     [
       'the maximum int32 minus one is a deadline',
       'InProgress ReplicaSetNotAvailable',
-      made({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_646 }, [condition('Available', 'True')]),
+      build({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_646 }, [condition('Available', 'True')]),
     ],
     [
       'not available',
       'InProgress DeploymentNotAvailable',
-      made({}, undefined, [
+      build({}, undefined, [
         condition('Progressing', 'True', 'NewReplicaSetAvailable'),
         condition('Available', 'False'),
       ]),
@@ -198,25 +198,25 @@ describe('Deployment', () => {
     [
       'no condition Available',
       'InProgress DeploymentNotAvailable',
-      made({}, undefined, [condition('Progressing', 'True', 'NewReplicaSetAvailable')]),
+      build({}, undefined, [condition('Progressing', 'True', 'NewReplicaSetAvailable')]),
     ],
-    ['replicas default to one', 'Current', made(one, { progressDeadlineSeconds: 600 })],
-    ['fractional replicas default to one', 'Current', made(one, { replicas: 64.02, progressDeadlineSeconds: 600 })],
-    ['a status number with a fraction counts as zero', 'InProgress LessReplicas', made({ replicas: 3.5 })],
+    ['replicas default to one', 'Current', build(one, { progressDeadlineSeconds: 600 })],
+    ['fractional replicas default to one', 'Current', build(one, { replicas: 64.02, progressDeadlineSeconds: 600 })],
+    ['a status number with a fraction counts as zero', 'InProgress LessReplicas', build({ replicas: 3.5 })],
     [
       'scaled to zero',
       'Current',
-      made(
+      build(
         { replicas: 0, updatedReplicas: 0, readyReplicas: 0, availableReplicas: 0 },
         { replicas: 0, progressDeadlineSeconds: 600 },
       ),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('StatefulSet', () => {
-  const whole = {
+  const allReady = {
     replicas: 3,
     readyReplicas: 3,
     currentReplicas: 3,
@@ -224,52 +224,52 @@ describe('StatefulSet', () => {
     currentRevision: 'r1',
     updateRevision: 'r1',
   }
-  const made = (status: object, spec: object = {}) =>
-    object('apps/v1', 'StatefulSet', { spec: { replicas: 3, ...spec }, status: { ...whole, ...status } })
+  const build = (status: object, spec: object = {}) =>
+    object('apps/v1', 'StatefulSet', { spec: { replicas: 3, ...spec }, status: { ...allReady, ...status } })
   const partition = (value: unknown) => ({
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: value } },
   })
   const rows: Rows = [
-    ['fully available', 'Current', made({})],
+    ['fully available', 'Current', build({})],
     [
       'OnDelete is Current whatever the numbers',
       'Current',
-      made({ replicas: 0, readyReplicas: 0 }, { updateStrategy: { type: 'OnDelete' } }),
+      build({ replicas: 0, readyReplicas: 0 }, { updateStrategy: { type: 'OnDelete' } }),
     ],
-    ['fewer replicas', 'InProgress LessReplicas', made({ replicas: 2 })],
-    ['fewer ready', 'InProgress LessReady', made({ readyReplicas: 2 })],
-    ['more replicas', 'InProgress ExtraPods', made({ replicas: 4 })],
-    ['replicas before ready', 'InProgress LessReplicas', made({ replicas: 2, readyReplicas: 1 })],
-    ['ready before extra', 'InProgress LessReady', made({ replicas: 4, readyReplicas: 2 })],
-    ['a partition still to be updated', 'InProgress PartitionRollout', made({ updatedReplicas: 0 }, partition(2))],
-    ['a partition just reached', 'Current', made({ updatedReplicas: 1, currentRevision: 'r0' }, partition(2))],
+    ['fewer replicas', 'InProgress LessReplicas', build({ replicas: 2 })],
+    ['fewer ready', 'InProgress LessReady', build({ readyReplicas: 2 })],
+    ['more replicas', 'InProgress ExtraPods', build({ replicas: 4 })],
+    ['replicas before ready', 'InProgress LessReplicas', build({ replicas: 2, readyReplicas: 1 })],
+    ['ready before extra', 'InProgress LessReady', build({ replicas: 4, readyReplicas: 2 })],
+    ['a partition still to be updated', 'InProgress PartitionRollout', build({ updatedReplicas: 0 }, partition(2))],
+    ['a partition just reached', 'Current', build({ updatedReplicas: 1, currentRevision: 'r0' }, partition(2))],
     [
       'a partition above the replica count needs no updates',
       'Current',
-      made({ updatedReplicas: 0, currentReplicas: 0, currentRevision: 'r0' }, partition(4)),
+      build({ updatedReplicas: 0, currentReplicas: 0, currentRevision: 'r0' }, partition(4)),
     ],
-    ['partition zero needs all updates', 'InProgress PartitionRollout', made({ updatedReplicas: 2 }, partition(0))],
-    ['partition -1 is ignored', 'InProgress RevisionMismatch', made({ currentRevision: 'r0' }, partition(-1))],
+    ['partition zero needs all updates', 'InProgress PartitionRollout', build({ updatedReplicas: 2 }, partition(0))],
+    ['partition -1 is ignored', 'InProgress RevisionMismatch', build({ currentRevision: 'r0' }, partition(-1))],
     [
       'a fractional partition is ignored',
       'InProgress RevisionMismatch',
-      made({ currentRevision: 'r0' }, partition(1.5)),
+      build({ currentRevision: 'r0' }, partition(1.5)),
     ],
-    ['fewer of the current revision', 'InProgress LessCurrent', made({ currentReplicas: 2 })],
-    ['two revisions', 'InProgress RevisionMismatch', made({ updateRevision: 'r2' })],
-    ['absent revisions are equal', 'Current', made({ currentRevision: undefined, updateRevision: undefined })],
-    ['current before revisions', 'InProgress LessCurrent', made({ currentReplicas: 2, updateRevision: 'r2' })],
+    ['fewer of the current revision', 'InProgress LessCurrent', build({ currentReplicas: 2 })],
+    ['two revisions', 'InProgress RevisionMismatch', build({ updateRevision: 'r2' })],
+    ['absent revisions are equal', 'Current', build({ currentRevision: undefined, updateRevision: undefined })],
+    ['current before revisions', 'InProgress LessCurrent', build({ currentReplicas: 2, updateRevision: 'r2' })],
     [
       'replicas default to one',
       'Current',
-      made({ ...whole, replicas: 1, readyReplicas: 1, currentReplicas: 1 }, { replicas: undefined }),
+      build({ ...allReady, replicas: 1, readyReplicas: 1, currentReplicas: 1 }, { replicas: undefined }),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('DaemonSet', () => {
-  const whole = {
+  const allReady = {
     desiredNumberScheduled: 3,
     currentNumberScheduled: 3,
     updatedNumberScheduled: 3,
@@ -277,19 +277,19 @@ describe('DaemonSet', () => {
     numberReady: 3,
     observedGeneration: 4,
   }
-  const made = (status: object, metadata: object = { generation: 4 }) =>
-    object('apps/v1', 'DaemonSet', { metadata, status: { ...whole, ...status } })
+  const build = (status: object, metadata: object = { generation: 4 }) =>
+    object('apps/v1', 'DaemonSet', { metadata, status: { ...allReady, ...status } })
   const rows: Rows = [
-    ['fully available', 'Current', made({})],
-    ['no generation', 'InProgress NoGeneration', made({}, {})],
-    ['no observedGeneration', 'InProgress NoObservedGeneration', made({ observedGeneration: undefined })],
-    ['no desired number', 'InProgress NoDesiredNumber', made({ desiredNumberScheduled: undefined })],
-    ['a desired number with a fraction', 'InProgress NoDesiredNumber', made({ desiredNumberScheduled: 2.5 })],
-    ['a desired number of minus one', 'InProgress NoDesiredNumber', made({ desiredNumberScheduled: -1 })],
+    ['fully available', 'Current', build({})],
+    ['no generation', 'InProgress NoGeneration', build({}, {})],
+    ['no observedGeneration', 'InProgress NoObservedGeneration', build({ observedGeneration: undefined })],
+    ['no desired number', 'InProgress NoDesiredNumber', build({ desiredNumberScheduled: undefined })],
+    ['a desired number with a fraction', 'InProgress NoDesiredNumber', build({ desiredNumberScheduled: 2.5 })],
+    ['a desired number of minus one', 'InProgress NoDesiredNumber', build({ desiredNumberScheduled: -1 })],
     [
       'no node to run on',
       'Current',
-      made({
+      build({
         desiredNumberScheduled: 0,
         currentNumberScheduled: 0,
         updatedNumberScheduled: 0,
@@ -297,121 +297,121 @@ describe('DaemonSet', () => {
         numberReady: 0,
       }),
     ],
-    ['fewer scheduled', 'InProgress LessCurrent', made({ currentNumberScheduled: 2 })],
-    ['fewer updated', 'InProgress LessUpdated', made({ updatedNumberScheduled: 2 })],
-    ['fewer available', 'InProgress LessAvailable', made({ numberAvailable: 2 })],
-    ['fewer ready', 'InProgress LessReady', made({ numberReady: 2 })],
+    ['fewer scheduled', 'InProgress LessCurrent', build({ currentNumberScheduled: 2 })],
+    ['fewer updated', 'InProgress LessUpdated', build({ updatedNumberScheduled: 2 })],
+    ['fewer available', 'InProgress LessAvailable', build({ numberAvailable: 2 })],
+    ['fewer ready', 'InProgress LessReady', build({ numberReady: 2 })],
     [
       'scheduled before updated',
       'InProgress LessCurrent',
-      made({ currentNumberScheduled: 2, updatedNumberScheduled: 1 }),
+      build({ currentNumberScheduled: 2, updatedNumberScheduled: 1 }),
     ],
-    ['updated before available', 'InProgress LessUpdated', made({ updatedNumberScheduled: 2, numberAvailable: 1 })],
-    ['available before ready', 'InProgress LessAvailable', made({ numberAvailable: 2, numberReady: 1 })],
+    ['updated before available', 'InProgress LessUpdated', build({ updatedNumberScheduled: 2, numberAvailable: 1 })],
+    ['available before ready', 'InProgress LessAvailable', build({ numberAvailable: 2, numberReady: 1 })],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('ReplicaSet', () => {
-  const whole = { replicas: 2, fullyLabeledReplicas: 2, availableReplicas: 2, readyReplicas: 2 }
-  const made = (status: object, spec: object = { replicas: 2 }) =>
-    object('apps/v1', 'ReplicaSet', { spec, status: { ...whole, ...status } })
+  const allReady = { replicas: 2, fullyLabeledReplicas: 2, availableReplicas: 2, readyReplicas: 2 }
+  const build = (status: object, spec: object = { replicas: 2 }) =>
+    object('apps/v1', 'ReplicaSet', { spec, status: { ...allReady, ...status } })
   const rows: Rows = [
-    ['fully available', 'Current', made({})],
+    ['fully available', 'Current', build({})],
     [
       'ReplicaFailure comes before every number',
       'InProgress ReplicaFailure',
-      made({ conditions: [condition('ReplicaFailure', 'True', 'FailedCreate')] }),
+      build({ conditions: [condition('ReplicaFailure', 'True', 'FailedCreate')] }),
     ],
-    ['ReplicaFailure=False', 'Current', made({ conditions: [condition('ReplicaFailure', 'False')] })],
-    ['fewer labelled', 'InProgress LessLabelled', made({ fullyLabeledReplicas: 1 })],
-    ['fewer available', 'InProgress LessAvailable', made({ availableReplicas: 1 })],
-    ['fewer ready', 'InProgress LessReady', made({ readyReplicas: 1 })],
-    ['more replicas', 'InProgress ExtraPods', made({ replicas: 3 })],
-    ['labelled before available', 'InProgress LessLabelled', made({ fullyLabeledReplicas: 1, availableReplicas: 1 })],
-    ['available before ready', 'InProgress LessAvailable', made({ availableReplicas: 1, readyReplicas: 1 })],
-    ['ready before extra', 'InProgress LessReady', made({ readyReplicas: 1, replicas: 3 })],
+    ['ReplicaFailure=False', 'Current', build({ conditions: [condition('ReplicaFailure', 'False')] })],
+    ['fewer labelled', 'InProgress LessLabelled', build({ fullyLabeledReplicas: 1 })],
+    ['fewer available', 'InProgress LessAvailable', build({ availableReplicas: 1 })],
+    ['fewer ready', 'InProgress LessReady', build({ readyReplicas: 1 })],
+    ['more replicas', 'InProgress ExtraPods', build({ replicas: 3 })],
+    ['labelled before available', 'InProgress LessLabelled', build({ fullyLabeledReplicas: 1, availableReplicas: 1 })],
+    ['available before ready', 'InProgress LessAvailable', build({ availableReplicas: 1, readyReplicas: 1 })],
+    ['ready before extra', 'InProgress LessReady', build({ readyReplicas: 1, replicas: 3 })],
     [
       'replicas default to one',
       'Current',
-      made({ replicas: 1, fullyLabeledReplicas: 1, availableReplicas: 1, readyReplicas: 1 }, {}),
+      build({ replicas: 1, fullyLabeledReplicas: 1, availableReplicas: 1, readyReplicas: 1 }, {}),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('Pod', () => {
-  const made = (status: object, createdSecondsAgo = 60) =>
+  const build = (status: object, createdSecondsAgo = 60) =>
     object('v1', 'Pod', { metadata: { creationTimestamp: secondsAgo(createdSecondsAgo) }, status })
-  const unplaced = { phase: 'Pending', conditions: [condition('PodScheduled', 'False', 'Unschedulable')] }
+  const unschedulable = { phase: 'Pending', conditions: [condition('PodScheduled', 'False', 'Unschedulable')] }
   const waiting = (reason: string) => ({
     phase: 'Running',
     containerStatuses: [{ name: 'app', state: { waiting: { reason } } }],
   })
   const rows: Rows = [
-    ['Succeeded', 'Current', made({ phase: 'Succeeded' })],
-    ['Failed has completed', 'Current', made({ phase: 'Failed' })],
-    ['Running and ready', 'Current', made({ phase: 'Running', conditions: [condition('Ready', 'True')] })],
+    ['Succeeded', 'Current', build({ phase: 'Succeeded' })],
+    ['Failed has completed', 'Current', build({ phase: 'Failed' })],
+    ['Running and ready', 'Current', build({ phase: 'Running', conditions: [condition('Ready', 'True')] })],
     [
       'ready wins over a crashing container',
       'Current',
-      made({ ...waiting('CrashLoopBackOff'), conditions: [condition('Ready', 'True')] }),
+      build({ ...waiting('CrashLoopBackOff'), conditions: [condition('Ready', 'True')] }),
     ],
-    ['a container crashes', 'Failed ContainerCrashLooping', made(waiting('CrashLoopBackOff'))],
-    ['a container waits for another reason', 'InProgress PodRunningNotReady', made(waiting('ImagePullBackOff'))],
+    ['a container crashes', 'Failed ContainerCrashLooping', build(waiting('CrashLoopBackOff'))],
+    ['a container waits for another reason', 'InProgress PodRunningNotReady', build(waiting('ImagePullBackOff'))],
     [
       'Running and not ready',
       'InProgress PodRunningNotReady',
-      made({ phase: 'Running', conditions: [condition('Ready', 'False')] }),
+      build({ phase: 'Running', conditions: [condition('Ready', 'False')] }),
     ],
-    ['unschedulable at 14.999 s', 'InProgress PodNotScheduled', made(unplaced, 14.999)],
-    ['unschedulable at 15 s', 'Failed PodUnschedulable', made(unplaced, 15)],
-    ['unschedulable at 16 s', 'Failed PodUnschedulable', made(unplaced, 16)],
+    ['unschedulable at 14.999 s', 'InProgress PodNotScheduled', build(unschedulable, 14.999)],
+    ['unschedulable at 15 s', 'Failed PodUnschedulable', build(unschedulable, 15)],
+    ['unschedulable at 16 s', 'Failed PodUnschedulable', build(unschedulable, 16)],
     [
       'not scheduled for another reason',
       'InProgress PodPending',
-      made({ phase: 'Pending', conditions: [condition('PodScheduled', 'False', 'SchedulerError')] }),
+      build({ phase: 'Pending', conditions: [condition('PodScheduled', 'False', 'SchedulerError')] }),
     ],
     [
       'scheduled and pending',
       'InProgress PodPending',
-      made({ phase: 'Pending', conditions: [condition('PodScheduled', 'True')] }),
+      build({ phase: 'Pending', conditions: [condition('PodScheduled', 'True')] }),
     ],
-    ['pending without conditions', 'InProgress PodPending', made({ phase: 'Pending' })],
-    ['no phase', 'InProgress PodNotObserved', made({})],
-    ['an unknown phase is an error', 'Unknown UnknownPhase', made({ phase: 'Dreaming' })],
+    ['pending without conditions', 'InProgress PodPending', build({ phase: 'Pending' })],
+    ['no phase', 'InProgress PodNotObserved', build({})],
+    ['an unknown phase is an error', 'Unknown UnknownPhase', build({ phase: 'Dreaming' })],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('Job', () => {
-  const made = (status: object, spec: object = {}) => object('batch/v1', 'Job', { spec, status })
+  const build = (status: object, spec: object = {}) => object('batch/v1', 'Job', { spec, status })
   const started = { startTime: secondsAgo(60) }
   const rows: Rows = [
-    ['Complete', 'Current', made({ ...started, conditions: [condition('Complete', 'True')] })],
+    ['Complete', 'Current', build({ ...started, conditions: [condition('Complete', 'True')] })],
     [
       'Failed',
       'Failed JobFailed',
-      made({ ...started, conditions: [condition('Failed', 'True', 'BackoffLimitExceeded')] }),
+      build({ ...started, conditions: [condition('Failed', 'True', 'BackoffLimitExceeded')] }),
     ],
     [
       'the first of the two decides',
       'Current',
-      made({ conditions: [condition('Complete', 'True'), condition('Failed', 'True')] }),
+      build({ conditions: [condition('Complete', 'True'), condition('Failed', 'True')] }),
     ],
     [
       'the first of the two decides, the other way',
       'Failed JobFailed',
-      made({ conditions: [condition('Failed', 'True'), condition('Complete', 'True')] }),
+      build({ conditions: [condition('Failed', 'True'), condition('Complete', 'True')] }),
     ],
-    ['Complete=False is ignored', 'InProgress JobNotStarted', made({ conditions: [condition('Complete', 'False')] })],
-    ['suspended on purpose', 'Current', made({ conditions: [condition('Suspended', 'True')] }, { suspend: true })],
-    ['suspended against its spec', 'InProgress JobNotStarted', made({ conditions: [condition('Suspended', 'True')] })],
-    ['not started', 'InProgress JobNotStarted', made({})],
-    ['an empty start time', 'InProgress JobNotStarted', made({ startTime: '' })],
-    ['running', 'Current', made({ ...started, active: 1 })],
+    ['Complete=False is ignored', 'InProgress JobNotStarted', build({ conditions: [condition('Complete', 'False')] })],
+    ['suspended on purpose', 'Current', build({ conditions: [condition('Suspended', 'True')] }, { suspend: true })],
+    ['suspended against its spec', 'InProgress JobNotStarted', build({ conditions: [condition('Suspended', 'True')] })],
+    ['not started', 'InProgress JobNotStarted', build({})],
+    ['an empty start time', 'InProgress JobNotStarted', build({ startTime: '' })],
+    ['running', 'Current', build({ ...started, active: 1 })],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('the other kinds', () => {
@@ -457,7 +457,7 @@ describe('the other kinds', () => {
       object('batch/v1', 'CronJob', late),
     ],
   ]
-  it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
+  it.each(rows)('%s: %s', (_, expected, given) => expect(statusText(given)).toBe(expected))
 })
 
 describe('a malformed object', () => {

@@ -26,14 +26,14 @@ for (const { op, key, value, version, leaseId, modRevision } of events) {
   else previous.delete(id)
 }
 
-const done = readRecordedTimeline().flatMap((entry) => {
+const actions = readRecordedTimeline().flatMap((entry) => {
   const change = described.get(entry.resourceVersionAfter ?? '')
   return change === undefined ? [] : [{ entry, change }]
 })
 
 describe('descriptions of the recorded history', () => {
   it('name the manager for at least 97% of writes, and a wrong one only where two writes raced', () => {
-    const writes = done.filter(
+    const writes = actions.filter(
       ({ entry, change }) => change.op === 'update' && !['delete', 'evict'].includes(entry.action),
     )
     const right = writes.filter(({ entry, change }) => change.manager === entry.fieldManager)
@@ -47,7 +47,7 @@ describe('descriptions of the recorded history', () => {
   })
 
   it('name the creator', () => {
-    const wrong = done.filter(
+    const wrong = actions.filter(
       ({ entry, change }) => change.op === 'create' && change.manager !== null && change.manager !== entry.fieldManager,
     )
     expect(
@@ -56,7 +56,7 @@ describe('descriptions of the recorded history', () => {
   })
 
   it('show the old and new replica counts of every scale operation', () => {
-    const scales = done.filter(({ entry }) => entry.action === 'scale')
+    const scales = actions.filter(({ entry }) => entry.action === 'scale')
     expect(scales.length).toBeGreaterThan(20)
     for (const { change } of scales) {
       expect(change).toMatchObject({
@@ -67,7 +67,7 @@ describe('descriptions of the recorded history', () => {
   })
 
   it('show every new image', () => {
-    const images = done.filter(({ entry }) => entry.action === 'set image')
+    const images = actions.filter(({ entry }) => entry.action === 'set image')
     expect(images.length).toBeGreaterThan(0)
     for (const { change } of images) {
       expect(change).toMatchObject({ significance: 'spec', summary: expect.stringMatching(/image \S+: \S+ → \S+/) })
@@ -75,7 +75,7 @@ describe('descriptions of the recorded history', () => {
   })
 
   it('never classify a configuration edit as status or heartbeat', () => {
-    const hidden = done.filter(
+    const hidden = actions.filter(
       ({ entry, change }) =>
         ['ConfigMap', 'Secret', 'Deployment', 'StatefulSet', 'DaemonSet', 'Service', 'Ingress'].includes(entry.kind) &&
         !['spec', 'metadata'].includes(change.significance),
@@ -97,7 +97,7 @@ describe('descriptions of the recorded history', () => {
 
   it("never infer a write time after the driver's next change", () => {
     let bound = Number.POSITIVE_INFINITY
-    const entries = done.map(({ entry }) => [Number(entry.resourceVersionAfter), Date.parse(entry.t)] as const)
+    const entries = actions.map(({ entry }) => [Number(entry.resourceVersionAfter), Date.parse(entry.t)] as const)
     const late: string[] = []
     for (const event of [...events].reverse()) {
       const revision = Number(event.modRevision)

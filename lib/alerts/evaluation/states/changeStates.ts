@@ -1,4 +1,4 @@
-import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
+import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
 import { widenedAccess } from '../changeInspection'
 import type { ChangeCountState } from './state'
 
@@ -7,7 +7,7 @@ export const outsideWrites: ChangeCountState = {
   // A write that bypasses the API server has no field manager.
   reads: { resources: [], orUnnamedWriter: true },
   tally: (_reader, _cluster, windowMs) => ({
-    matches: ({ summary }) => summary?.startsWith(outsideWords) === true,
+    matches: ({ summary }) => summary?.startsWith(outsideWritePrefix) === true,
     groupOf: () => ({}),
     windowMs,
     zeroIfEmpty: true,

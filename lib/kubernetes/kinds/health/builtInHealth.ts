@@ -1,9 +1,9 @@
 import type { JsonObject } from '../../decode/decodeObject'
 import { conditionsOf, integerAt, objectAt, textAt } from '../fields'
-import type { Figures } from '../kind'
+import type { PodCounts } from '../kind'
 import type { ObjectStatus } from '../result'
 import { countHealth } from './conventions'
-import { healthy, type Verdict, verdict } from './verdict'
+import { assessment, type HealthAssessment, healthy } from './verdict'
 
 export const healthOfStatus = {
   Current: 'Healthy',
@@ -18,15 +18,15 @@ export function builtInHealth(
   resource: string,
   object: JsonObject,
   kstatus: ObjectStatus,
-  figures: Figures | null,
-): Verdict {
-  const fallback = verdict(healthOfStatus[kstatus.status], [kstatus.reason, kstatus.status], kstatus.message)
-  if (figures === null || kstatus.status === 'Terminating' || kstatus.status === 'Unknown') return fallback
+  counts: PodCounts | null,
+): HealthAssessment {
+  const fallback = assessment(healthOfStatus[kstatus.status], [kstatus.reason, kstatus.status], kstatus.message)
+  if (counts === null || kstatus.status === 'Terminating' || kstatus.status === 'Unknown') return fallback
   const [spec, status] = [objectAt(object, 'spec'), objectAt(object, 'status')]
   const condition = (type: string) => conditionsOf(object)?.find((one) => one.type === type && one.status === 'True')
 
   if (resource === 'pods' && status.phase === 'Failed') {
-    return verdict(
+    return assessment(
       'Degraded',
       [textAt(status, 'reason'), 'PodFailed'],
       textAt(status, 'message') ?? 'The Pod has failed.',
@@ -34,31 +34,31 @@ export function builtInHealth(
   }
   const failure = resource === 'jobs' ? condition('Failed') : undefined
   if (failure !== undefined)
-    return verdict('Degraded', [failure.reason, 'JobFailed'], failure.message || kstatus.message)
+    return assessment('Degraded', [failure.reason, 'JobFailed'], failure.message || kstatus.message)
   if (spec.suspend === true && !condition('Complete'))
-    return verdict('Suspended', ['Suspended'], 'spec.suspend is true.')
+    return assessment('Suspended', ['Suspended'], 'spec.suspend is true.')
 
-  const isServing = (figures.available ?? 0) >= (figures.desired ?? 0)
-  if (spec.paused === true && isServing) return verdict('Suspended', ['RolloutPaused'], 'spec.paused is true.')
+  const isServing = (counts.available ?? 0) >= (counts.desired ?? 0)
+  if (spec.paused === true && isServing) return assessment('Suspended', ['RolloutPaused'], 'spec.paused is true.')
   if (
     textAt(objectAt(spec, 'updateStrategy'), 'type') !== 'OnDelete' ||
     kstatus.reason === 'LatestGenerationNotObserved'
   )
     return fallback
-  const { desired, updated } = figures
+  const { desired, updated } = counts
   if (
     desired !== null &&
     updated !== null &&
     updated < desired &&
-    (integerAt(status, 'replicas') ?? figures.current ?? 0) >= desired
+    (integerAt(status, 'replicas') ?? counts.current ?? 0) >= desired
   ) {
-    return verdict(
+    return assessment(
       'Progressing',
       ['WaitingForPodDeletion'],
       `${updated} of ${desired} updated, waiting for pods to be deleted. The update strategy is OnDelete.`,
     )
   }
-  if ((figures.current ?? 0) > (desired ?? 0))
-    return verdict('Progressing', ['ExtraPods'], 'Surplus pods are terminating.')
-  return countHealth({ ...figures, available: figures.ready }) ?? healthy
+  if ((counts.current ?? 0) > (desired ?? 0))
+    return assessment('Progressing', ['ExtraPods'], 'Surplus pods are terminating.')
+  return countHealth({ ...counts, available: counts.ready }) ?? healthy
 }

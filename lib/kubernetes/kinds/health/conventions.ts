@@ -1,9 +1,9 @@
 import type { HealthStatus } from '../../../core/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../fields'
-import type { Figures } from '../kind'
-import { healthy, type Verdict, verdict } from './verdict'
-import { meaningOf } from './words'
+import type { PodCounts } from '../kind'
+import { assessment, type HealthAssessment, healthy } from './verdict'
+import { healthFromKeywords } from './words'
 
 /** Reads the status of a custom resource by the conventions that most operators follow. */
 
@@ -26,11 +26,11 @@ const pastFields = /^(last|previous|desired|operationState)|history/i
 
 /** Includes the conditions of list entries in the status, such as a route's parents. */
 export function statusConditions(status: JsonObject): StatusCondition[] {
-  const holders = [
+  const parents = [
     status,
     ...Object.keys(status).flatMap((name) => (pastFields.test(name) ? [] : objectsAt(status, name))),
   ]
-  const all = holders.flatMap((holder) => objectsAt(holder, 'conditions'))
+  const all = parents.flatMap((parent) => objectsAt(parent, 'conditions'))
   return all.map((one) => ({
     type: textAt(one, 'type') ?? '',
     // Argo CD's conditions have no status. They apply while they are listed.
@@ -48,13 +48,13 @@ const requiredTypes = /^(Accepted|Programmed|Admitted|Synced|Synchronized|Reconc
 const transitionalReasons = /Not(Ready|Running|Available|Complete|Yet)|DoesNotExist|Unavailable$/
 
 function conditionHealth({ type, status, reason }: StatusCondition): HealthStatus | null {
-  const ofReason = meaningOf(reason)
+  const ofReason = healthFromKeywords(reason)
   if (summaryTypes.test(type) || requiredTypes.test(type)) {
     if (status === 'True') return 'Healthy'
     if (ofReason === 'Suspended' || ofReason === 'Progressing') return ofReason
     return status === 'False' ? 'Degraded' : ofReason === 'Degraded' ? 'Degraded' : 'Progressing'
   }
-  const ofType = meaningOf(type)
+  const ofType = healthFromKeywords(type)
   if (status !== 'True')
     return status === 'False' && ofReason === 'Degraded' && ofType !== 'Degraded' && !transitionalReasons.test(reason)
       ? 'Degraded'
@@ -67,7 +67,7 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
 }
 
 const isPendingStep = ({ type, status, reason }: StatusCondition) =>
-  status !== 'True' && meaningOf(reason) === 'Progressing' && meaningOf(type) !== 'Degraded'
+  status !== 'True' && healthFromKeywords(reason) === 'Progressing' && healthFromKeywords(type) !== 'Degraded'
 
 const phaseFields = /^(phase|state|status|health|\w+(Phase|State|Status))$/
 const errorFields = /^(error|failure)(Message|Reason|Description)?$/
@@ -75,28 +75,28 @@ const errorFields = /^(error|failure)(Message|Reason|Description)?$/
 /** Whether the status has a field in which operators state a phase, whatever its value. */
 export const hasPhase = (status: JsonObject): boolean => ['phase', 'state'].some((name) => status[name] != null)
 
-function phasesOf(status: JsonObject): Verdict[] {
+function phasesOf(status: JsonObject): HealthAssessment[] {
   const message = textAt(status, 'message') ?? textAt(status, 'reason')
   return Object.entries(status).flatMap(([name, value]) => {
     if (name === 'ready' && typeof value === 'boolean')
-      return verdict(value ? 'Healthy' : 'Progressing', ['NotReady'], message)
+      return assessment(value ? 'Healthy' : 'Progressing', ['NotReady'], message)
     const error = name === 'errors' && Array.isArray(value) ? value[0] : errorFields.test(name) ? value : null
     if (typeof error === 'string' && !/^(none|null|nil|)$/i.test(error))
-      return verdict('Degraded', [error, 'Error'], error)
+      return assessment('Degraded', [error, 'Error'], error)
     const word = !isJsonObject(value)
       ? value
       : phaseFields.test(name)
         ? (value.status ?? value.state ?? value.phase)
         : value.health
     if (typeof word !== 'string' || pastFields.test(name) || !(phaseFields.test(name) || isJsonObject(value))) return []
-    const health = /warn/i.test(word) ? 'Degraded' : meaningOf(word)
-    const own = isJsonObject(value) ? textAt(value, 'message') : message
-    return health === null ? [] : verdict(health, [word], own ?? `The status is "${word.slice(0, 200)}".`)
+    const health = /warn/i.test(word) ? 'Degraded' : healthFromKeywords(word)
+    const ownMessage = isJsonObject(value) ? textAt(value, 'message') : message
+    return health === null ? [] : assessment(health, [word], ownMessage ?? `The status is "${word.slice(0, 200)}".`)
   })
 }
 
 /** Some operators report one status for each controller or component. */
-function nestedPhases(parent: JsonObject, depth = 2): Verdict[] {
+function nestedPhases(parent: JsonObject, depth = 2): HealthAssessment[] {
   const children =
     depth === 0
       ? []
@@ -107,15 +107,15 @@ function nestedPhases(parent: JsonObject, depth = 2): Verdict[] {
 }
 
 /** More replicas than desired are normal with shards or during a blue-green release. */
-export function countHealth({ desired, current, updated, ready, available }: Figures): Verdict | null {
+export function countHealth({ desired, current, updated, ready, available }: PodCounts): HealthAssessment | null {
   const serving = available ?? ready
   if (desired === null) return null
   if (serving !== null && serving < desired)
-    return verdict('Progressing', ['LessAvailable'], `${serving} of ${desired} replicas are available.`)
+    return assessment('Progressing', ['LessAvailable'], `${serving} of ${desired} replicas are available.`)
   if (current !== null && current < desired)
-    return verdict('Progressing', ['Scaling'], `${current} replicas exist, and ${desired} are desired.`)
+    return assessment('Progressing', ['Scaling'], `${current} replicas exist, and ${desired} are desired.`)
   if (updated !== null && updated < desired)
-    return verdict('Progressing', ['LessUpdated'], `${updated} of ${desired} replicas are updated.`)
+    return assessment('Progressing', ['LessUpdated'], `${updated} of ${desired} replicas are updated.`)
   return serving === null ? null : healthy
 }
 
@@ -123,45 +123,45 @@ export function countHealth({ desired, current, updated, ready, available }: Fig
 export function conventionalHealth(
   object: JsonObject,
   conditions: readonly StatusCondition[],
-  figures: Figures,
-): Verdict | null {
+  counts: PodCounts,
+): HealthAssessment | null {
   const status = objectAt(object, 'status')
   const read = conditions.flatMap((one) => {
     const health = conditionHealth(one)
-    return health === null ? [] : { ...verdict(health, [one.reason, one.type], one.message), condition: one }
+    return health === null ? [] : { ...assessment(health, [one.reason, one.type], one.message), condition: one }
   })
   const stated = phasesOf(status)
   const nested = conditions.length > 0 ? [] : nestedPhases(status)
   const phases = [...stated, ...nested.filter(({ health }) => stated.length === 0 || health === 'Degraded')]
-  const counts = countHealth(figures)
+  const replicaHealth = countHealth(counts)
   const isReady = read.some(({ health, condition }) => health === 'Healthy' && summaryTypes.test(condition.type))
   const isWorking =
     phases.some(({ health }) => health === 'Progressing') ||
     read.some(({ health, condition }) => health === 'Progressing' && condition.status === 'True') ||
     conditions.some(isPendingStep)
 
-  const signals = read.flatMap(({ condition, ...one }): Verdict | [] => {
+  const signals = read.flatMap(({ condition, ...one }): HealthAssessment | [] => {
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
     // An operator also reports not ready while it reconciles. Only a failure reason counts as degraded then.
-    const hasFailed = meaningOf(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
+    const hasFailed = healthFromKeywords(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []
     return !hasFailed && isWorking ? { ...one, health: 'Progressing' } : one
   })
-  const all = [...signals, ...phases, ...(counts === null ? [] : [counts])]
+  const all = [...signals, ...phases, ...(replicaHealth === null ? [] : [replicaHealth])]
   const first = (health: HealthStatus) => all.find((one) => one.health === health)
   const problem = first('Degraded') ?? first('Suspended') ?? first('Progressing')
   if (problem !== undefined) return problem
   // One successful step does not mean that the other steps succeeded.
   const waiting = conditions.find(
-    (one) => isPendingStep(one) || (one.status !== 'True' && meaningOf(one.type) === 'Healthy'),
+    (one) => isPendingStep(one) || (one.status !== 'True' && healthFromKeywords(one.type) === 'Healthy'),
   )
   if (waiting !== undefined && !isReady && (phases.length === 0 || isPendingStep(waiting)))
-    return verdict('Progressing', [waiting.reason, waiting.type], waiting.message)
-  if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0 && figures.current === null)
-    return verdict('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
+    return assessment('Progressing', [waiting.reason, waiting.type], waiting.message)
+  if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0 && counts.current === null)
+    return assessment('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
   // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
   return first('Healthy') ?? null

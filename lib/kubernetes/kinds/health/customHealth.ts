@@ -1,30 +1,30 @@
 import type { HealthCheck, HealthRule } from '../../../core/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
-import { daemonFigures } from '../daemonSet'
+import { daemonSetCounts } from '../daemonSet'
 import { integerAt, objectAt, textAt } from '../fields'
 import { groupOf, metadataOf } from '../identity'
-import type { Figures } from '../kind'
+import type { PodCounts } from '../kind'
 import { builtInHealthRules } from './builtInRules'
 import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
-import { type Verdict, verdict } from './verdict'
+import { assessment, type HealthAssessment } from './verdict'
 
 /** The health of a custom resource: the user's rules, then the built-in rules, then the general conventions. */
 
 export const noStatus = 'NoStatus'
 
-export function rulesFor(object: JsonObject, own: readonly HealthRule[]): HealthRule[] {
+export function rulesFor(object: JsonObject, userRules: readonly HealthRule[]): HealthRule[] {
   const [group, kind] = [groupOf(object.apiVersion), textAt(object, 'kind') ?? '']
-  return [...own, ...builtInHealthRules].filter(
+  return [...userRules, ...builtInHealthRules].filter(
     (rule) =>
       (rule.group.startsWith('*.') ? group.endsWith(rule.group.slice(1)) : rule.group === group) &&
       (rule.kinds?.includes(kind) ?? true),
   )
 }
 
-export function customFigures(object: JsonObject, rules: readonly HealthRule[]): Figures {
+export function customReplicaCounts(object: JsonObject, rules: readonly HealthRule[]): PodCounts {
   const [spec, status] = [objectAt(object, 'spec'), objectAt(object, 'status')]
   const zero = rules.some((rule) => rule.omitsZeroCounts) ? 0 : null
-  if (integerAt(status, 'desiredNumberScheduled') !== null) return daemonFigures(status)
+  if (integerAt(status, 'desiredNumberScheduled') !== null) return daemonSetCounts(status)
   return {
     desired: integerAt(spec, 'replicas'),
     current: integerAt(status, 'replicas'),
@@ -35,12 +35,12 @@ export function customFigures(object: JsonObject, rules: readonly HealthRule[]):
 }
 
 /** `rules` come from {@link rulesFor}. */
-export function customHealth(object: JsonObject, rules: readonly HealthRule[]): Verdict {
+export function customHealth(object: JsonObject, rules: readonly HealthRule[]): HealthAssessment {
   const [metadata, spec, status] = [metadataOf(object), objectAt(object, 'spec'), objectAt(object, 'status')]
-  if (metadata.deletionTimestamp) return verdict('Progressing', ['Terminating'], 'The object is being deleted.')
+  if (metadata.deletionTimestamp) return assessment('Progressing', ['Terminating'], 'The object is being deleted.')
   // A suspended controller does not observe new generations.
   const pause = ['suspend', 'suspended', 'paused'].find((name) => spec[name] === true)
-  if (pause !== undefined) return verdict('Suspended', ['Suspended'], `spec.${pause} is true.`)
+  if (pause !== undefined) return assessment('Suspended', ['Suspended'], `spec.${pause} is true.`)
 
   const ignored = rules.flatMap((rule) => rule.ignoreConditions ?? [])
   const conditions = statusConditions(status).filter(({ type }) => !ignored.includes(type))
@@ -53,7 +53,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   )
   const lag =
     generation !== null && observed > 0 && observed < generation
-      ? verdict(
+      ? assessment(
           'Progressing',
           ['LatestGenerationNotObserved'],
           `The status describes generation ${observed}, but the object is at generation ${generation}.`,
@@ -62,10 +62,10 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
 
   const checked = rules
     .flatMap((rule) => rule.checks ?? [])
-    .flatMap((check) => applied(check, object, conditions) ?? [])
-  const figures = customFigures(object, rules)
+    .flatMap((check) => applyCheck(check, object, conditions) ?? [])
+  const counts = customReplicaCounts(object, rules)
   const found =
-    checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...figures, updated: null } : figures)
+    checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...counts, updated: null } : counts)
   // Some controllers do not update observedGeneration while they are failing.
   if (lag !== null)
     return found?.health === 'Degraded' && found.message
@@ -74,13 +74,13 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   if (found !== null) return found
   const hasStatus = Object.keys(status).some((name) => name !== 'observedGeneration' && name !== 'replicas')
   if (hasStatus)
-    return verdict(
+    return assessment(
       'Unknown',
       ['UnrecognizedStatus'],
       'The status follows no known convention. Add a health rule for this kind.',
     )
   const expectsStatus = rules.some((rule) => rule.kinds !== undefined)
-  return verdict(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
+  return assessment(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
 }
 
 /** A partition keeps some replicas on the old version on purpose. */
@@ -89,14 +89,20 @@ function isPartitioned(spec: JsonObject): boolean {
   return Boolean(strategy.partition ?? objectAt(strategy, 'rollingUpdate').partition)
 }
 
-function applied(check: HealthCheck, object: JsonObject, conditions: readonly StatusCondition[]): Verdict | null {
+function applyCheck(
+  check: HealthCheck,
+  object: JsonObject,
+  conditions: readonly StatusCondition[],
+): HealthAssessment | null {
   const isWanted = (value: unknown, wanted = check.in) =>
     wanted?.some((one) => String(one).toLowerCase() === String(value).toLowerCase())
   if (check.field === undefined) {
     const found = conditions.find(
       ({ type, status }) => type === check.condition && isWanted(status, check.in ?? ['True']),
     )
-    return found === undefined ? null : verdict(check.health, [check.reason, found.reason, found.type], found.message)
+    return found === undefined
+      ? null
+      : assessment(check.health, [check.reason, found.reason, found.type], found.message)
   }
   const path = check.field.replace(/^\./, '').replaceAll('[*]', '').split('.')
   const value = valuesAt(object, path).find((one) => isWanted(one) !== false)
@@ -106,7 +112,7 @@ function applied(check: HealthCheck, object: JsonObject, conditions: readonly St
     ...valuesAt(object, ['status', 'message']),
   ].find((one) => typeof one === 'string')
   const stated = typeof value === 'object' ? null : `${check.field} is ${String(value).slice(0, 200)}.`
-  return verdict(check.health, [check.reason, typeof value === 'string' ? value : null], message ?? stated)
+  return assessment(check.health, [check.reason, typeof value === 'string' ? value : null], message ?? stated)
 }
 
 /** A list on the path is expanded to its items. */

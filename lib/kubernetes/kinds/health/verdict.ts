@@ -1,21 +1,21 @@
 import type { InsightKind } from '../../../contract'
 import type { HealthStatus } from '../../../core/healthRule'
 
-export interface Verdict {
+export interface HealthAssessment {
   readonly health: HealthStatus
   /** One word, because each distinct reason is stored. Null if the object is healthy. */
   readonly reason: string | null
   readonly message: string | null
 }
 
-export const healthy: Verdict = { health: 'Healthy', reason: null, message: null }
+export const healthy: HealthAssessment = { health: 'Healthy', reason: null, message: null }
 
 /** Uses the first of `reasons` that is a single word. */
-export function verdict(
+export function assessment(
   health: HealthStatus,
   reasons: readonly (string | null | undefined)[],
   message: string | null = null,
-): Verdict {
+): HealthAssessment {
   if (health === 'Healthy') return healthy
   return {
     health,

@@ -26,7 +26,7 @@ const success =
 const negation = anyOf('not no non')
 
 /** Null if no word is recognized. */
-export function meaningOf(text: string): HealthStatus | null {
+export function healthFromKeywords(text: string): HealthStatus | null {
   const words = spaced(text.slice(0, 200))
   const isNegated = negation.test(words)
   if (failure.test(words)) return isNegated && /^(no|not|non) /.test(words) ? null : 'Degraded'
