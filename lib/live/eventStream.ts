@@ -4,7 +4,7 @@ import type { Frame, Subscription } from './subscription'
 /** Proxies commonly close a connection that is idle for about 30 seconds. */
 const keepAliveMs = 15_000
 /** Streams are closed regularly, so that the reconnect path is exercised all the time. */
-const lifeMs = 5 * 60_000
+const maxLifetimeMs = 5 * 60_000
 const reconnectAfterMs = 1_000
 
 /** Wraps a subscription as a `text/event-stream` body. Aborting the signal or cancelling the body closes both. */
@@ -13,13 +13,13 @@ export function eventStream(
   options: {
     signal: AbortSignal
     /** Checked before every write, because permissions can be revoked while a stream is open. */
-    mayGoOn: () => Promise<boolean>
+    isAuthorized: () => Promise<boolean>
     clock?: Clock
   },
 ): ReadableStream<Uint8Array> {
   const clock = options.clock ?? systemClock
   const encoder = new TextEncoder()
-  const endAtMs = clock.nowMs() + lifeMs
+  const endAtMs = clock.nowMs() + maxLifetimeMs
   let sentAtMs = clock.nowMs()
   const end = () => subscription.close()
   options.signal.addEventListener('abort', end, { once: true })
@@ -28,12 +28,12 @@ export function eventStream(
   async function nextText(): Promise<string | null> {
     for (;;) {
       const frames = await subscription.take(clock.nowMs, (woken) =>
-        raced(woken, clock, Math.max(0, Math.min(sentAtMs + keepAliveMs, endAtMs) - clock.nowMs())),
+        waitWithTimeout(woken, clock, Math.max(0, Math.min(sentAtMs + keepAliveMs, endAtMs) - clock.nowMs())),
       )
       if (frames === null || options.signal.aborted) return null
       if (frames.length > 0) return frames.map(frameText).join('')
       if (clock.nowMs() >= endAtMs) return null
-      if (clock.nowMs() - sentAtMs >= keepAliveMs) return aliveText(subscription)
+      if (clock.nowMs() - sentAtMs >= keepAliveMs) return keepAliveText(subscription)
     }
   }
 
@@ -41,12 +41,12 @@ export function eventStream(
     {
       start(controller) {
         // The first write is immediate, so that the headers are flushed and the client knows that it is connected.
-        controller.enqueue(encoder.encode(`retry: ${reconnectAfterMs}\n${aliveText(subscription)}`))
+        controller.enqueue(encoder.encode(`retry: ${reconnectAfterMs}\n${keepAliveText(subscription)}`))
       },
       // `pull` only runs after the client has read the previous chunk, so a slow client buffers only the newest frames.
       async pull(controller) {
         const text = await nextText()
-        if (text === null || !(await options.mayGoOn())) {
+        if (text === null || !(await options.isAuthorized())) {
           options.signal.removeEventListener('abort', end)
           end()
           controller.close()
@@ -65,14 +65,14 @@ export function eventStream(
 }
 
 /** Waits for the promise or the timeout, and then cancels the timer. */
-async function raced(woken: Promise<void>, clock: Clock, ms: number): Promise<void> {
-  const over = new AbortController()
-  await Promise.race([woken, clock.sleep(ms, over.signal)])
-  over.abort()
+async function waitWithTimeout(woken: Promise<void>, clock: Clock, ms: number): Promise<void> {
+  const timer = new AbortController()
+  await Promise.race([woken, clock.sleep(ms, timer.signal)])
+  timer.abort()
 }
 
 /** The keep-alive is an event, because scripts cannot see SSE comments and could not detect a dead connection. */
-const aliveText = ({ told }: Subscription): string => `id: ${told}\nevent: alive\ndata: {}\n\n`
+const keepAliveText = ({ sentThrough }: Subscription): string => `id: ${sentThrough}\nevent: alive\ndata: {}\n\n`
 
 /** JSON has no raw line breaks, so one data line is enough. */
 function frameText(frame: Frame): string {

@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '../core/clock'
 import type { RecordReader } from '../store/store'
-import { type Movement, Subscription } from './subscription'
+import { Subscription, type TopicUpdate } from './subscription'
 
 export interface LiveOptions {
   readonly clock?: Clock
@@ -8,13 +8,13 @@ export interface LiveOptions {
 }
 
 /** Returns the highest sequence number, which is the ID of the newest possible frame. */
-export const newestSeq = (movements: readonly Pick<Movement, 'seq'>[]): string =>
-  String(movements.reduce((max, { seq }) => Math.max(max, seq), 0))
+export const newestSeq = (updates: readonly Pick<TopicUpdate, 'seq'>[]): string =>
+  String(updates.reduce((max, { seq }) => Math.max(max, seq), 0))
 
 /** The poll interval while commits arrive. The mean delay from a commit to its frame is half of it. */
 const pollEveryMs = 20
 /** The longest wait for a commit while no frame is pending. */
-const quietMs = 10_000
+const idleWaitMs = 10_000
 /** The poll interval while the database cannot be read. */
 const retryAfterMs = 1_000
 
@@ -29,7 +29,7 @@ export class LiveHub {
   readonly #subscriptions = new Set<Subscription>()
   #version: number | null = null
   /** Aborted to wake the poller before the next commit. */
-  #rest = new AbortController()
+  #idle = new AbortController()
   #stop: AbortController | null = null
   #closed = false
 
@@ -53,18 +53,18 @@ export class LiveHub {
     isVisible: (cluster: string) => boolean
     lastEventId: string | null
   }): Promise<Subscription> {
-    const movements = await this.#reader.pulses()
-    const newest = Number(newestSeq(movements))
-    const asked = options.lastEventId
-    const resumable = asked !== null && /^\d{1,15}$/.test(asked) && Number(asked) <= newest
+    const updates = await this.#reader.pulses()
+    const newest = Number(newestSeq(updates))
+    const lastId = options.lastEventId
+    const resumable = lastId !== null && /^\d{1,15}$/.test(lastId) && Number(lastId) <= newest
     const subscription = new Subscription({
       isWatched: (cluster) => (options.cluster ?? cluster) === cluster && options.isVisible(cluster),
-      seenThrough: resumable ? Number(asked) : newest,
+      seenThrough: resumable ? Number(lastId) : newest,
       nowMs: this.#clock.nowMs(),
-      leave: (self) => this.#leave(self),
+      unsubscribe: (self) => this.#unsubscribe(self),
     })
-    subscription.offer(movements)
-    if (asked !== null && !resumable) subscription.resync('The cursor does not match this database.')
+    subscription.offer(updates)
+    if (lastId !== null && !resumable) subscription.resync('The cursor does not match this database.')
     if (this.#closed) {
       subscription.close()
       return subscription
@@ -72,7 +72,7 @@ export class LiveHub {
     this.#subscriptions.add(subscription)
     // The poller may have read a state newer than `updates` before this client was added, so it must read again.
     this.#version = null
-    this.#rest.abort()
+    this.#idle.abort()
     this.#start()
     return subscription
   }
@@ -83,7 +83,7 @@ export class LiveHub {
     for (const subscription of [...this.#subscriptions]) subscription.close()
   }
 
-  #leave(subscription: Subscription): void {
+  #unsubscribe(subscription: Subscription): void {
     this.#subscriptions.delete(subscription)
     if (this.#subscriptions.size > 0) return
     this.#stop?.abort()
@@ -99,18 +99,18 @@ export class LiveHub {
   async #poll(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const before = this.#version
-      const read = await this.#look()
+      const read = await this.#readUpdates()
       const nowMs = this.#clock.nowMs()
       for (const subscription of [...this.#subscriptions]) subscription.tick(nowMs)
       const seen = this.#version
-      const isQuiet = seen === before && ![...this.#subscriptions].some((subscription) => subscription.isWaiting)
-      if (!read || seen === null || !isQuiet) {
+      const isIdle = seen === before && ![...this.#subscriptions].some((subscription) => subscription.isWaiting)
+      if (!read || seen === null || !isIdle) {
         await this.#clock.sleep(read ? this.#pollMs : retryAfterMs, signal)
         continue
       }
-      this.#rest = new AbortController()
+      this.#idle = new AbortController()
       try {
-        await this.#reader.nextCommit(seen, quietMs, AbortSignal.any([signal, this.#rest.signal]))
+        await this.#reader.nextCommit(seen, idleWaitMs, AbortSignal.any([signal, this.#idle.signal]))
       } catch {
         // The next poll detects the failure.
       }
@@ -118,13 +118,13 @@ export class LiveHub {
   }
 
   /** Returns false if the database could not be read. The next poll then reads all counters, so nothing is missed. */
-  async #look(): Promise<boolean> {
+  async #readUpdates(): Promise<boolean> {
     try {
       const version = this.#reader.version()
       if (version === this.#version) return true
-      const movements: readonly Movement[] = await this.#reader.pulses()
+      const updates: readonly TopicUpdate[] = await this.#reader.pulses()
       this.#version = version
-      for (const subscription of [...this.#subscriptions]) subscription.offer(movements)
+      for (const subscription of [...this.#subscriptions]) subscription.offer(updates)
       return true
     } catch {
       // The readiness check and the queries report the error. Streams just wait for recovery.

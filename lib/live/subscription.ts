@@ -6,7 +6,7 @@ export type Frame =
   | { readonly event: 'resync'; readonly id: number; readonly data: { readonly reason: string } }
 
 /** The latest change to one topic of one cluster, with its global sequence number. */
-export interface Movement extends ChangedFrame {
+export interface TopicUpdate extends ChangedFrame {
   readonly seq: number
 }
 
@@ -25,10 +25,10 @@ export const stalledAfterMs = 15_000
 /** Only one frame per cluster and topic can wait. This limit also bounds the queue if there are many clusters. */
 export const waitingLimit = 256
 
-interface Waiting {
+interface WaitingFrame {
   readonly frame: ChangedFrame
   /** The sequence number up to which this topic's updates have been sent. */
-  readonly toldThrough: number
+  readonly sentThrough: number
 }
 
 /**
@@ -37,11 +37,11 @@ interface Waiting {
  */
 export class Subscription {
   readonly #isWatched: (cluster: string) => boolean
-  readonly #leave: (self: Subscription) => void
-  readonly #waiting = new Map<string, Waiting>()
-  readonly #toldAtMs = new Map<string, number>()
+  readonly #unsubscribe: (self: Subscription) => void
+  readonly #waiting = new Map<string, WaitingFrame>()
+  readonly #sentAtMs = new Map<string, number>()
   #seenThrough: number
-  #told: number
+  #sentThrough: number
   #resync: string | null = null
   #ended = false
   #takenAtMs: number
@@ -51,18 +51,18 @@ export class Subscription {
     isWatched: (cluster: string) => boolean
     seenThrough: number
     nowMs: number
-    leave: (self: Subscription) => void
+    unsubscribe: (self: Subscription) => void
   }) {
     this.#isWatched = options.isWatched
-    this.#leave = options.leave
+    this.#unsubscribe = options.unsubscribe
     this.#seenThrough = options.seenThrough
-    this.#told = options.seenThrough
+    this.#sentThrough = options.seenThrough
     this.#takenAtMs = options.nowMs
   }
 
   /** All updates up to this sequence number have been sent or do not concern this client. */
-  get told(): number {
-    return this.#told
+  get sentThrough(): number {
+    return this.#sentThrough
   }
 
   /** True while frames are throttled or unread. */
@@ -71,16 +71,16 @@ export class Subscription {
   }
 
   /** Queues the updates since the last call. Updates of unwatched clusters only advance the cursor. */
-  offer(movements: readonly Movement[]): void {
+  offer(updates: readonly TopicUpdate[]): void {
     if (this.#ended) return
-    const toldThrough = this.#seenThrough
-    for (const { topic, cluster, cursor, seq } of movements) {
-      if (seq <= toldThrough) continue
+    const sentThrough = this.#seenThrough
+    for (const { topic, cluster, cursor, seq } of updates) {
+      if (seq <= sentThrough) continue
       this.#seenThrough = Math.max(this.#seenThrough, seq)
       if (!this.#isWatched(cluster)) continue
       const key = `${cluster} ${topic}`
       const earlier = this.#waiting.get(key)
-      this.#waiting.set(key, { frame: { topic, cluster, cursor }, toldThrough: earlier?.toldThrough ?? toldThrough })
+      this.#waiting.set(key, { frame: { topic, cluster, cursor }, sentThrough: earlier?.sentThrough ?? sentThrough })
     }
     if (this.#waiting.size > waitingLimit) this.resync('Too many updates are pending.')
   }
@@ -123,34 +123,34 @@ export class Subscription {
     this.#ended = true
     this.#waiting.clear()
     this.#wake?.()
-    this.#leave(this)
+    this.#unsubscribe(this)
   }
 
   #takeResync(reason: string): Frame[] {
     this.#resync = null
-    this.#told = this.#seenThrough
-    return [{ event: 'resync', id: this.#told, data: { reason } }]
+    this.#sentThrough = this.#seenThrough
+    return [{ event: 'resync', id: this.#sentThrough, data: { reason } }]
   }
 
   #takeDue(nowMs: number): Frame[] {
     const due = this.#due(nowMs)
     for (const [key] of due) {
       this.#waiting.delete(key)
-      this.#toldAtMs.set(key, nowMs)
+      this.#sentAtMs.set(key, nowMs)
     }
     // The connection may break between two frames, so only the last one carries the new cursor.
-    const before = this.#told
-    this.#told = Math.min(this.#seenThrough, ...[...this.#waiting.values()].map((w) => w.toldThrough))
+    const before = this.#sentThrough
+    this.#sentThrough = Math.min(this.#seenThrough, ...[...this.#waiting.values()].map((w) => w.sentThrough))
     return due.map(([, { frame }], i) => ({
       event: 'changed',
-      id: i === due.length - 1 ? this.#told : before,
+      id: i === due.length - 1 ? this.#sentThrough : before,
       data: frame,
     }))
   }
 
-  #due(nowMs: number): [string, Waiting][] {
+  #due(nowMs: number): [string, WaitingFrame][] {
     return [...this.#waiting].filter(
-      ([key, { frame }]) => nowMs - (this.#toldAtMs.get(key) ?? Number.NEGATIVE_INFINITY) >= spacingMs[frame.topic],
+      ([key, { frame }]) => nowMs - (this.#sentAtMs.get(key) ?? Number.NEGATIVE_INFINITY) >= spacingMs[frame.topic],
     )
   }
 }

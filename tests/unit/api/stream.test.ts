@@ -156,7 +156,7 @@ describe('an event stream', () => {
   async function open(clock: FakeClock, signal = new AbortController().signal) {
     const hub = new LiveHub(fakeReader(record, clock), { clock })
     const subscription = await hub.subscribe({ cluster: null, isVisible: () => true, lastEventId: null })
-    return { hub, events: new Events(eventStream(subscription, { signal, mayGoOn: async () => true, clock })) }
+    return { hub, events: new Events(eventStream(subscription, { signal, isAuthorized: async () => true, clock })) }
   }
 
   it('sends a keep-alive every 15 s while idle', async () => {
