@@ -16,7 +16,7 @@ import {
 } from '../etcd'
 import { timeOf } from '../query/common/instant'
 import { keyFieldsOf } from '../query/common/keyBytes'
-import type { EtcdNow } from '../query/common/scope'
+import type { LiveEtcd } from '../query/common/scope'
 import type { RecordReader } from '../store'
 
 /** Leases beyond this limit are only counted. */
@@ -35,7 +35,7 @@ export function createEtcdNow(
   clusters: () => readonly ClusterSettings[],
   clock: Clock,
   reader?: Pick<RecordReader, 'cluster'>,
-): EtcdNow {
+): LiveEtcd {
   const settingsOf = (name: string) => clusters().find((cluster) => cluster.name === name)
 
   /** Returns the result from the first endpoint that succeeds, or the reason why all failed. */

@@ -13,7 +13,7 @@ import { createHostPolicy } from '../http/ownNames'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
-import { provideServing, updateServing } from '../query/service/serving'
+import { provideServerContext, updateServerContext } from '../query/service/serving'
 import { openServerStores, type RecordReader, type ServerStores } from '../store'
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
 import type { Configuration } from './configuration'
@@ -212,7 +212,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const names = createHostPolicy({ ...settings, machineName: hostname() })
   const rejected = new RejectedBatches(log)
   const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     webhook: { externalUrl, needsToken: settings.access.signIn, rejected },
     ...reloadable(settings),
     configuration: () => configuration.status,
@@ -224,7 +224,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     startedAtMs: clock.nowMs(),
     names,
   })
-  configuration.onReload((next) => updateServing(reloadable(next)))
+  configuration.onReload((next) => updateServerContext(reloadable(next)))
   try {
     const web = await startWebServer({
       ...settings,

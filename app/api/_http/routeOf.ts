@@ -12,7 +12,13 @@ import { traced } from '@/lib/core/tracing'
 import { loopbackHostPolicy } from '@/lib/http/ownNames'
 import { methodProblem, requestProblem } from '@/lib/http/problem'
 import type { WriteScope } from '@/lib/query/common/scope'
-import { type Served, scopeOf, servedTo, serving, servingIfProvided } from '@/lib/query/service/serving'
+import {
+  createRequestContext,
+  type RequestContext,
+  scopeOf,
+  serverContext,
+  serverContextIfProvided,
+} from '@/lib/query/service/serving'
 import { errorAnswer, jsonAnswer, problemAnswer } from './answers'
 import { heldUntilSent } from './heldPlace'
 import { parseBody } from './parseBody'
@@ -42,7 +48,7 @@ export function routeOf<N extends EndpointName>(
 /** Like `routeOf`, but the handler builds the response itself. */
 export function rawRouteOf<N extends EndpointName>(
   name: N,
-  answer: (serving: Served, input: InputOf<N>, request: Request) => Promise<Response>,
+  answer: (serving: RequestContext, input: InputOf<N>, request: Request) => Promise<Response>,
 ): Methods {
   return routesOf({ GET: onRaw(name, answer) })
 }
@@ -64,7 +70,7 @@ export function on<N extends EndpointName>(
 /** Like `on`, but the handler builds the response itself. */
 export function onRaw<N extends EndpointName>(
   name: N,
-  answer: (serving: Served, input: InputOf<N>, request: Request) => Promise<Response>,
+  answer: (serving: RequestContext, input: InputOf<N>, request: Request) => Promise<Response>,
 ): Answered {
   const endpoint: Parsed & RequiredPermissions & Pick<Endpoint, 'path' | 'slotPool'> = endpoints[name]
   const handler: Handler = async (request, context) => {
@@ -93,13 +99,13 @@ interface Parsed {
 }
 
 /** The only place that checks endpoint permissions. It runs before any parsing and before the handler. */
-async function servedFor(endpoint: RequiredPermissions & { path: string }, request: Request): Promise<Served> {
-  const provided = serving()
+async function servedFor(endpoint: RequiredPermissions & { path: string }, request: Request): Promise<RequestContext> {
+  const provided = serverContext()
   const { access } = provided
   const caller = await access.callerOf(request.headers, endpoint.path)
   if (caller.name !== null) await provided.admission.count(keyOf(caller, request))
   checkPermissions(endpoint, caller)
-  return servedTo(provided, caller, async () => {
+  return createRequestContext(provided, caller, async () => {
     return JSON.stringify(await access.callerOf(request.headers, endpoint.path)) === JSON.stringify(caller)
   })
 }
@@ -137,7 +143,7 @@ function guarded(name: string, handler: Handler): Handler {
       span.add({ 'http.response.status_code': made.status })
       return made
     })
-    servingIfProvided()?.requests.add(name, response.status)
+    serverContextIfProvided()?.requests.add(name, response.status)
     return response
   }
 }
@@ -145,7 +151,7 @@ function guarded(name: string, handler: Handler): Handler {
 async function answer(name: string, handler: Handler, ...input: Parameters<Handler>): Promise<Response> {
   try {
     // The server already checked the host before Next.js, but handlers must not depend on which server runs them.
-    const names = servingIfProvided()?.names ?? loopbackHostPolicy
+    const names = serverContextIfProvided()?.names ?? loopbackHostPolicy
     if (!names.isOwnHost(input[0].headers.get('host'))) return problemAnswer(requestProblem('FOREIGN_HOST'))
     checkWrite(input[0].method, input[0].headers, names)
     return await handler(...input)

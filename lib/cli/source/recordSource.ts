@@ -9,7 +9,7 @@ import { changes } from '../../query/changes/changes'
 import { compare } from '../../query/changes/compare'
 import { type Export, exportKeys } from '../../query/changes/export'
 import { history } from '../../query/changes/history'
-import { withEitherSlash } from '../../query/common/eitherSlash'
+import { withSlashFallback } from '../../query/common/eitherSlash'
 import type { Scope } from '../../query/common/scope'
 import { exportChanges } from '../../query/evidence/exportChanges'
 import { members } from '../../query/members/members'
@@ -33,14 +33,14 @@ import type { ChangeNotification, Download, QueryEndpoint, Source } from './sour
 const queries: { readonly [N in QueryEndpoint]: (scope: Scope, input: InputOf<N>) => Promise<ResponseOf<N>> } = {
   clusters: listClusters,
   members,
-  changes: (scope, input) => withEitherSlash(scope, input, changes),
+  changes: (scope, input) => withSlashFallback(scope, input, changes),
   allChanges,
-  keys: (scope, input) => withEitherSlash(scope, input, keys),
-  value: (scope, input) => withEitherSlash(scope, input, value),
-  history: (scope, input) => withEitherSlash(scope, input, history),
-  compare: (scope, input) => withEitherSlash(scope, input, compare),
-  diff: (scope, input) => withEitherSlash(scope, input, diff),
-  blame: (scope, input) => withEitherSlash(scope, input, blame),
+  keys: (scope, input) => withSlashFallback(scope, input, keys),
+  value: (scope, input) => withSlashFallback(scope, input, value),
+  history: (scope, input) => withSlashFallback(scope, input, history),
+  compare: (scope, input) => withSlashFallback(scope, input, compare),
+  diff: (scope, input) => withSlashFallback(scope, input, diff),
+  blame: (scope, input) => withSlashFallback(scope, input, blame),
   workloads,
   alerts,
   verify,

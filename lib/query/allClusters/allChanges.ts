@@ -4,12 +4,12 @@ import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow } from '../../
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
 import { changeItem } from '../common/changeItem'
-import { prefixIn } from '../common/eitherSlash'
+import { resolvePrefix } from '../common/eitherSlash'
 import { kindNames } from '../common/kinds'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import type { Scope } from '../common/scope'
-import { thinnedSince } from '../common/thinned'
-import { clustersAsked } from './clustersAsked'
+import { prunedSince } from '../common/thinned'
+import { selectClusters } from './clustersAsked'
 
 /**
  * The time of the previous page's last change, and the position in each cluster that has contributed a change. Other
@@ -21,85 +21,104 @@ const cursorShape = z.tuple([
 ])
 
 /** The minimum batch size per cluster. Above it, each cluster reads twice its even share of a page. */
-const fewestRead = 20
+const minBatchSize = 20
 
 /** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */
 export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Promise<ResponseOf<'allChanges'>> {
-  const clusters = await clustersAsked(scope, input)
+  const clusters = await selectClusters(scope, input)
   const cursor = readCursor(input.cursor, 'all-changes', cursorShape)
-  const places = new Map(cursor?.[1].map(([id, epoch, revision, ordinal]) => [id, { epoch, revision, ordinal }]))
-  const share = Math.max(fewestRead, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
-  const logs: Log[] = []
+  const positions = new Map(cursor?.[1].map(([id, epoch, revision, ordinal]) => [id, { epoch, revision, ordinal }]))
+  const batchSize = Math.max(minBatchSize, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
+  const logs: ChangeIterator[] = []
   const thinned: ResponseOf<'allChanges'>['thinned'] = []
   for (const cluster of clusters) {
-    const asked = await changeFilter(scope, cluster, { ...input, prefix: await prefixIn(scope, cluster, input.prefix) })
-    const place = places.get(cluster.id)
-    const after = place === undefined ? null : { ...place, revision: BigInt(place.revision) }
-    const before = cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], asked.toMs ?? cursor[0]) }
-    logs.push(createLog(scope, cluster, { ...asked, ...before }, after, Math.min(share, input.limit + 1)))
-    thinned.push(...(await thinnedSince(scope, cluster, asked)).map((each) => ({ ...each, cluster: cluster.name })))
+    const requestedFilter = await changeFilter(scope, cluster, {
+      ...input,
+      prefix: await resolvePrefix(scope, cluster, input.prefix),
+    })
+    const position = positions.get(cluster.id)
+    const after = position === undefined ? null : { ...position, revision: BigInt(position.revision) }
+    const before =
+      cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], requestedFilter.toMs ?? cursor[0]) }
+    logs.push(
+      createChangeIterator(
+        scope,
+        cluster,
+        { ...requestedFilter, ...before },
+        after,
+        Math.min(batchSize, input.limit + 1),
+      ),
+    )
+    thinned.push(
+      ...(await prunedSince(scope, cluster, requestedFilter)).map((each) => ({ ...each, cluster: cluster.name })),
+    )
   }
-  const { rows, more } = await merged(logs, input.limit)
+  const { rows, more } = await mergeNewestFirst(logs, input.limit)
   const last = rows.at(-1)
-  const ended = logs.flatMap(({ cluster, place }) => (place === null ? [] : [[cluster.id, ...partsOf(place)] as const]))
+  const lastPositions = logs.flatMap(({ cluster, position }) =>
+    position === null ? [] : [[cluster.id, ...partsOf(position)] as const],
+  )
   return {
     items: await itemsOf(scope, rows),
     thinned,
-    nextCursor: more && last !== undefined ? writeCursor('all-changes', [last.row.atMs, ended]) : null,
+    nextCursor: more && last !== undefined ? writeCursor('all-changes', [last.row.atMs, lastPositions]) : null,
   }
 }
 
 const partsOf = ({ epoch, revision, ordinal }: ChangePosition) => [epoch, String(revision), ordinal] as const
 
-interface Listed {
+interface ClusterChangeRow {
   readonly cluster: ClusterRow
   readonly row: ChangeRow
 }
 
-interface Log {
+interface ChangeIterator {
   readonly cluster: ClusterRow
   /** The position of the last row that was taken, or null if there is none. */
-  readonly place: ChangePosition | null
+  readonly position: ChangePosition | null
   head(): Promise<ChangeRow | undefined>
   take(): void
 }
 
-function createLog(
+function createChangeIterator(
   scope: Scope,
   cluster: ClusterRow,
   filter: ChangeFilter,
   after: ChangePosition | null,
-  step: number,
-): Log {
-  let place = after
+  batchSize: number,
+): ChangeIterator {
+  let position = after
   let rows: readonly ChangeRow[] = []
   let at = 0
-  let ended = false
+  let isExhausted = false
   return {
     cluster,
-    get place() {
-      return place
+    get position() {
+      return position
     },
     async head() {
-      if (at >= rows.length && !ended) {
+      if (at >= rows.length && !isExhausted) {
         scope.signal?.throwIfAborted()
-        rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: step, after: place })
+        rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: batchSize, after: position })
         at = 0
-        ended = rows.length < step
+        isExhausted = rows.length < batchSize
       }
       return rows[at]
     },
     take() {
-      place = rows[at++] ?? place
+      position = rows[at++] ?? position
     },
   }
 }
 
 /** A k-way merge by time. Ties go to the cluster that is listed first. */
-async function merged(logs: readonly Log[], limit: number): Promise<{ rows: Listed[]; more: boolean }> {
-  const heads: { readonly log: Log; row: ChangeRow | undefined }[] = []
+async function mergeNewestFirst(
+  logs: readonly ChangeIterator[],
+  limit: number,
+): Promise<{ rows: ClusterChangeRow[]; more: boolean }> {
+  const heads: { readonly log: ChangeIterator; row: ChangeRow | undefined }[] = []
   for (const log of logs) heads.push({ log, row: await log.head() })
-  const rows: Listed[] = []
+  const rows: ClusterChangeRow[] = []
   for (;;) {
     const newest = heads.reduce<(typeof heads)[number] | null>(
       (best, each) => (each.row !== undefined && (best?.row?.atMs ?? -1) < each.row.atMs ? each : best),
@@ -113,7 +132,7 @@ async function merged(logs: readonly Log[], limit: number): Promise<{ rows: List
   }
 }
 
-async function itemsOf(scope: Scope, listed: readonly Listed[]): Promise<ClusterChange[]> {
+async function itemsOf(scope: Scope, listed: readonly ClusterChangeRow[]): Promise<ClusterChange[]> {
   const items = new Map<ChangeRow, ClusterChange>()
   for (const cluster of new Set(listed.map((one) => one.cluster))) {
     const rows = listed.filter((one) => one.cluster === cluster).map(({ row }) => row)

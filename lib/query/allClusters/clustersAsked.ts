@@ -5,13 +5,16 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
 /** Selects clusters by name or label. If both are omitted, it selects all clusters that the caller can access. */
-export interface Asked {
+export interface ClusterSelector {
   readonly cluster?: readonly string[] | undefined
   readonly label?: readonly string[] | undefined
 }
 
 /** Returns the selected clusters, sorted by name. Rejects with NOT_FOUND if a named cluster does not exist. */
-export async function clustersAsked(scope: Scope, { cluster: names, label = [] }: Asked): Promise<ClusterRow[]> {
+export async function selectClusters(
+  scope: Scope,
+  { cluster: names, label = [] }: ClusterSelector,
+): Promise<ClusterRow[]> {
   const all = await scope.reader.clusters()
   const missing = names?.find((name) => all.every((row) => row.name !== name))
   if (missing !== undefined)
@@ -23,9 +26,9 @@ export async function clustersAsked(scope: Scope, { cluster: names, label = [] }
 }
 
 /** Resolves to null if permission is denied, so that the rest of a response can still be returned. */
-export async function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
+export async function ifAllowed<T>(result: Promise<T>): Promise<T | null> {
   try {
-    return await answer
+    return await result
   } catch (error) {
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
     throw error

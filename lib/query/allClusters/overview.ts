@@ -5,7 +5,7 @@ import { activity } from '../changes/activity'
 import type { Scope } from '../common/scope'
 import { leaderChangeItem } from '../members/leaderChanges'
 import { workloadCounts } from '../workloads/list'
-import { clustersAsked, ifAllowed } from './clustersAsked'
+import { ifAllowed, selectClusters } from './clustersAsked'
 
 const dayMs = 86_400_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
@@ -13,13 +13,13 @@ const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 /** Returns the leader changes, workload counts and write rate of each cluster for the overview page. */
 export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<ResponseOf<'overview'>> {
   const items: OverviewItem[] = []
-  for (const cluster of await clustersAsked(scope, input)) {
+  for (const cluster of await selectClusters(scope, input)) {
     scope.signal?.throwIfAborted()
     items.push({
       cluster: cluster.name,
       leaderChanges: await ifAllowed(leaderChangesOf(scope, cluster)),
       ...workloadFields(await ifKnown(ifAllowed(workloadCounts(scope, cluster)))),
-      written: await ifKnown(ifAllowed(writtenIn(scope, cluster, input))),
+      written: await ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))),
     })
     // The reads above do not yield to the event loop, so let other requests run between clusters.
     await new Promise(setImmediate)
@@ -28,9 +28,9 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
 }
 
 /** Resolves to undefined if the range is not recorded, so that one cluster cannot fail the response for all. */
-async function ifKnown<T>(answer: Promise<T>): Promise<T | undefined> {
+async function ifKnown<T>(result: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer
+    return await result
   } catch (error) {
     if (error instanceof ScopeError && error.code === 'NOT_COVERED') return undefined
     throw error
@@ -42,9 +42,9 @@ async function leaderChangesOf(scope: Scope, cluster: ClusterRow) {
   return rows.map(leaderChangeItem).sort((a, b) => (a.at < b.at ? 1 : -1))
 }
 
-async function writtenIn(scope: Scope, { name }: ClusterRow, { from, to, step }: InputOf<'overview'>) {
-  const answer = await activity(scope, { cluster: name, metric: 'changes', by: 'significance', top: 8, from, to, step })
-  return { stepMs: answer.stepMs, points: ratesOf(answer), noise: noiseIn(answer) }
+async function writeActivityOf(scope: Scope, { name }: ClusterRow, { from, to, step }: InputOf<'overview'>) {
+  const result = await activity(scope, { cluster: name, metric: 'changes', by: 'significance', top: 8, from, to, step })
+  return { stepMs: result.stepMs, points: ratesOf(result), noise: countNoise(result) }
 }
 
 /** Sums all series into one rate per second. A point is null if no series has a value there. */
@@ -63,7 +63,7 @@ export function ratesOf({ series, stepMs }: SeriesResponse): [number, number | n
 }
 
 /** Counts heartbeats, status updates and no-op writes. */
-export function noiseIn({ series }: SeriesResponse): number {
+export function countNoise({ series }: SeriesResponse): number {
   return series
     .filter(({ labels }) => Object.values(labels).some((label) => noise.has(label)))
     .reduce((sum, { points }) => sum + points.reduce((all, [, value]) => all + (value ?? 0), 0), 0)

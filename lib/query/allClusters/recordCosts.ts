@@ -2,19 +2,19 @@ import type { InputOf, ResponseOf, StorageCost } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { clustersAsked } from './clustersAsked'
+import { selectClusters } from './clustersAsked'
 
 const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
-const leastSpanMs = 60_000
+const minSpanMs = 60_000
 /** More resources than any cluster has. */
 const allResources = 10_000
 
 /** Estimates daily database growth by cluster and resource. Counts are exact, and sizes come from a sample. */
-export async function recordCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<ResponseOf<'recordCosts'>> {
+export async function storageCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<ResponseOf<'recordCosts'>> {
   const range = parseRange(input, scope.nowMs)
   const items: StorageCost[] = []
-  for (const cluster of await clustersAsked(scope, input)) {
+  for (const cluster of await selectClusters(scope, input)) {
     scope.signal?.throwIfAborted()
     items.push(await costOf(scope, cluster, range, input.limit))
   }
@@ -28,7 +28,7 @@ async function costOf(
   limit: number,
 ): Promise<StorageCost> {
   const firstMs = cluster.epochs.find((epoch) => epoch.firstMs !== null)?.firstMs ?? fromMs
-  const overMs = Math.round(Math.max(leastSpanMs, Math.min(toMs, nowMs) - Math.max(fromMs, firstMs)))
+  const overMs = Math.round(Math.max(minSpanMs, Math.min(toMs, nowMs) - Math.max(fromMs, firstMs)))
   const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
   const sizes = await reader.storedSizes(cluster, { fromMs, toMs })
   const bytesOf = new Map(sizes.map(({ resource, bytesEach }) => [resource, bytesEach]))

@@ -4,39 +4,39 @@ import { search } from '../changes/search'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { workloads } from '../workloads/list'
-import { clustersAsked } from './clustersAsked'
+import { selectClusters } from './clustersAsked'
 
 /** A single letter would match almost every workload. */
-const fewestLetters = 2
+const minWorkloadQueryLength = 2
 
 /** Searches each selected cluster. Clusters without a match are omitted. */
 export async function searchClusters(
   scope: Scope,
   input: InputOf<'searchClusters'>,
 ): Promise<ResponseOf<'searchClusters'>> {
-  const clusters = await clustersAsked(scope, input)
+  const clusters = await selectClusters(scope, input)
   const items: ClusterSearchResult[] = []
-  for (const cluster of clusters.toSorted(livingFirst(scope.nowMs))) {
+  for (const cluster of clusters.toSorted(watchedFirst(scope.nowMs))) {
     scope.signal?.throwIfAborted()
-    const found = await foundIn(scope, cluster, input)
+    const found = await searchCluster(scope, cluster, input)
     if (Object.values(found).some((some) => some.length > 0)) items.push({ cluster: cluster.name, ...found })
   }
   return { items }
 }
 
-async function foundIn(
+async function searchCluster(
   scope: Scope,
   { name: cluster, epochs }: ClusterRow,
   { q, limit }: { q: string; limit: number },
 ) {
   const found = await search(scope, { cluster, q, limit })
   // A cluster that was never reached has no workloads to query.
-  const hasBegun = (epochs.at(-1)?.storedRevision ?? 0n) > 0n
-  if (q.length < fewestLetters || !hasBegun) return { ...found, workloads: [] }
+  const hasHistory = (epochs.at(-1)?.storedRevision ?? 0n) > 0n
+  if (q.length < minWorkloadQueryLength || !hasHistory) return { ...found, workloads: [] }
   return { ...found, workloads: (await workloads(scope, { cluster, q, limit, at: 'now' })).items }
 }
 
 /** Sorts watched clusters before archived ones. */
-const livingFirst = (nowMs: number) => (a: ClusterRow, b: ClusterRow) =>
-  Number(isOver(a, nowMs)) - Number(isOver(b, nowMs))
-const isOver = (row: ClusterRow, nowMs: number) => snapshotOf(row, nowMs)?.document.state === 'archived'
+const watchedFirst = (nowMs: number) => (a: ClusterRow, b: ClusterRow) =>
+  Number(isArchived(a, nowMs)) - Number(isArchived(b, nowMs))
+const isArchived = (row: ClusterRow, nowMs: number) => snapshotOf(row, nowMs)?.document.state === 'archived'

@@ -6,7 +6,7 @@ import type { ChangeRow, ClusterRow, RecordReader, ValueRow } from '../../store/
 import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
 
 /** One epoch of one cluster. */
-export interface Place {
+export interface EpochSource {
   readonly reader: RecordReader
   readonly cluster: ClusterRow
   readonly epoch: number
@@ -16,7 +16,7 @@ export const liveKeysLimit = 1_000
 const versionsAhead = 8
 const eventsLimit = 200
 
-export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): RecordedTime => ({
+export const timingOf = ({ revision, atMs, atSource, origin }: ChangeRow): RecordedTime => ({
   revision,
   atMs,
   isEstimated: atSource === 'bound' || origin === 'resync',
@@ -25,7 +25,7 @@ export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): Recor
 
 /** Returns null if the version does not exist or retention has removed it. */
 export function versionAt(
-  { reader, cluster, epoch }: Place,
+  { reader, cluster, epoch }: EpochSource,
   key: Uint8Array,
   revision: bigint,
 ): Promise<ValueRow | null> {
@@ -35,17 +35,17 @@ export function versionAt(
   })
 }
 
-export const liveUnder = ({ reader, cluster, epoch }: Place, prefix: string, revision: bigint) =>
+export const liveKeysUnder = ({ reader, cluster, epoch }: EpochSource, prefix: string, revision: bigint) =>
   reader.keysAt(cluster, epoch, revision, prefixRange(prefix), { limit: liveKeysLimit, afterKey: null })
 
-export function applicationKeys(place: Place, root: string): ApplicationKeys {
-  const { reader, cluster, epoch } = place
+export function applicationKeys(source: EpochSource, root: string): ApplicationKeys {
+  const { reader, cluster, epoch } = source
   const read = async (key: Uint8Array, revision: bigint): Promise<Version | null> => {
-    const row = await versionAt(place, key, revision)
+    const row = await versionAt(source, key, revision)
     if (row === null) return null
     const { value } = row
     return {
-      ...momentOf(row),
+      ...timingOf(row),
       key: (textOfBytes(key) ?? '').slice(root.length),
       isDeleted: row.op === 'delete',
       createRevision: row.createRevision,
@@ -58,7 +58,7 @@ export function applicationKeys(place: Place, root: string): ApplicationKeys {
   return {
     at: (key, revision) => read(bytesOfText(root + key), revision),
     under: async (prefix, revision) =>
-      all((await liveUnder(place, root + prefix, revision)).map(({ key, modRevision }) => read(key, modRevision))),
+      all((await liveKeysUnder(source, root + prefix, revision)).map(({ key, modRevision }) => read(key, modRevision))),
     async events(prefix, fromRevision, toRevision) {
       const within = { epoch, keyRange: prefixRange(root + prefix), fromRevision: fromRevision + 1n, toRevision }
       const rows = await reader.changes(

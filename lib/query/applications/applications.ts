@@ -4,10 +4,10 @@ import type { ClusterRow } from '../../store/store'
 import { electedLeases } from '../changes/leaseHolders'
 import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedSince } from '../common/thinned'
-import type { Place } from './applicationKeys'
+import { prunedSince } from '../common/thinned'
+import type { EpochSource } from './applicationKeys'
 import { checksAt, hasChecks } from './checks'
-import { discover, type Found } from './discover'
+import { type DiscoveredApplication, discover } from './discover'
 import { acrossGap, changeOf, readLeadership, type Span, termsOf } from './leadership'
 import { readLeaseChanges, shortHolder } from './leaseLeaders'
 import { profilesOf } from './profilesOf'
@@ -21,40 +21,45 @@ const namesLimit = 100
 export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<ResponseOf<'applications'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const isAsked = (prefix: string) => prefix.startsWith(input.prefix ?? '')
+  const isRequested = (prefix: string) => prefix.startsWith(input.prefix ?? '')
   const items = new Map<string, Application>()
   let truncated = false
   const spans = await spansWithin(scope.reader, cluster, range, scope.nowMs)
-  for (const { place, span } of spans) {
-    const stretch = { epoch: place.epoch, fromRevision: span.from.revision + 1n, toRevision: span.toRevision }
-    const all = await discover(scope.reader, cluster, profilesOf(cluster), stretch, () => true)
-    const found = [...all.found].filter(([prefix]) => isAsked(prefix)).sort(([, a], [, b]) => rank(a) - rank(b))
+  for (const { source, span } of spans) {
+    const revisionRange = { epoch: source.epoch, fromRevision: span.from.revision + 1n, toRevision: span.toRevision }
+    const all = await discover(scope.reader, cluster, profilesOf(cluster), revisionRange, () => true)
+    const found = [...all.found].filter(([prefix]) => isRequested(prefix)).sort(([, a], [, b]) => rank(a) - rank(b))
     truncated ||= all.truncated || found.length > applicationsLimit
-    for (const [prefix, item] of items) if (!all.found.has(prefix)) items.set(prefix, ended(item))
+    for (const [prefix, item] of items) if (!all.found.has(prefix)) items.set(prefix, markRemoved(item))
     for (const [prefix, one] of found.slice(0, applicationsLimit)) {
       scope.signal?.throwIfAborted()
-      items.set(prefix, continued(items.get(prefix), await itemOf(place, prefix, one, span), place.epoch, span))
+      items.set(prefix, mergeAcrossGap(items.get(prefix), await itemOf(source, prefix, one, span), source.epoch, span))
     }
   }
   const [first, last] = [spans[0], spans.at(-1)]
   const leases =
     first && last ? await leaseItems(scope, cluster, { fromMs: first.span.from.atMs, toMs: range.toMs }, last) : []
   return {
-    items: [...items.values(), ...leases.filter(({ prefix }) => isAsked(prefix))],
+    items: [...items.values(), ...leases.filter(({ prefix }) => isRequested(prefix))],
     truncated,
-    thinned: await thinnedSince(scope, cluster, range),
+    thinned: await prunedSince(scope, cluster, range),
   }
 }
 
 /** Locks sort last, so that the limit drops them first. A cluster can have any number of them. */
-const rank = ({ claims }: Found) => (claims === null ? 1 : claims.rule.role === 'lock' ? 2 : 0)
+const rank = ({ claims }: DiscoveredApplication) => (claims === null ? 1 : claims.rule.role === 'lock' ? 2 : 0)
 
-async function itemOf(place: Place, prefix: string, found: Found, span: Span): Promise<Application> {
+async function itemOf(
+  source: EpochSource,
+  prefix: string,
+  found: DiscoveredApplication,
+  span: Span,
+): Promise<Application> {
   const { name, title, claims } = found
-  const [held, groups, checks] = await Promise.all([
-    claims && readLeadership(place, found, claims, span),
-    Promise.all(found.instances.map((group) => readGroup(place, group, span.from, span.toRevision))),
-    hasChecks(found) && prefix === found.root ? checksAt(place, found, span.toRevision) : [],
+  const [history, groups, checks] = await Promise.all([
+    claims && readLeadership(source, found, claims, span),
+    Promise.all(found.instances.map((group) => readGroup(source, group, span.from, span.toRevision))),
+    hasChecks(found) && prefix === found.root ? checksAt(source, found, span.toRevision) : [],
   ])
   const [latest] = groups.toSorted((a, b) => Number(b.start.revision - a.start.revision))
   const events = groups.flatMap((group) => group.events).sort((a, b) => Number(a.revision - b.revision))
@@ -72,7 +77,7 @@ async function itemOf(place: Place, prefix: string, found: Found, span: Span): P
     prefix,
     name,
     title,
-    leadership: held?.leadership ?? null,
+    leadership: history?.leadership ?? null,
     instances: start
       ? {
           names: [...live.values()].sort().slice(0, namesLimit),
@@ -80,12 +85,12 @@ async function itemOf(place: Place, prefix: string, found: Found, span: Span): P
         }
       : null,
     checks: checks.map(({ isVolatile: _, ...check }) => check),
-    truncated: held?.truncated === true || groups.some(({ truncated }) => truncated),
+    truncated: history?.truncated === true || groups.some(({ truncated }) => truncated),
   }
 }
 
 /** The application was removed during a gap. */
-const ended = ({ leadership, instances, ...item }: Application): Application => ({
+const markRemoved = ({ leadership, instances, ...item }: Application): Application => ({
   ...item,
   leadership: leadership && { ...leadership, holder: null, waiters: [] },
   instances: instances && { ...instances, names: [] },
@@ -93,7 +98,7 @@ const ended = ({ leadership, instances, ...item }: Application): Application => 
 })
 
 /** Joins what is known of one application before and after a gap or a new epoch. */
-function continued(before: Application | undefined, now: Application, epoch: number, span: Span): Application {
+function mergeAcrossGap(before: Application | undefined, now: Application, epoch: number, span: Span): Application {
   if (before === undefined) return now
   const { leadership, instances } = now
   const from = before.leadership?.holder ?? null
@@ -119,12 +124,12 @@ async function leaseItems(
   scope: Scope,
   cluster: ClusterRow,
   range: { readonly fromMs: number; readonly toMs: number },
-  { place, span }: { readonly place: Place; readonly span: Span },
+  { source, span }: { readonly source: EpochSource; readonly span: Span },
 ): Promise<Application[]> {
-  const held = await electedLeases(scope, cluster, { epoch: place.epoch, revision: span.toRevision })
-  if (held.length === 0) return []
+  const elected = await electedLeases(scope, cluster, { epoch: source.epoch, revision: span.toRevision })
+  if (elected.length === 0) return []
   const { leases, truncated } = await readLeaseChanges(scope.reader, cluster, range)
-  return held.map(({ key = '', namespace, name, holder, since }): Application => {
+  return elected.map(({ key = '', namespace, name, holder, since }): Application => {
     const { steps = [], changes = [] } = leases.get(key) ?? {}
     const standing = (atMs: number, holder: string | null) => ({
       revision: 0n,

@@ -3,18 +3,19 @@ import { patternOf } from '../../applications/recognize'
 import type { ProfileMeasure } from '../../contract'
 import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import { textOfBytes } from '../common/keyBytes'
-import { applicationKeys, liveKeysLimit, liveUnder, type Place } from './applicationKeys'
-import type { Found } from './discover'
+import { applicationKeys, type EpochSource, liveKeysLimit, liveKeysUnder } from './applicationKeys'
+import type { DiscoveredApplication } from './discover'
 
-export const hasChecks = ({ profile }: Found): boolean => profile.assess !== undefined || profile.checks !== undefined
+export const hasChecks = ({ profile }: DiscoveredApplication): boolean =>
+  profile.assess !== undefined || profile.checks !== undefined
 
 /** Desired and actual state of an application after a revision. */
-export async function checksAt(place: Place, found: Found, revision: bigint): Promise<Check[]> {
+export async function checksAt(source: EpochSource, found: DiscoveredApplication, revision: bigint): Promise<Check[]> {
   const { assess, checks = [] } = found.profile
-  const keys = applicationKeys(place, found.root)
+  const keys = applicationKeys(source, found.root)
   if (assess !== undefined) return assess(keys, revision)
   const measure = (how: ProfileMeasure) =>
-    how.count === undefined ? read(keys, how, revision) : count(place, found, how.count, revision)
+    how.count === undefined ? read(keys, how, revision) : count(source, found, how.count, revision)
   return Promise.all(
     checks.map(async ({ title, ...sides }): Promise<Check> => {
       const [desired, actual] = await Promise.all([measure(sides.desired), measure(sides.actual)])
@@ -36,12 +37,12 @@ async function read(
 }
 
 async function count(
-  place: Place,
-  { root, profile }: Found,
+  source: EpochSource,
+  { root, profile }: DiscoveredApplication,
   resource: string,
   revision: bigint,
 ): Promise<string | null> {
-  const live = await liveUnder(place, root, revision)
+  const live = await liveKeysUnder(source, root, revision)
   const rules = profile.keys.filter((rule) => rule.resource === resource)
   const counted = live.filter(({ key, leaseId }) =>
     rules.some(

@@ -1,7 +1,7 @@
 import type { KeyRule, Profile } from '../../applications/profile'
 import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
 import type { ClusterRow, RecordReader } from '../../store/store'
-import type { Stretch } from '../common/coverage'
+import type { CoveredRange } from '../common/coverage'
 import { textOfBytes } from '../common/keyBytes'
 
 /** The keys of one role in one application: a single key, or the keys in a directory. */
@@ -12,7 +12,7 @@ export interface Group {
   readonly isOneKey: boolean
 }
 
-export interface Found {
+export interface DiscoveredApplication {
   readonly root: string
   name: string
   title: string
@@ -46,15 +46,17 @@ export async function discover(
   reader: RecordReader,
   cluster: ClusterRow,
   profiles: readonly Profile[],
-  { epoch, fromRevision, toRevision }: Stretch,
+  { epoch, fromRevision, toRevision }: CoveredRange,
   wanted: (rule: KeyRule, profile: Profile) => boolean,
-): Promise<{ readonly found: ReadonlyMap<string, Found>; readonly truncated: boolean }> {
+): Promise<{ readonly found: ReadonlyMap<string, DiscoveredApplication>; readonly truncated: boolean }> {
   const rules = rulesByResource(profiles)
-  const asked = [...rules]
+  const wantedResources = [...rules]
     .filter(([, all]) => all.some(({ rule, profile }) => wanted(rule, profile)))
     .map(([resource]) => resource)
-  const present = (await reader.namedKeys(cluster, asked, { limit: 1 })).flatMap(({ resource }) => resource ?? [])
-  const found = new Map<string, Found>()
+  const present = (await reader.namedKeys(cluster, wantedResources, { limit: 1 })).flatMap(
+    ({ resource }) => resource ?? [],
+  )
+  const found = new Map<string, DiscoveredApplication>()
   if (present.length === 0) return { found, truncated: false }
   const live = await reader.namedKeys(cluster, present, {
     limit: keysPerResource,
@@ -91,7 +93,13 @@ export function groupOf(key: string, profile: Profile, rule: KeyRule): Group {
   return { profile, rule, isOneKey, path: isOneKey ? key : key.replace(/[^/]*$/, '') }
 }
 
-function add(found: Map<string, Found>, key: string, root: string, profile: Profile, rule: KeyRule): void {
+function add(
+  found: Map<string, DiscoveredApplication>,
+  key: string,
+  root: string,
+  profile: Profile,
+  rule: KeyRule,
+): void {
   const group = groupOf(key, profile, rule)
   const { isOneKey } = group
   const isClaim = rule.role !== undefined && rule.role !== 'instance'

@@ -16,12 +16,12 @@ const maxLength = 200
 /** Returns a function that finds the leader or lock holder behind a lease. A waiting candidate is not a holder. */
 export function leaseHolderFinder(reader: RecordReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
-  const place = { reader, cluster, epoch }
+  const source = { reader, cluster, epoch }
   const holders = new Map<string, Claim | undefined>()
 
   async function holderIn(group: Group): Promise<Claim | undefined> {
     if (!holders.has(group.path)) {
-      const { start, truncated } = await readGroup(place, group, { revision, atMs: 0, isEstimated: false }, revision)
+      const { start, truncated } = await readGroup(source, group, { revision, atMs: 0, isEstimated: false }, revision)
       const [oldest] = start.claims.toSorted((a, b) => Number(a.createRevision - b.createRevision))
       holders.set(group.path, truncated ? undefined : oldest)
     }
@@ -30,7 +30,7 @@ export function leaseHolderFinder(reader: RecordReader, cluster: ClusterRow): (l
 
   return async ({ keys, firstKeys }) => {
     for (const { key } of firstKeys) {
-      const version = key === undefined ? null : await versionAt(place, bytesOfText(key), revision)
+      const version = key === undefined ? null : await versionAt(source, bytesOfText(key), revision)
       if (key === undefined || version === null) continue
       const found = recognizeVersions(cluster, [version])
       const field = keys === 1 ? holderField(version) : null

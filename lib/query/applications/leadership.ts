@@ -2,8 +2,8 @@ import { type HolderState, replayClaims } from '../../applications/holders'
 import type { Explanation, RecordedTime, Takeover } from '../../applications/profile'
 import type { Application, HolderChange } from '../../contract'
 import { timeOf } from '../common/instant'
-import { applicationKeys, momentOf, type Place } from './applicationKeys'
-import type { Found, Group } from './discover'
+import { applicationKeys, type EpochSource, timingOf } from './applicationKeys'
+import type { DiscoveredApplication, Group } from './discover'
 import { readGroup } from './readGroup'
 
 export type Leadership = NonNullable<Application['leadership']>
@@ -16,8 +16,8 @@ export interface Span {
 }
 
 /** Only the newest takeovers are explained, because each explanation takes several reads. */
-const explainedTakeovers = 100
-const backfillBatches = 50
+const maxExplainedTakeovers = 100
+const maxBackfillBatches = 50
 
 export const acrossGap: Explanation = {
   classification: 'unknown',
@@ -26,23 +26,23 @@ export const acrossGap: Explanation = {
 }
 
 export async function readLeadership(
-  place: Place,
-  { root, profile }: Found,
+  source: EpochSource,
+  { root, profile }: DiscoveredApplication,
   group: Group,
   span: Span,
 ): Promise<{ readonly leadership: Leadership; readonly truncated: boolean }> {
-  const { start, events, truncated } = await readGroup(place, group, span.from, span.toRevision)
+  const { start, events, truncated } = await readGroup(source, group, span.from, span.toRevision)
   const { standings, takeovers } = replayClaims(start, events, group.isOneKey)
-  const keys = applicationKeys(place, root)
+  const keys = applicationKeys(source, root)
   const handovers = await Promise.all(
     takeovers.toReversed().map(async (takeover, at) => {
-      if (takeover.released?.isInGap) return changeOf(place.epoch, takeover, acrossGap)
-      const explained = at < explainedTakeovers ? await profile.explain?.(takeover, keys) : undefined
-      return changeOf(place.epoch, takeover, explained)
+      if (takeover.released?.isInGap) return changeOf(source.epoch, takeover, acrossGap)
+      const explained = at < maxExplainedTakeovers ? await profile.explain?.(takeover, keys) : undefined
+      return changeOf(source.epoch, takeover, explained)
     }),
   )
   const interruptions = (await profile.interruptions?.(keys, start.revision, span.toRevision)) ?? []
-  const changes = [...handovers, ...interruptions.map((one) => changeOf(place.epoch, one, one))].sort((a, b) =>
+  const changes = [...handovers, ...interruptions.map((one) => changeOf(source.epoch, one, one))].sort((a, b) =>
     Number(BigInt(b.revision) - BigInt(a.revision)),
   )
   const [holder = null, ...waiters] = standings.at(-1)?.queue ?? []
@@ -57,13 +57,13 @@ export async function readLeadership(
         )
       : standings
   const kind = group.rule.role === 'lock' ? 'lock' : 'leader'
-  const terms = termsOf(await dated(place, existing, handovers), span.toMs)
+  const terms = termsOf(await withRefinedTimes(source, existing, handovers), span.toMs)
   return { leadership: { kind, holder, waiters, terms, changes }, truncated }
 }
 
 /** Refines the times of changes that were not seen live. */
-async function dated(
-  place: Place,
+async function withRefinedTimes(
+  source: EpochSource,
   standings: readonly HolderState[],
   changes: readonly HolderChange[],
 ): Promise<HolderState[]> {
@@ -73,7 +73,7 @@ async function dated(
     const last = all.at(-1)
     if (standing.isEstimated && last?.isEstimated === false) {
       // The previous state lasted at least until recording was interrupted.
-      const atMs = await lastObservedMs(place, standing)
+      const atMs = await lastObservedMs(source, standing)
       if (atMs > last.atMs) all.push({ ...last, atMs })
     }
     const own = standing.isEstimated ? ownTimes.get(String(standing.revision)) : undefined
@@ -83,14 +83,14 @@ async function dated(
 }
 
 /** Returns the time of the last change seen live before `from`, or 0. Each iteration skips one backfill batch. */
-async function lastObservedMs({ reader, cluster, epoch }: Place, from: RecordedTime): Promise<number> {
+async function lastObservedMs({ reader, cluster, epoch }: EpochSource, from: RecordedTime): Promise<number> {
   let { atMs } = from
-  for (let step = 0; step < backfillBatches; step++) {
+  for (let step = 0; step < maxBackfillBatches; step++) {
     const toRevision = await reader.revisionAt(cluster, epoch, atMs - 1)
     if (toRevision === null) break
     const [row] = await reader.changes(cluster, { epoch, toRevision }, { order: 'desc', limit: 1, after: null })
     if (row === undefined) break
-    if (!momentOf(row).isEstimated) return row.atMs
+    if (!timingOf(row).isEstimated) return row.atMs
     atMs = Math.min(row.atMs, atMs - 1)
   }
   return 0

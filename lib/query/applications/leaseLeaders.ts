@@ -30,7 +30,7 @@ export async function readLeaseChanges(
   const leases = new Map<string, LeaseHistory>()
   const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
   // The time of a backfilled change comes from the Lease itself.
-  const momentOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
+  const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null
     // A restarted API server or kubelet reacquires its own Lease. These Leases are not used for elections.
@@ -50,10 +50,10 @@ export async function readLeaseChanges(
     }
     const release = from === null ? releases.get(key) : undefined
     const takeover: Takeover = {
-      ...momentOf(row),
+      ...timingOf(row),
       from: from ?? release?.holder ?? null,
       to,
-      released: release ? momentOf(release.row) : null,
+      released: release ? timingOf(release.row) : null,
     }
     const handover = {
       classification: 'switchover',

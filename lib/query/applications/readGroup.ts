@@ -3,7 +3,7 @@ import type { RecordedTime } from '../../applications/profile'
 import { claimantOf, patternOf, recognize } from '../../applications/recognize'
 import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
 import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../common/keyBytes'
-import { liveKeysLimit, momentOf, type Place, versionAt } from './applicationKeys'
+import { type EpochSource, liveKeysLimit, timingOf, versionAt } from './applicationKeys'
 import type { Group } from './discover'
 
 const eventsLimit = 1_000
@@ -17,12 +17,12 @@ export interface GroupHistory {
 
 /** Reads the keys of a group as of `from`, and their changes up to `toRevision`. */
 export async function readGroup(
-  place: Place,
+  source: EpochSource,
   group: Group,
   from: RecordedTime,
   toRevision: bigint,
 ): Promise<GroupHistory> {
-  const { reader, cluster, epoch } = place
+  const { reader, cluster, epoch } = source
   const { path, rule, profile, isOneKey } = group
   const range = isOneKey ? keyRange(bytesOfText(path)) : prefixRange(path)
   const keys = isOneKey ? { epoch, key: range.from } : { epoch, keyRange: range }
@@ -38,7 +38,7 @@ export async function readGroup(
   ): Promise<Claim | null> => {
     const match = matchOf(row.key, row.leaseId)
     if (match === null) return null
-    const value = rule.role === 'lock' ? null : ((await versionAt(place, row.key, revision))?.value ?? null)
+    const value = rule.role === 'lock' ? null : ((await versionAt(source, row.key, revision))?.value ?? null)
     const key = textOfBytes(row.key) ?? ''
     // Several instance rules can share a key pattern, and only the value distinguishes them.
     const own =
@@ -60,7 +60,7 @@ export async function readGroup(
   const [cut] = pages
     .flatMap((rows) => (rows.length === eventsLimit ? (rows.at(-1) ?? []) : []))
     .sort((a, b) => Number(b.revision - a.revision))
-  const start = cut === undefined ? from : momentOf(cut)
+  const start = cut === undefined ? from : timingOf(cut)
   const rows = pages
     .flat()
     .filter(({ key, revision }) => revision > start.revision && matchOf(key, null) !== null)
@@ -69,16 +69,16 @@ export async function readGroup(
   const claims = (await Promise.all(live.map((row) => claimOf(row, row.modRevision)))).filter((claim) => claim !== null)
   const events = await Promise.all(
     rows.map(async (row) => ({
-      ...momentOf(row),
+      ...timingOf(row),
       key: textOfBytes(row.key) ?? '',
       claim: row.op === 'delete' ? null : await claimOf(row, row.revision),
     })),
   )
 
   const vacancyAfter = async (deletion: ChangeRow | undefined): Promise<ReplayStart['vacancy']> => {
-    const last = deletion && (await versionAt(place, deletion.key, deletion.revision - 1n))
+    const last = deletion && (await versionAt(source, deletion.key, deletion.revision - 1n))
     const claim = last && (await claimOf(last, last.revision))
-    return deletion && claim ? { holder: claim.name, since: momentOf(deletion) } : null
+    return deletion && claim ? { holder: claim.name, since: timingOf(deletion) } : null
   }
   const isVacant = isElection && claims.length === 0
   const vacancy = isVacant

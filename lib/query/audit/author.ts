@@ -7,15 +7,15 @@ import { clusterOf, type Scope } from '../common/scope'
 import { auditItem } from './auditItem'
 import { causeOf } from './causeOf'
 
-type Answer = ResponseOf<'author'>
+type AuthorResponse = ResponseOf<'author'>
 
 /** Long enough to trace the final deletion of a Pod back through its ReplicaSet to the Deployment. */
-const longestChain = 6
-const refusedWithinMs = 600_000
-const refusedMost = 5
+const maxChainLength = 6
+const deniedLookbackMs = 600_000
+const maxDeniedRequests = 5
 
 /** Returns the request that made a change, and the chain of changes that caused it. */
-export async function author(scope: Scope, input: InputOf<'author'>): Promise<Answer> {
+export async function author(scope: Scope, input: InputOf<'author'>): Promise<AuthorResponse> {
   const cluster = await clusterOf(scope, input.cluster)
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
   const revision = BigInt(input.revision)
@@ -35,23 +35,23 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<An
     request: found === undefined ? null : auditItem(found.request),
     certainty: found?.certainty ?? null,
     alternatives: found?.alternatives.map(auditItem) ?? [],
-    because: request === null ? [] : await becauseOf(scope, cluster, row, request),
-    refusedBefore: request === null ? [] : await refusedBefore(scope, cluster, request),
+    because: request === null ? [] : await causeChainOf(scope, cluster, row, request),
+    refusedBefore: request === null ? [] : await deniedRequestsBefore(scope, cluster, request),
   }
 }
 
 /** Conclusions about a user are drawn only if there is a single candidate. */
 const soleRequest = (found: ChangeAuthor | undefined) => (found && found.certainty !== 'oneOf' ? found.request : null)
 
-async function becauseOf(
+async function causeChainOf(
   scope: Scope,
   cluster: ClusterRef,
   row: ChangeRow,
   request: AuditRequest,
-): Promise<Answer['because']> {
-  const steps: Answer['because'] = []
+): Promise<AuthorResponse['because']> {
+  const steps: AuthorResponse['because'] = []
   let at: { row: ChangeRow; request: AuditRequest | null } = { row, request }
-  while (steps.length < longestChain && at.request !== null) {
+  while (steps.length < maxChainLength && at.request !== null) {
     const cause = await causeOf(scope, cluster, at.row, at.request)
     if (cause === null) break
     const [found] = await scope.reader.authorsOf(cluster, [cause])
@@ -61,12 +61,12 @@ async function becauseOf(
   return steps
 }
 
-async function refusedBefore(scope: Scope, cluster: ClusterRef, request: AuditRequest) {
+async function deniedRequestsBefore(scope: Scope, cluster: ClusterRef, request: AuditRequest) {
   const { user, atMs, resource, namespace } = request
-  const near = { kind: 'refused', fromMs: atMs - refusedWithinMs, toMs: atMs, limit: 200, before: null } as const
+  const near = { kind: 'refused', fromMs: atMs - deniedLookbackMs, toMs: atMs, limit: 200, before: null } as const
   const refused = await scope.reader.notableRequests(cluster, near)
-  const theirs = refused.filter(
+  const sameUserAndTarget = refused.filter(
     ({ request: other }) => other.user === user && other.resource === resource && other.namespace === namespace,
   )
-  return theirs.slice(0, refusedMost).map(({ request }) => auditItem(request))
+  return sameUserAndTarget.slice(0, maxDeniedRequests).map(({ request }) => auditItem(request))
 }

@@ -22,19 +22,19 @@ export async function causeOf(
     scope.reader.changes(
       cluster,
       { ...filter, epoch: row.epoch, toRevision: row.revision - 1n },
-      { order: 'desc', limit: looked, after: null },
+      { order: 'desc', limit: maxVersions, after: null },
     )
-  const newest = async (filter: ChangeFilter, means: (change: ChangeRow) => boolean) =>
-    (await before(filter)).find(means) ?? null
+  const newest = async (filter: ChangeFilter, matches: (change: ChangeRow) => boolean) =>
+    (await before(filter)).find(matches) ?? null
   if (request.user.startsWith('system:node:')) {
-    return row.op === 'delete' ? newest({ key: row.key }, isMark) : null
+    return row.op === 'delete' ? newest({ key: row.key }, isDeletionRequest) : null
   }
   const namespace = row.resource === 'namespaces' ? row.name : row.namespace
   if (controller === 'namespace-controller' && namespace !== null) {
-    return newest({ resources: ['namespaces'], name: namespace }, isMark)
+    return newest({ resources: ['namespaces'], name: namespace }, isDeletionRequest)
   }
-  const isCollector = controller === 'generic-garbage-collector'
-  if (!isCollector && !controller.endsWith('-controller')) return null
+  const isGarbageCollector = controller === 'generic-garbage-collector'
+  if (!isGarbageCollector && !controller.endsWith('-controller')) return null
   const owner = ownerOf(await objectBefore(scope, cluster, row))
   if (owner === null) return null
   const known = await scope.reader.resourcesOf(cluster)
@@ -43,31 +43,32 @@ export async function causeOf(
     name: owner.name,
     ...(row.namespace === null ? {} : { namespaces: [row.namespace, ''] }),
   }
-  if (isCollector) return newest(filter, (change) => change.op === 'delete' || isMark(change))
+  if (isGarbageCollector) return newest(filter, (change) => change.op === 'delete' || isDeletionRequest(change))
   const changes = await before(filter)
   // A write by another controller counts as a cause even if it is not classified as a spec change, as with ReplicaSets.
   const authors = await scope.reader.authorsOf(cluster, changes)
-  const asked = new Set(
+  const byOtherController = new Set(
     authors
       .filter((author) => !['', controller].includes(controllerOf(author.request)))
       .map(({ revision }) => revision),
   )
-  const asks = ({ op, significance, revision }: ChangeRow) =>
-    op !== 'delete' && (significance === 'spec' || asked.has(revision))
-  return changes.find(asks) ?? null
+  const isCause = ({ op, significance, revision }: ChangeRow) =>
+    op !== 'delete' && (significance === 'spec' || byOtherController.has(revision))
+  return changes.find(isCause) ?? null
 }
 
 /** Identifies a controller by its service account, or by its user agent if all controllers share one account. */
 function controllerOf({ user, agent }: AuditRequest): string {
   const account = /^system:serviceaccount:kube-system:(.+)$/.exec(user)
-  const own = /^kube-controller-manager\/.*\/(?:system:serviceaccount:kube-system:)?([\w-]+)$/.exec(agent)
-  return account?.[1] ?? own?.[1] ?? ''
+  const fromAgent = /^kube-controller-manager\/.*\/(?:system:serviceaccount:kube-system:)?([\w-]+)$/.exec(agent)
+  return account?.[1] ?? fromAgent?.[1] ?? ''
 }
 
 /** The number of versions of one object that are examined. */
-const looked = 50
+const maxVersions = 50
 
-const isMark = ({ op, summary }: ChangeRow) => op === 'update' && summary?.includes(deletionRequested) === true
+const isDeletionRequest = ({ op, summary }: ChangeRow) =>
+  op === 'update' && summary?.includes(deletionRequested) === true
 
 /** Returns the object before this change or, for a creation, the created object. */
 async function objectBefore(scope: Scope, cluster: ClusterRef, row: ChangeRow): Promise<JsonObject | null> {

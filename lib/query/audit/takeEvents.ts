@@ -6,7 +6,7 @@ import { ScopeError } from '../../core/errors'
 import type { AuditStore, ClusterRef } from '../../store'
 
 /** Stores the audit events of one webhook request. Rejects with BAD_REQUEST if it contains none. */
-export async function takeEvents(
+export async function ingestAuditEvents(
   store: AuditStore | undefined,
   cluster: ClusterRef,
   text: string,

@@ -5,13 +5,13 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
 
-const barsByDefault = 120
+const defaultBucketCount = 120
 /**
  * The database stores totals per ten seconds. Finer buckets require reading every change, which is affordable for at
  * most one minute of a busy cluster.
  */
 export const activityGrainMs = 10_000
-const fineSpanMs = 60_000
+const maxFineSpanMs = 60_000
 
 /**
  * Returns changes or value bytes per bucket for the busiest labels, and sums the remainder as `other`. A bucket without
@@ -20,8 +20,8 @@ const fineSpanMs = 60_000
 export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<ResponseOf<'activity'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const grainMs = range.toMs - range.fromMs > fineSpanMs ? activityGrainMs : 1_000
-  const grid = timeGrid(range, input.step, { points: barsByDefault, minStepMs: grainMs, grainMs })
+  const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
+  const grid = timeGrid(range, input.step, { points: defaultBucketCount, minStepMs: grainMs, grainMs })
   const { metric, by, top } = input
   const { series, labels } = await scope.reader.activity(cluster, { metric, by, top, ...grid })
   const busy = new Set(series.flatMap((one) => one.points.flatMap(([t, value]) => (value > 0 ? [t] : []))))
@@ -46,7 +46,7 @@ export async function activity(scope: Scope, input: InputOf<'activity'>): Promis
 
 /** Returns the buckets that are in the future or overlap no recorded interval. */
 function uncoveredBuckets(cluster: ClusterRow, grid: TimeGrid, nowMs: number): Set<number> {
-  const covered = watchedTimes(cluster, nowMs)
+  const covered = recordedIntervals(cluster, nowMs)
   const unknown = new Set<number>()
   for (const t of bucketsOf(grid)) {
     const endMs = Math.min(t + grid.stepMs, nowMs)
@@ -56,7 +56,7 @@ function uncoveredBuckets(cluster: ClusterRow, grid: TimeGrid, nowMs: number): S
 }
 
 /** Returns the intervals in which every change was recorded: each epoch from its first change on, minus its gaps. */
-function watchedTimes(cluster: ClusterRow, nowMs: number): { fromMs: number; toMs: number }[] {
+function recordedIntervals(cluster: ClusterRow, nowMs: number): { fromMs: number; toMs: number }[] {
   const snapshot = snapshotOf(cluster, nowMs)
   return cluster.epochs.flatMap((epoch, index) => {
     if (epoch.firstMs === null) return []

@@ -9,7 +9,7 @@ import { keyIfGiven, prefixRange } from '../common/keyBytes'
 import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedSince } from '../common/thinned'
+import { prunedSince } from '../common/thinned'
 
 /** Lists the changes that match all of the given filters. */
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
@@ -28,34 +28,34 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   const page = pageFrom(rows, input.limit, itemOf, (row) =>
     writeCursor(kind, [row.epoch, String(row.revision), row.ordinal]),
   )
-  return { ...page, thinned: await thinnedSince(scope, cluster, filter) }
+  return { ...page, thinned: await prunedSince(scope, cluster, filter) }
 }
 
 /** The filter parameters shared by the single-cluster and all-clusters change lists. */
-type Narrowed = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
+type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
 
 /** Converts request parameters to a store filter, and resolves resource names for this cluster. */
-export async function changeFilter(scope: Scope, cluster: ClusterRow, input: Narrowed): Promise<ChangeFilter> {
+export async function changeFilter(scope: Scope, cluster: ClusterRow, input: FilterParams): Promise<ChangeFilter> {
   const filter = filterOf(input, scope.nowMs)
-  const typed = input.resource ?? []
-  if (typed.length === 0) return filter
+  const requested = input.resource ?? []
+  if (requested.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)
-  const meant = (words: readonly string[]) => words.flatMap((text) => resolveTypedResource(text, known))
-  const wanted = typed.filter((text) => !text.startsWith('-'))
-  const left = typed.filter((text) => text.startsWith('-')).map((text) => text.slice(1))
-  if (wanted.length > 0) filter.resources = meant(wanted)
-  if (left.length > 0) filter.notResources = meant(left)
+  const resolve = (names: readonly string[]) => names.flatMap((text) => resolveTypedResource(text, known))
+  const included = requested.filter((text) => !text.startsWith('-'))
+  const excluded = requested.filter((text) => text.startsWith('-')).map((text) => text.slice(1))
+  if (included.length > 0) filter.resources = resolve(included)
+  if (excluded.length > 0) filter.notResources = resolve(excluded)
   return filter
 }
 
-type WrittenFilter = { -readonly [K in keyof ChangeFilter]: ChangeFilter[K] }
+type MutableFilter = { -readonly [K in keyof ChangeFilter]: ChangeFilter[K] }
 
-function filterOf(input: Narrowed, nowMs: number): WrittenFilter {
+function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   const key = keyIfGiven(input)
   if (key && input.prefix !== undefined) {
     throw new ScopeError('BAD_REQUEST', 'Specify either key or prefix, not both.', { subject: 'prefix' })
   }
-  const filter: WrittenFilter = {}
+  const filter: MutableFilter = {}
   if (key) filter.key = key
   if (input.prefix) filter.keyRange = prefixRange(input.prefix)
   if (input.epoch !== undefined) filter.epoch = input.epoch

@@ -6,17 +6,17 @@ import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../sto
 import { profilesOf } from '../applications/profilesOf'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { coveredMoment } from '../common/moment'
+import { resolveCoveredPoint } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { recordedIn } from '../common/recordedScope'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedAt } from '../common/thinned'
+import { prunedAt } from '../common/thinned'
 import { isOfApp } from '../restore/recordedObject'
 import { compareClusters } from './compareClusters'
 
 /** The cursor pins both revisions, so that the pages of a comparison with `now` stay consistent during writes. */
-const end = z.number().int().min(0)
-const cursorShape = z.tuple([end, digits, end, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
+const epochShape = z.number().int().min(0)
+const cursorShape = z.tuple([epochShape, digits, epochShape, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /**
  * Lists the keys under a prefix that differ between two points in history. Rejects with NOT_COVERED if the complete
@@ -31,7 +31,7 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
         from: { epoch: cursor[0], revision: BigInt(cursor[1]) },
         to: { epoch: cursor[2], revision: BigInt(cursor[3]) },
       }
-    : await momentsOf(scope, cluster, input)
+    : await resolveEnds(scope, cluster, input)
   const { rows, nextKey } = await scope.reader.differences(cluster, between, prefixRange(prefixOf(input)), {
     limit: input.limit,
     fromKey: cursor ? new Uint8Array(Buffer.from(cursor[4], 'base64url')) : null,
@@ -41,16 +41,16 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   const items: CompareItem[] = []
   // Rows are processed sequentially, so that at most two reconstructed values are in memory.
   for (const row of rows.filter(({ before, after }) => isRecorded((after ?? before)?.key ?? new Uint8Array(0)))) {
-    if (await isAsked(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
+    if (await matchesSelection(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
   }
   const [fromMs, toMs] = await Promise.all(
-    [from, to].map((moment) => scope.reader.timeOf(cluster, moment.epoch, moment.revision)),
+    [from, to].map((point) => scope.reader.timeOf(cluster, point.epoch, point.revision)),
   )
   return {
     from: { epoch: from.epoch, revision: String(from.revision), at: timeOrNull(fromMs ?? null) },
     to: { epoch: to.epoch, revision: String(to.revision), at: timeOrNull(toMs ?? null) },
     items,
-    thinned: await thinnedAt(scope, cluster, [from, to]),
+    thinned: await prunedAt(scope, cluster, [from, to]),
     nextCursor:
       nextKey &&
       writeCursor('compare', [
@@ -64,7 +64,7 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
 }
 
 /** Whether a key belongs to the requested namespace and application. */
-async function isAsked(
+async function matchesSelection(
   scope: Scope,
   cluster: ClusterRow,
   row: DifferenceRow,
@@ -78,15 +78,15 @@ async function isAsked(
   return version !== null && isOfApp(version, app)
 }
 
-async function momentsOf(
+async function resolveEnds(
   scope: Scope,
   cluster: ClusterRow,
   input: InputOf<'compare'>,
 ): Promise<{ from: RevisionAt; to: RevisionAt }> {
   const { epoch } = input
   const range = prefixRange(prefixOf(input))
-  const from = await coveredMoment(scope, cluster, input.from, { parameter: 'from', epoch, range })
-  const to = await coveredMoment(scope, cluster, input.to, { parameter: 'to', epoch, range })
+  const from = await resolveCoveredPoint(scope, cluster, input.from, { parameter: 'from', epoch, range })
+  const to = await resolveCoveredPoint(scope, cluster, input.to, { parameter: 'to', epoch, range })
   return { from, to }
 }
 

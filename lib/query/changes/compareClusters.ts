@@ -5,14 +5,14 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { coveredMoment } from '../common/moment'
+import { resolveCoveredPoint } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { recordedIn } from '../common/recordedScope'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedAt } from '../common/thinned'
+import { prunedAt } from '../common/thinned'
 import { isOfApp, recordedObject } from '../restore/recordedObject'
 import { readRow } from '../restore/rowsThen'
-import { ownWords } from '../restore/writtenObject'
+import { userSpecifiedFields } from '../restore/writtenObject'
 
 /**
  * Compares two clusters, each at its own point in history, by merging their keys in key order. UIDs, addresses and
@@ -20,16 +20,16 @@ import { ownWords } from '../restore/writtenObject'
  * created by an owner or the control plane are omitted.
  */
 
-const end = z.number().int().min(0)
-const cursorShape = z.tuple([end, digits, end, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
+const epochShape = z.number().int().min(0)
+const cursorShape = z.tuple([epochShape, digits, epochShape, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 /** A page ends after this many keys, even if none of them differs. */
 const keysPerPage = 4_000
 /** Keys read at a time from each cluster. */
-const step = 500
+const batchSize = 500
 
 interface Side {
   readonly cluster: ClusterRow
-  readonly moment: { readonly epoch: number; readonly revision: bigint }
+  readonly point: { readonly epoch: number; readonly revision: bigint }
 }
 
 export async function compareClusters(
@@ -40,25 +40,25 @@ export async function compareClusters(
   const [here, there] = [await clusterOf(scope, input.cluster), await clusterOf(scope, other)]
   const range = prefixRange(prefixOf(input))
   const cursor = readCursor(input.cursor, 'compare-clusters', cursorShape)
-  const momentOf = async (cluster: ClusterRow, parameter: 'from' | 'to', at: number): Promise<Side> => {
+  const resolveSide = async (cluster: ClusterRow, parameter: 'from' | 'to', at: number): Promise<Side> => {
     const pinned = cursor && { epoch: Number(cursor[at]), revision: BigInt(cursor[at + 1] ?? 0) }
     const epoch = parameter === 'from' ? input.epoch : undefined
-    const moment = pinned ?? (await coveredMoment(scope, cluster, input[parameter], { parameter, epoch, range }))
-    return { cluster, moment }
+    const point = pinned ?? (await resolveCoveredPoint(scope, cluster, input[parameter], { parameter, epoch, range }))
+    return { cluster, point }
   }
-  const [from, to] = [await momentOf(here, 'from', 0), await momentOf(there, 'to', 2)]
-  const inScope = [from, to].map(({ cluster, moment }) => recordedIn(scope, cluster, [moment.epoch]))
+  const [from, to] = [await resolveSide(here, 'from', 0), await resolveSide(there, 'to', 2)]
+  const inScope = [from, to].map(({ cluster, point }) => recordedIn(scope, cluster, [point.epoch]))
   const items: CompareItem[] = []
   const only = input.namespace === undefined ? {} : { namespaces: [input.namespace] }
   let afterKey: Uint8Array | null = cursor === null ? null : Buffer.from(cursor[4], 'base64url')
-  let looked = 0
+  let examined = 0
   let ended = false
-  while (!ended && items.length < input.limit && looked < keysPerPage) {
-    const keysOf = ({ cluster, moment }: Side) =>
-      scope.reader.keysAt(cluster, moment.epoch, moment.revision, range, { limit: step, afterKey, ...only })
-    const pairs = sideBySide(await keysOf(from), await keysOf(to))
-    ended = pairs.isAll
-    for (const pair of pairs.both) {
+  while (!ended && items.length < input.limit && examined < keysPerPage) {
+    const keysOf = ({ cluster, point }: Side) =>
+      scope.reader.keysAt(cluster, point.epoch, point.revision, range, { limit: batchSize, afterKey, ...only })
+    const batch = pairByKey(await keysOf(from), await keysOf(to))
+    ended = batch.isLastBatch
+    for (const pair of batch.pairs) {
       if (items.length >= input.limit) {
         ended = false
         break
@@ -67,30 +67,30 @@ export async function compareClusters(
       const item = isRecorded ? await itemOf(scope, [from, to], pair, input.app) : null
       if (item !== null) items.push(item)
       afterKey = pair.key
-      looked++
+      examined++
     }
     scope.signal?.throwIfAborted()
     await new Promise(setImmediate)
   }
-  const thinned = [...(await thinnedAt(scope, here, [from.moment])), ...(await thinnedAt(scope, there, [to.moment]))]
+  const thinned = [...(await prunedAt(scope, here, [from.point])), ...(await prunedAt(scope, there, [to.point]))]
   return {
-    from: await momentItem(scope, from),
-    to: await momentItem(scope, to),
+    from: await pointItem(scope, from),
+    to: await pointItem(scope, to),
     items,
     thinned,
     nextCursor:
       ended || afterKey === null
         ? null
         : writeCursor('compare-clusters', [
-            ...[from, to].flatMap(({ moment }) => [moment.epoch, String(moment.revision)]),
+            ...[from, to].flatMap(({ point }) => [point.epoch, String(point.revision)]),
             Buffer.from(afterKey).toString('base64url'),
           ]),
   }
 }
 
-async function momentItem(scope: Scope, { cluster, moment }: Side) {
-  const atMs = await scope.reader.timeOf(cluster, moment.epoch, moment.revision)
-  return { epoch: moment.epoch, revision: String(moment.revision), at: timeOrNull(atMs) }
+async function pointItem(scope: Scope, { cluster, point }: Side) {
+  const atMs = await scope.reader.timeOf(cluster, point.epoch, point.revision)
+  return { epoch: point.epoch, revision: String(point.revision), at: timeOrNull(atMs) }
 }
 
 interface Pair {
@@ -100,11 +100,11 @@ interface Pair {
 }
 
 /** Pairs two sorted batches by key. Stops where a full batch ends, because its next batch may have matches. */
-export function sideBySide(
+export function pairByKey(
   from: readonly KeyAtRow[],
   to: readonly KeyAtRow[],
-): { readonly both: readonly Pair[]; readonly isAll: boolean } {
-  const ends = [from, to].flatMap((rows) => (rows.length < step ? [] : (rows.at(-1)?.key ?? [])))
+): { readonly pairs: readonly Pair[]; readonly isLastBatch: boolean } {
+  const ends = [from, to].flatMap((rows) => (rows.length < batchSize ? [] : (rows.at(-1)?.key ?? [])))
   const bound = ends.length === 0 ? null : ends.reduce((a, b) => (Buffer.compare(a, b) < 0 ? a : b))
   const pairs = new Map<string, Pair>()
   const add = (side: 'from' | 'to', rows: readonly KeyAtRow[]) => {
@@ -116,7 +116,7 @@ export function sideBySide(
   }
   add('from', from)
   add('to', to)
-  return { both: [...pairs.values()].sort((a, b) => Buffer.compare(a.key, b.key)), isAll: bound === null }
+  return { pairs: [...pairs.values()].sort((a, b) => Buffer.compare(a.key, b.key)), isLastBatch: bound === null }
 }
 
 async function itemOf(
@@ -168,7 +168,7 @@ function sideOf(row: ValueRow | null | undefined) {
   return {
     value: row.value,
     fingerprint: row.value === null ? row.fingerprint : null,
-    object: object && ownWords(object),
+    object: object && userSpecifiedFields(object),
     isObject: object !== null,
     isLeased: row.leaseId !== 0n,
   }

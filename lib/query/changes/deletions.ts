@@ -11,10 +11,10 @@ import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { kindNameOf } from '../workloads/insightItems'
 
-const rowsRead = 1_000
+const batchSize = 1_000
 
 /** A deletion request. `goneMs` is when the object was removed, or null if it still exists. */
-export interface AskedDeletion {
+export interface DeletionRequest {
   readonly row: ChangeRow
   readonly goneMs: number | null
 }
@@ -24,46 +24,46 @@ type Reader = Pick<
   'changes' | 'cluster' | 'keyNames' | 'ownedBy' | 'podSteps' | 'revisionAt' | 'trackedAt' | 'valueAt'
 >
 
-interface Known {
+interface CacheEntry {
   readonly atMs: number
-  readonly found: ReadonlyMap<string, AskedDeletion>
-  readonly pods: readonly AskedDeletion[]
+  readonly found: ReadonlyMap<string, DeletionRequest>
+  readonly pods: readonly DeletionRequest[]
 }
 
 /** Deletions are reported only after minutes, so the cache is refreshed at this interval. */
-const keptForMs = 60_000
+const cacheTtlMs = 60_000
 /** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
-const kept = new WeakMap<object, Map<number, Known>>()
+const cache = new WeakMap<object, Map<number, CacheEntry>>()
 
 /**
  * Returns the latest deletion request of each key up to `toMs`. The first call scans the entire history, and later
  * calls read only new changes. Pods are deleted in large numbers, so only those that are stuck are included.
  */
-export async function askedDeletions(
+export async function deletionRequests(
   reader: Reader,
   cluster: ClusterRef,
   toMs: number,
-): Promise<readonly AskedDeletion[]> {
-  const own = kept.get(reader) ?? new Map<number, Known>()
-  kept.set(reader, own)
-  const last = own.get(cluster.id)
-  const known = last !== undefined && toMs >= last.atMs ? last : null
-  if (known !== null && toMs - known.atMs < keptForMs) return [...known.found.values(), ...known.pods]
-  const found = new Map(known?.found)
-  const since = known === null ? {} : { fromMs: known.atMs - overlapMs }
+): Promise<readonly DeletionRequest[]> {
+  const readerCache = cache.get(reader) ?? new Map<number, CacheEntry>()
+  cache.set(reader, readerCache)
+  const last = readerCache.get(cluster.id)
+  const cached = last !== undefined && toMs >= last.atMs ? last : null
+  if (cached !== null && toMs - cached.atMs < cacheTtlMs) return [...cached.found.values(), ...cached.pods]
+  const found = new Map(cached?.found)
+  const since = cached === null ? {} : { fromMs: cached.atMs - overlapMs }
   for (let after: { epoch: number; revision: bigint; ordinal: number } | null = null; ; ) {
     const filter = { text: deletionRequested, significances, notResources: ['pods'], toMs, ...since }
-    const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'asc', limit: rowsRead, after })
+    const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'asc', limit: batchSize, after })
     for (const row of rows) {
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const before = found.get(id)?.row
       // Every change to a terminating redacted object repeats the request in its summary, so keep the first one.
-      const isSameLife = row.createRevision !== 0n && before?.createRevision === row.createRevision
-      found.set(id, { row: isSameLife ? before : row, goneMs: null })
+      const isSameObject = row.createRevision !== 0n && before?.createRevision === row.createRevision
+      found.set(id, { row: isSameObject ? before : row, goneMs: null })
     }
     const end = rows.at(-1)
-    if (end === undefined || rows.length < rowsRead) break
+    if (end === undefined || rows.length < batchSize) break
     after = { epoch: end.epoch, revision: end.revision, ordinal: end.ordinal }
   }
   for (const [id, { row, goneMs }] of found) {
@@ -72,43 +72,43 @@ export async function askedDeletions(
     const [gone] = await reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })
     found.set(id, { row, goneMs: gone?.atMs ?? null })
   }
-  const pods = await hangingPods(reader, cluster, toMs)
-  if (last === undefined || known !== null) own.set(cluster.id, { atMs: toMs, found, pods })
+  const pods = await stuckPods(reader, cluster, toMs)
+  if (last === undefined || cached !== null) readerCache.set(cluster.id, { atMs: toMs, found, pods })
   return [...found.values(), ...pods]
 }
 
 const significances = ['spec', 'metadata', 'status'] as const
 /** Covers Deployment, ReplicaSet and Pod, plus one level for a custom resource that owns them. */
-const levels = 4
-const objectsRead = 200_000
+const maxOwnerDepth = 4
+const maxObjects = 200_000
 /** The kubelet reports that a Pod has stopped shortly after its grace period ends. */
 const overdueMs = 60_000
 
 /** Returns the terminating Pods that still exist after their grace period. */
-async function hangingPods(reader: Reader, cluster: ClusterRef, toMs: number): Promise<AskedDeletion[]> {
+async function stuckPods(reader: Reader, cluster: ClusterRef, toMs: number): Promise<DeletionRequest[]> {
   const row = await reader.cluster(cluster.name)
   const epoch = row?.epochs.at(-1)?.epoch
   const revision = epoch === undefined ? null : await reader.revisionAt(cluster, epoch, toMs)
   if (epoch === undefined || revision === null) return []
   let owners = (await reader.trackedAt(cluster, epoch, revision, 'workload')).map(({ keyId }) => keyId)
   const seen = new Set(owners)
-  for (let level = 0; level < levels && owners.length > 0; level++) {
-    const owned = await reader.ownedBy(cluster, epoch, owners, { from: revision, to: revision, limit: objectsRead })
+  for (let level = 0; level < maxOwnerDepth && owners.length > 0; level++) {
+    const owned = await reader.ownedBy(cluster, epoch, owners, { from: revision, to: revision, limit: maxObjects })
     owners = owned.map(({ keyId }) => keyId).filter((keyId) => !seen.has(keyId))
     for (const keyId of owners) seen.add(keyId)
   }
-  const asked = new Map<number, bigint | null>()
+  const terminatingSince = new Map<number, bigint | null>()
   for (const { keyId, status, revision: at } of await reader.podSteps(cluster, epoch, [...seen], revision)) {
-    asked.set(keyId, status === 'Terminating' ? (asked.get(keyId) ?? at) : null)
+    terminatingSince.set(keyId, status === 'Terminating' ? (terminatingSince.get(keyId) ?? at) : null)
   }
-  const going = [...asked].flatMap(([keyId, at]) => (at === null ? [] : [{ keyId, at }]))
-  const names = await reader.keyNames(going.map(({ keyId }) => keyId))
-  const found: AskedDeletion[] = []
-  for (const { keyId, at } of going) {
+  const terminating = [...terminatingSince].flatMap(([keyId, at]) => (at === null ? [] : [{ keyId, at }]))
+  const names = await reader.keyNames(terminating.map(({ keyId }) => keyId))
+  const found: DeletionRequest[] = []
+  for (const { keyId, at } of terminating) {
     const key = names.get(keyId)?.key
     const version = key === undefined ? null : await reader.valueAt(cluster, epoch, key, revision)
     const object = version === null || version.op === 'delete' ? null : recordedObject(version)
-    if (key === undefined || object === null || (endMs(object) ?? toMs) + overdueMs > toMs) continue
+    if (key === undefined || object === null || (deletionTimestampMs(object) ?? toMs) + overdueMs > toMs) continue
     const newest = { order: 'desc', limit: 1, after: null } as const
     const [request] = await reader.changes(cluster, { key, epoch, toRevision: at }, newest)
     if (request !== undefined) found.push({ row: request, goneMs: null })
@@ -121,13 +121,13 @@ export async function deletions(scope: Scope, input: InputOf<'deletions'>): Prom
   const cluster = await clusterOf(scope, input.cluster)
   const epoch = cluster.epochs.at(-1)
   const items: PendingDeletion[] = []
-  for (const { row, goneMs } of await askedDeletions(scope.reader, cluster, scope.nowMs)) {
+  for (const { row, goneMs } of await deletionRequests(scope.reader, cluster, scope.nowMs)) {
     if (epoch === undefined || row.epoch !== epoch.epoch || goneMs !== null) continue
     const version = await scope.reader.valueAt(cluster, epoch.epoch, row.key, epoch.storedRevision)
     if (version === null || version.op === 'delete') continue
     const object = recordedObject(version)
     if (object === null && version.fingerprint !== null) items.push(redactedItem(row))
-    else if (object !== null && endMs(object) !== null) items.push(itemOf(row, object))
+    else if (object !== null && deletionTimestampMs(object) !== null) items.push(itemOf(row, object))
   }
   return { items: items.sort((a, b) => (a.since < b.since ? -1 : 1)), nextCursor: null }
 }
@@ -135,7 +135,7 @@ export async function deletions(scope: Scope, input: InputOf<'deletions'>): Prom
 /** The finalizers are unknown, because they are part of the redacted value. */
 function redactedItem(row: ChangeRow): PendingDeletion {
   return {
-    ...placeOf(row),
+    ...identityOf(row),
     kind: kindNameOf(row.resource),
     since: timeOf(row.atMs),
     waitsFor: [],
@@ -143,7 +143,7 @@ function redactedItem(row: ChangeRow): PendingDeletion {
   }
 }
 
-function placeOf({ key, resource, namespace, name }: ChangeRow) {
+function identityOf({ key, resource, namespace, name }: ChangeRow) {
   return { key: textOfBytes(key) ?? '', resource: resource ?? '', namespace, name: name ?? '' }
 }
 
@@ -151,27 +151,27 @@ function itemOf(row: ChangeRow, object: JsonObject): PendingDeletion {
   const lists = [objectAt(object, 'metadata').finalizers, objectAt(object, 'spec').finalizers]
   const finalizers = lists.flatMap((list) => (Array.isArray(list) ? list.map(String) : []))
   return {
-    ...placeOf(row),
+    ...identityOf(row),
     kind: textAt(object, 'kind') ?? '',
-    since: timeOf(askedMs(object) ?? row.atMs),
+    since: timeOf(requestedAtMs(object) ?? row.atMs),
     waitsFor: finalizers.map((finalizer) => ({ finalizer, words: explainFinalizer(finalizer) })),
     remarks: remarksOf(object, finalizers.length > 0),
   }
 }
 
 /** `deletionTimestamp` is the end of the grace period, so subtract that period. */
-function askedMs(object: JsonObject): number | null {
-  const ms = endMs(object)
+function requestedAtMs(object: JsonObject): number | null {
+  const ms = deletionTimestampMs(object)
   return ms === null ? null : ms - (integerAt(objectAt(object, 'metadata'), 'deletionGracePeriodSeconds') ?? 0) * 1000
 }
 
-function endMs(object: JsonObject): number | null {
+function deletionTimestampMs(object: JsonObject): number | null {
   return timeAt(objectAt(object, 'metadata'), 'deletionTimestamp')
 }
 
 /** A Namespace's conditions list the remaining objects and their finalizers. */
-function remarksOf(object: JsonObject, isHeld: boolean): string[] {
-  const node = object.kind === 'Pod' && !isHeld ? textAt(objectAt(object, 'spec'), 'nodeName') : null
+function remarksOf(object: JsonObject, hasFinalizers: boolean): string[] {
+  const node = object.kind === 'Pod' && !hasFinalizers ? textAt(objectAt(object, 'spec'), 'nodeName') : null
   if (node) return [`the node ${node}, which has not confirmed that the Pod stopped`]
   if (object.kind !== 'Namespace' || !isJsonObject(object.status)) return []
   return (conditionsOf(object) ?? []).flatMap(({ status, message }) => (status === 'True' && message ? [message] : []))

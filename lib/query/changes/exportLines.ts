@@ -30,10 +30,10 @@ function contentOf(row: ValueRow): Record<string, unknown> {
   if (row.value === null) {
     return { redacted: { fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) } }
   }
-  const shown = presentValue(row.key, row.value, row.revision)
-  if (shown.encoding === 'kubernetes') return { object: shown.object }
+  const presented = presentValue(row.key, row.value, row.revision)
+  if (presented.encoding === 'kubernetes') return { object: presented.object }
   // JSON is exported as text, which preserves 64-bit numbers, key order and whitespace.
-  if (shown.text !== undefined) return { text: shown.text }
+  if (presented.text !== undefined) return { text: presented.text }
   return { base64: Buffer.from(row.value).toString('base64') }
 }
 
@@ -53,18 +53,18 @@ export function restorePart(
 ): YamlPart {
   const at = `revision ${row.revision}`
   if (row.value === null) return withheld(row, at, live.isThere)
-  const shown = presentValue(row.key, row.value, row.revision)
-  const recorded = shown.encoding === 'kubernetes' && isJsonObject(shown.object) ? shown.object : null
+  const presented = presentValue(row.key, row.value, row.revision)
+  const recorded = presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
   if (recorded?.kind === 'Secret') return withheld(row, at, live.isThere, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
-    const isOverLimit = shown.encoding === 'text' && shown.note !== null
+    const isOverLimit = presented.encoding === 'text' && presented.note !== null
     const other = isOverLimit ? 'too large or too deeply nested' : 'not a Kubernetes object'
-    const what = shown.encoding === 'encrypted' ? 'encrypted' : other
+    const what = presented.encoding === 'encrypted' ? 'encrypted' : other
     return {
       kind: 'other',
       text: comment(
-        `${keyText(row.key)}, ${at}: ${what}, use ${shown.encoding === 'encrypted' ? 'ndjson' : 'txn or ndjson'}`,
+        `${keyText(row.key)}, ${at}: ${what}, use ${presented.encoding === 'encrypted' ? 'ndjson' : 'txn or ndjson'}`,
       ),
     }
   }
@@ -75,7 +75,7 @@ export function restorePart(
   const comments = [`${keyText(row.key)}, ${at}`, ...restorable.remarks, ...(leftOut === null ? [] : [leftOut])]
   const obstacles = obstaclesOf(object)
   if (obstacles.length === 0) {
-    const note = shown.note === null ? [] : ['some bytes cannot be decoded and are not in this document']
+    const note = presented.note === null ? [] : ['some bytes cannot be decoded and are not in this document']
     return { kind: 'object', text: `---\n${[...comments, ...note].map(comment).join('')}${printYaml(object)}` }
   }
   // It is a comment, so that a placeholder or an incomplete object is never applied by accident.

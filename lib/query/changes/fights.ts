@@ -18,7 +18,7 @@ const maxWritesPerKey = 100
 /** Most busy objects never repeat a value. This many writes are read to rule them out. */
 const sampleSize = 12
 /** Fewer reversions may be a user who rolls back a deployment. */
-const fewestTurns = 4
+const minReversions = 4
 const existence = '(existence)'
 
 type Reader = Pick<RecordReader, 'changes' | 'valueAt'>
@@ -35,25 +35,25 @@ interface Write {
   readonly value: string
 }
 
-interface Contest extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
+interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
   /** Oldest first. */
   readonly writes: readonly Write[]
 }
 
-export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
+export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const { contests, truncated } = await contestsWithin(scope.reader, cluster, range)
-  const items = contests.flatMap(({ writes, ...place }): ManagerConflict | [] => {
-    const found = turnsOf(writes, range)
+  const { contests, truncated } = await contestedFieldsWithin(scope.reader, cluster, range)
+  const items = contests.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
+    const found = summarizeReversions(writes, range)
     return found === null
       ? []
-      : { ...place, managers: found.managers, turns: found.turns, lastAt: timeOf(found.lastMs) }
+      : { ...identity, managers: found.managers, turns: found.turns, lastAt: timeOf(found.lastMs) }
   })
   return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated }
 }
 
-export async function contestsWithin(reader: Reader, cluster: ClusterRef, range: Span) {
+export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: Span) {
   const byKey = new Map<string, ChangeRow[]>()
   const filter = { significances: ['spec', 'metadata'] as const, ...range }
   let after: ChangePosition | null = null
@@ -70,13 +70,13 @@ export async function contestsWithin(reader: Reader, cluster: ClusterRef, range:
     after = rows.length === pageSize ? (rows.at(-1) ?? null) : null
   }
 
-  const contests: Contest[] = []
+  const contests: ContestedField[] = []
   let truncated = after !== null
   for (const changes of byKey.values()) {
     const [last] = changes
-    if (last === undefined || changes.length < fewestTurns + 2) continue
-    const sample = await mostRepeated(reader, cluster, changes.slice(0, sampleSize))
-    const found = sample && changes.length > sampleSize ? await mostRepeated(reader, cluster, changes) : sample
+    if (last === undefined || changes.length < minReversions + 2) continue
+    const sample = await mostRevertedField(reader, cluster, changes.slice(0, sampleSize))
+    const found = sample && changes.length > sampleSize ? await mostRevertedField(reader, cluster, changes) : sample
     if (found === null) continue
     truncated ||= changes.length === maxWritesPerKey
     const { resource, namespace, name } = last
@@ -86,24 +86,24 @@ export async function contestsWithin(reader: Reader, cluster: ClusterRef, range:
 }
 
 /** Counts the reversions within the span. Returns null if there are too few for a conflict. */
-export function turnsOf(writes: readonly Write[], { fromMs, toMs }: Span) {
+export function summarizeReversions(writes: readonly Write[], { fromMs, toMs }: Span) {
   const within = writes.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
-  const returns = returnsOf(within)
-  if (returns.length < fewestTurns) return null
+  const reversions = reversionsOf(within)
+  if (reversions.length < minReversions) return null
   const counts = new Map<string, number>()
-  for (const { manager } of returns) counts.set(manager ?? 'unknown', (counts.get(manager ?? 'unknown') ?? 0) + 1)
+  for (const { manager } of reversions) counts.set(manager ?? 'unknown', (counts.get(manager ?? 'unknown') ?? 0) + 1)
   const [first = '', second = first] = [...counts].sort(([, a], [, b]) => b - a).map(([name]) => name)
-  return { managers: [first, second].sort(), turns: returns.length, lastMs: returns.at(-1)?.atMs ?? toMs }
+  return { managers: [first, second].sort(), turns: reversions.length, lastMs: reversions.at(-1)?.atMs ?? toMs }
 }
 
 /** The writes that restore a value which the field had before. */
-const returnsOf = (writes: readonly Write[]) =>
+const reversionsOf = (writes: readonly Write[]) =>
   writes.filter(
     ({ value }, at) => value !== writes[at - 1]?.value && writes.findIndex((one) => one.value === value) < at,
   )
 
 /** Finds the field with the most reversions, or null if there are none. `changes` must be newest first. */
-async function mostRepeated(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]) {
+async function mostRevertedField(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]) {
   const byField = new Map<string, Write[]>()
   const steps = await Promise.all(changes.map((change) => fieldsSetBy(reader, cluster, change)))
   for (const [at, { atMs, manager }] of changes.entries()) {
@@ -113,7 +113,7 @@ async function mostRepeated(reader: Reader, cluster: ClusterRef, changes: readon
   // A shorter path is the field itself, and a longer one is often its copy in an annotation.
   const [most] = [...byField]
     .filter(([field, writes]) => !isAutoscaling(field, writes))
-    .map(([field, writes]) => ({ field, writes, turns: returnsOf(writes).length }))
+    .map(([field, writes]) => ({ field, writes, turns: reversionsOf(writes).length }))
     .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
   return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
 }

@@ -2,7 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow, RevisionAt } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseRange, timeOrNull } from '../common/instant'
-import { coveredMoment } from '../common/moment'
+import { resolveCoveredPoint } from '../common/moment'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 
@@ -13,7 +13,7 @@ import { clusterOf, type Scope } from '../common/scope'
 export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<ResponseOf<'growth'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const to = await coveredMoment(scope, cluster, input.to, { parameter: 'to' })
+  const to = await resolveCoveredPoint(scope, cluster, input.to, { parameter: 'to' })
   const from = await startOf(scope, cluster, range.fromMs, to)
   const rows = await scope.reader.growth(cluster, {
     by: input.by,
@@ -37,11 +37,11 @@ export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<Re
 
 /** Returns the start of the range or, if that is later, the start of the gapless history that ends at `to`. */
 async function startOf(scope: Scope, cluster: ClusterRow, fromMs: number, to: RevisionAt): Promise<RevisionAt> {
-  const stretch = stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).find(
+  const covered = stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).find(
     ({ epoch, fromRevision, toRevision }) =>
       epoch === to.epoch && fromRevision <= to.revision && to.revision <= toRevision,
   )
-  const first = stretch?.fromRevision ?? to.revision
-  const asked = await scope.reader.revisionAt(cluster, to.epoch, fromMs)
-  return { epoch: to.epoch, revision: asked === null || asked < first ? first : asked }
+  const first = covered?.fromRevision ?? to.revision
+  const requested = await scope.reader.revisionAt(cluster, to.epoch, fromMs)
+  return { epoch: to.epoch, revision: requested === null || requested < first ? first : requested }
 }

@@ -7,12 +7,12 @@ import { parseRange, timeOf } from '../common/instant'
 import { keyFieldsOf, prefixRange } from '../common/keyBytes'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedSince } from '../common/thinned'
+import { prunedSince } from '../common/thinned'
 
 const leasesLimit = 200
 const changesLimit = 1_000
 /** Each node renews its own Lease in this namespace. These Leases never change their holder. */
-const ofNodes = 'kube-node-lease'
+const nodeLeaseNamespace = 'kube-node-lease'
 
 /** Lists the Kubernetes leader election Leases with their current holders, and the holder changes in the range. */
 export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>): Promise<ResponseOf<'leaseHolders'>> {
@@ -41,7 +41,7 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
       },
     ]
   })
-  return { items, changes, thinned: await thinnedSince(scope, cluster, range) }
+  return { items, changes, thinned: await prunedSince(scope, cluster, range) }
 }
 
 /** Returns the leader election Leases as of a revision. */
@@ -54,7 +54,7 @@ export async function electedLeases(
   const found: LeaseHolder[] = []
   for (const prefix of prefixes) {
     const all = prefixRange(`${prefix}/leases/`)
-    const nodes = prefixRange(`${prefix}/leases/${ofNodes}/`)
+    const nodes = prefixRange(`${prefix}/leases/${nodeLeaseNamespace}/`)
     for (const range of [
       { from: all.from, to: nodes.from },
       { from: nodes.to, to: all.to },

@@ -22,9 +22,13 @@ export async function search(scope: Scope, input: InputOf<'search'>): Promise<Re
   return { objects, changes, incidents }
 }
 
-type Asked = Pick<InputOf<'search'>, 'q' | 'limit'>
+type SearchParams = Pick<InputOf<'search'>, 'q' | 'limit'>
 
-async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchResponse['objects']> {
+async function objectsOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  { q, limit }: SearchParams,
+): Promise<SearchResponse['objects']> {
   const known = await scope.reader.resourcesOf(cluster)
   const words = q
     .toLowerCase()
@@ -48,20 +52,25 @@ async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked)
 }
 
 /** Controllers write these resources about other objects. Users rarely search for them by name. */
-const fleeting = /^(events|leases|endpointslices|masterleases)\b/
+const ephemeralResources = /^(events|leases|endpointslices|masterleases)\b/
 
 /** Lower is better. Existing keys rank first, then non-ephemeral ones, then exact, prefix and substring matches. */
 function rankBy(words: readonly string[]): (found: FoundKey) => number {
   const last = words.at(-1) ?? ''
   return ({ key, name, resource, isLive }) => {
-    const own = (name ?? textOfBytes(key)?.split('/').at(-1) ?? '').toLowerCase()
-    const place = last.split('/').at(-1) ?? last
-    const match = own === place ? 0 : own.startsWith(place) ? 1 : own.includes(place) ? 2 : 3
-    return (isLive ? 0 : 100) + (fleeting.test(resource ?? '') ? 10 : 0) + match
+    const objectName = (name ?? textOfBytes(key)?.split('/').at(-1) ?? '').toLowerCase()
+    const lastSegment = last.split('/').at(-1) ?? last
+    const match =
+      objectName === lastSegment ? 0 : objectName.startsWith(lastSegment) ? 1 : objectName.includes(lastSegment) ? 2 : 3
+    return (isLive ? 0 : 100) + (ephemeralResources.test(resource ?? '') ? 10 : 0) + match
   }
 }
 
-async function changesOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked): Promise<SearchResponse['changes']> {
+async function changesOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  { q, limit }: SearchParams,
+): Promise<SearchResponse['changes']> {
   const revision = readRevision(q)
   if (revision === null) return []
   const at = BigInt(revision)
@@ -74,9 +83,13 @@ async function changesOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked)
   return rows.map((row) => changeItem(row, undefined, byOf(row)))
 }
 
-const incidentsShown = 5
+const maxIncidents = 5
 
-async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Promise<SearchResponse['incidents']> {
+async function incidentsOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  { q }: SearchParams,
+): Promise<SearchResponse['incidents']> {
   const text = q.toLowerCase()
   const changes = await scope.reader.leaderChanges(cluster, 0, scope.nowMs).catch((error) => {
     // A caller who is limited to some namespaces has no access to members.
@@ -91,7 +104,7 @@ async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Pro
         [fromName, toName].some((name) => name?.toLowerCase() === text),
     )
     .sort((a, b) => b.atMs - a.atMs)
-    .slice(0, incidentsShown)
+    .slice(0, maxIncidents)
     .map(({ term, atMs, fromName, toName, planned, ...change }) => ({
       term: String(term),
       at: timeOf(atMs),

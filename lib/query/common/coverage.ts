@@ -8,21 +8,21 @@ import type { RecordedSnapshot } from './recordedSnapshot'
  * last revision of each gap, because the entire keyspace was read there.
  */
 
-export interface Stretch {
+export interface CoveredRange {
   readonly epoch: number
   readonly fromRevision: bigint
   readonly toRevision: bigint
 }
 
-export interface StateStretch extends Stretch {
+export interface CoveredStateRange extends CoveredRange {
   readonly fromMs: number | null
   readonly toMs: number | null
 }
 
 /** Returns the revision ranges in which every change is recorded, oldest first. */
-export function changeCoverage(row: ClusterRow): Stretch[] {
+export function changeCoverage(row: ClusterRow): CoveredRange[] {
   return row.epochs.flatMap((epoch) =>
-    stretchesOf(epoch, gapsOf(row, epoch.epoch), 1n).map(({ fromRevision, toRevision }) => ({
+    rangesBetweenGaps(epoch, gapsOf(row, epoch.epoch), 1n).map(({ fromRevision, toRevision }) => ({
       epoch: epoch.epoch,
       fromRevision,
       toRevision,
@@ -31,11 +31,11 @@ export function changeCoverage(row: ClusterRow): Stretch[] {
 }
 
 /** Returns the revision ranges in which the entire keyspace is known, with their times, oldest first. */
-export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null): StateStretch[] {
+export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null): CoveredStateRange[] {
   return row.epochs.flatMap((epoch, index) => {
     const newest = index === row.epochs.length - 1
     const untilMs = newest ? maxMs(epoch.lastMs, seenUntilMs(epoch, snapshot)) : epoch.lastMs
-    return stretchesOf(epoch, gapsOf(row, epoch.epoch), 0n).map((s) => ({
+    return rangesBetweenGaps(epoch, gapsOf(row, epoch.epoch), 0n).map((s) => ({
       epoch: epoch.epoch,
       fromRevision: s.fromRevision,
       toRevision: s.toRevision,
@@ -46,7 +46,7 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
 }
 
 /** `step` is 0 to include a gap's last revision in the range that follows it, and 1 to exclude it. */
-function stretchesOf(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 1n) {
+function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 1n) {
   const found: { fromRevision: bigint; toRevision: bigint; after: GapRow | null; before: GapRow | null }[] = []
   if (epoch.storedRevision < 1n) return found
   let start = firstRevisionOf(epoch, gaps)
@@ -72,9 +72,9 @@ function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
 
 /** Returns the cluster with only the gaps that affect this key range. */
 export function withGapsOf(row: ClusterRow, range: KeyRange): ClusterRow {
-  const isTheirs = ({ keyPrefixes }: GapRow) =>
+  const affectsRange = ({ keyPrefixes }: GapRow) =>
     keyPrefixes === undefined || keyPrefixes.some((prefix) => overlap(prefixRange(prefix), range))
-  return { ...row, gaps: row.gaps.filter(isTheirs) }
+  return { ...row, gaps: row.gaps.filter(affectsRange) }
 }
 
 export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {

@@ -3,14 +3,14 @@ import type { ClusterRow } from '../../store/store'
 import { bytesOfText, prefixRange } from './keyBytes'
 import { clusterOf, type Scope } from './scope'
 
-interface Asked {
+interface KeyQuery {
   readonly cluster: string
   readonly key?: string | undefined
   readonly prefix?: string | undefined
 }
 
 /** Adds or removes the leading slash. Returns null for an empty string or a single slash. */
-function otherSlash(text: string | undefined): string | null {
+function toggleLeadingSlash(text: string | undefined): string | null {
   if (text === undefined || text === '' || text === '/') return null
   return text.startsWith('/') ? text.slice(1) : `/${text}`
 }
@@ -19,16 +19,16 @@ function otherSlash(text: string | undefined): string | null {
  * Runs a query for a key or prefix. If it was never recorded but its variant with or without a leading slash has a
  * result, returns that result and names the variant in `meant`.
  */
-export async function withEitherSlash<I extends Asked, A extends object>(
+export async function withSlashFallback<I extends KeyQuery, A extends object>(
   scope: Scope,
   input: I,
-  ask: (scope: Scope, input: I) => Promise<A>,
+  query: (scope: Scope, input: I) => Promise<A>,
 ): Promise<A & { meant?: string }> {
-  const first = await found(() => ask(scope, input))
+  const first = await catchKeyNotFound(() => query(scope, input))
   if (!(first instanceof ScopeError) && !isEmpty(first)) return first
   const field = input.key === undefined ? 'prefix' : 'key'
-  const other = otherSlash(input[field])
-  const second = other === null ? null : await found(() => ask(scope, { ...input, [field]: other }))
+  const other = toggleLeadingSlash(input[field])
+  const second = other === null ? null : await catchKeyNotFound(() => query(scope, { ...input, [field]: other }))
   if (other !== null && second !== null && !(second instanceof ScopeError) && !isEmpty(second)) {
     const cluster = await clusterOf(scope, input.cluster)
     if (!(await isRecorded(scope, cluster, input[field] ?? '', field))) return { ...second, meant: other }
@@ -38,24 +38,24 @@ export async function withEitherSlash<I extends Asked, A extends object>(
 }
 
 /** Returns the prefix with or without a leading slash, whichever this cluster uses. Used for multi-cluster lists. */
-export async function prefixIn(scope: Scope, cluster: ClusterRow, prefix: string | undefined) {
-  const other = otherSlash(prefix)
+export async function resolvePrefix(scope: Scope, cluster: ClusterRow, prefix: string | undefined) {
+  const other = toggleLeadingSlash(prefix)
   if (prefix === undefined || other === null || (await isRecorded(scope, cluster, prefix, 'prefix'))) return prefix
   return (await isRecorded(scope, cluster, other, 'prefix')) ? other : prefix
 }
 
 /** Returns a NOT_FOUND error about the key instead of throwing it. All other errors are thrown. */
-async function found<A>(ask: () => Promise<A>): Promise<A | ScopeError> {
+async function catchKeyNotFound<A>(query: () => Promise<A>): Promise<A | ScopeError> {
   try {
-    return await ask()
+    return await query()
   } catch (error) {
     if (error instanceof ScopeError && error.code === 'NOT_FOUND' && error.subject === 'key') return error
     throw error
   }
 }
 
-function isEmpty(answer: object): boolean {
-  return 'items' in answer && Array.isArray(answer.items) && answer.items.length === 0
+function isEmpty(response: object): boolean {
+  return 'items' in response && Array.isArray(response.items) && response.items.length === 0
 }
 
 /** Whether the key or prefix was ever recorded. If it was, an empty result is correct and no fallback applies. */

@@ -2,7 +2,7 @@ import { ScopeError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import { earlierScope } from '../../core/recordingScope'
 import type { ClusterRow, EpochRow } from '../../store/store'
-import { type StateStretch, stateCoverage, withGapsOf } from './coverage'
+import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
 import { parseInstant, timeOrNull } from './instant'
 import type { KeyRange } from './keyBytes'
 import { outOfScope } from './recordedScope'
@@ -10,14 +10,14 @@ import { snapshotOf } from './recordedSnapshot'
 import type { Scope } from './scope'
 
 /** A resolved point in history: the state after this revision of this epoch. */
-export interface Moment {
+export interface ResolvedPoint {
   readonly epoch: number
   readonly revision: bigint
   /** Set if the complete state at this point is unknown. The state of a single key may still be known. */
   readonly uncovered: ScopeError | null
 }
 
-export interface MomentOptions {
+export interface PointOptions {
   readonly parameter?: string
   readonly epoch?: number | undefined
   /** The requested keys. Gaps that affect only other keys are ignored. Defaults to all keys. */
@@ -32,25 +32,25 @@ const clockSlackMs = 5_000
  * with BAD_REQUEST for invalid input. For a point that is not recorded, sets `uncovered`, or rejects with NOT_COVERED
  * if there is no revision to return.
  */
-export async function findMoment(
+export async function resolvePoint(
   scope: Scope,
   cluster: ClusterRow,
   at: string,
-  options: MomentOptions = {},
-): Promise<Moment> {
-  const moment = await locate(scope, cluster, at, options)
-  const outside = options.range && outOfScope(scope, cluster, moment.epoch, options.range)
+  options: PointOptions = {},
+): Promise<ResolvedPoint> {
+  const point = await locate(scope, cluster, at, options)
+  const outside = options.range && outOfScope(scope, cluster, point.epoch, options.range)
   if (outside) throw outside
-  return moment
+  return point
 }
 
-async function locate(scope: Scope, cluster: ClusterRow, at: string, options: MomentOptions): Promise<Moment> {
+async function locate(scope: Scope, cluster: ClusterRow, at: string, options: PointOptions): Promise<ResolvedPoint> {
   const parameter = options.parameter ?? 'at'
   const row = options.range === undefined ? cluster : withGapsOf(cluster, options.range)
   const epoch = epochOf(row, options.epoch)
   if (/^\d{1,19}$/.test(at)) {
     const revision = BigInt(at)
-    return momentOfRevision(
+    return pointAtRevision(
       scope,
       row,
       options.epoch === undefined ? epochWith(row, epoch, revision) : epoch,
@@ -63,14 +63,14 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Mo
       throw notCovered('No history has been recorded for this cluster yet.', parameter, null)
     return { epoch: epoch.epoch, revision: epoch.storedRevision, uncovered: null }
   }
-  return momentOfTime(scope, row, parseInstant(at, scope.nowMs, parameter), parameter)
+  return pointAtTime(scope, row, parseInstant(at, scope.nowMs, parameter), parameter)
 }
 
 /** Like `resolvePoint`, but rejects with NOT_COVERED unless the complete state is known. */
-export async function coveredMoment(...input: Parameters<typeof findMoment>): Promise<Moment> {
-  const moment = await findMoment(...input)
-  if (moment.uncovered) throw moment.uncovered
-  return moment
+export async function resolveCoveredPoint(...input: Parameters<typeof resolvePoint>): Promise<ResolvedPoint> {
+  const point = await resolvePoint(...input)
+  if (point.uncovered) throw point.uncovered
+  return point
 }
 
 function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
@@ -88,17 +88,27 @@ function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow
   return isEarlier && previous !== undefined ? epochWith(row, previous, revision) : epoch
 }
 
-function momentOfRevision(scope: Scope, row: ClusterRow, epoch: EpochRow, revision: bigint, parameter: string): Moment {
-  const stretches = stateCoverage(row, snapshotOf(row, scope.nowMs)).filter((s) => s.epoch === epoch.epoch)
-  const covered = stretches.some((s) => s.fromRevision <= revision && revision <= s.toRevision)
+function pointAtRevision(
+  scope: Scope,
+  row: ClusterRow,
+  epoch: EpochRow,
+  revision: bigint,
+  parameter: string,
+): ResolvedPoint {
+  const ranges = stateCoverage(row, snapshotOf(row, scope.nowMs)).filter((s) => s.epoch === epoch.epoch)
+  const covered = ranges.some((s) => s.fromRevision <= revision && revision <= s.toRevision)
   if (covered) return { epoch: epoch.epoch, revision, uncovered: null }
-  const nearest = closest(stretches, (s) =>
+  const nearest = closest(ranges, (s) =>
     revision < s.fromRevision ? Number(s.fromRevision - revision) : Number(revision - s.toRevision),
   )
-  return { epoch: epoch.epoch, revision, uncovered: notCovered(whyNot(row, epoch, revision), parameter, nearest) }
+  return {
+    epoch: epoch.epoch,
+    revision,
+    uncovered: notCovered(uncoveredReason(row, epoch, revision), parameter, nearest),
+  }
 }
 
-function whyNot(row: ClusterRow, epoch: EpochRow, revision: bigint): string {
+function uncoveredReason(row: ClusterRow, epoch: EpochRow, revision: bigint): string {
   const gap = row.gaps.find((g) => g.epoch === epoch.epoch && g.fromRevision <= revision && revision <= g.toRevision)
   if (gap)
     return `Revision ${revision} is in a gap in the recorded history (revisions ${gap.fromRevision} to ${gap.toRevision}): ${gap.reason}`
@@ -107,10 +117,10 @@ function whyNot(row: ClusterRow, epoch: EpochRow, revision: bigint): string {
     : `Revision ${revision} is before the start of the recorded history.`
 }
 
-async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, parameter: string): Promise<Moment> {
-  const stretches = stateCoverage(row, snapshotOf(row, scope.nowMs))
-  const newest = stretches.at(-1)
-  const within = stretches.findLast(
+async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, parameter: string): Promise<ResolvedPoint> {
+  const ranges = stateCoverage(row, snapshotOf(row, scope.nowMs))
+  const newest = ranges.at(-1)
+  const within = ranges.findLast(
     (s) =>
       s.fromMs !== null && s.toMs !== null && s.fromMs <= atMs && atMs <= s.toMs + (s === newest ? clockSlackMs : 0),
   )
@@ -120,7 +130,7 @@ async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, paramet
     const revision = found === null || found < within.fromRevision ? within.fromRevision : found
     return { epoch: within.epoch, revision: minBigInt(revision, within.toRevision), uncovered: null }
   }
-  const nearest = closest(stretches, (s) =>
+  const nearest = closest(ranges, (s) =>
     s.fromMs !== null && atMs < s.fromMs ? s.fromMs - atMs : atMs - (s.toMs ?? s.fromMs ?? 0),
   )
   const uncovered = notCovered(
@@ -134,12 +144,15 @@ async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, paramet
   return { epoch: epoch.epoch, revision, uncovered }
 }
 
-function closest(stretches: readonly StateStretch[], distance: (s: StateStretch) => number): StateStretch | null {
-  const ranked = stretches.map((s) => ({ s, away: distance(s) })).sort((a, b) => a.away - b.away)
+function closest(
+  ranges: readonly CoveredStateRange[],
+  distance: (s: CoveredStateRange) => number,
+): CoveredStateRange | null {
+  const ranked = ranges.map((s) => ({ s, away: distance(s) })).sort((a, b) => a.away - b.away)
   return ranked[0]?.s ?? null
 }
 
-function notCovered(message: string, parameter: string, nearest: StateStretch | null): ScopeError {
+function notCovered(message: string, parameter: string, nearest: CoveredStateRange | null): ScopeError {
   return new ScopeError('NOT_COVERED', message, {
     subject: parameter,
     detail: {

@@ -25,12 +25,12 @@ export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, ran
     : mayRecordUnder(recorded, textOfBytes(range.from) ?? '')
   if (isRecorded) return null
   const subject = isOneKey ? 'key' : 'prefix'
-  const sentence = `This ${subject} is outside the recorded scope, which is ${scopeText(recorded)}.`
-  return new ScopeError('NOT_COVERED', sentence, { subject, detail: { nearest: null } })
+  const message = `This ${subject} is outside the recorded scope, which is ${scopeText(recorded)}.`
+  return new ScopeError('NOT_COVERED', message, { subject, detail: { nearest: null } })
 }
 
 /** Describes the scope for exported files. Returns null if the epoch records the entire cluster. */
-export function scopeSentence(cluster: ClusterRow, epoch: number): string | null {
+export function scopeNotice(cluster: ClusterRow, epoch: number): string | null {
   const recorded = scopeOfEpoch(cluster, epoch)
   return recorded && `Epoch ${epoch} records only ${scopeText(recorded)}.`
 }

@@ -49,7 +49,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
 }
 
 /** Explains why there is no fresh snapshot. Returns null if there is one. */
-export function silenceOf(row: ClusterRow, snapshot: RecordedSnapshot | null, nowMs: number): string | null {
+export function stalenessMessage(row: ClusterRow, snapshot: RecordedSnapshot | null, nowMs: number): string | null {
   if (row.renamedFrom) {
     return `The cluster was renamed. Change "${row.renamedFrom}" to "${row.name}" in the configuration to resume recording.`
   }

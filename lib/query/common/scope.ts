@@ -40,7 +40,7 @@ export interface WriteScope extends Scope {
   /** The cluster names and group grants in this instance's configuration. */
   readonly configured?: { readonly clusters: readonly string[]; readonly groups: readonly Grant[] }
   /** Absent if this process has no etcd connections. */
-  readonly etcd?: EtcdNow | undefined
+  readonly etcd?: LiveEtcd | undefined
 }
 
 /** The keys and settings needed to read and write notification channels. */
@@ -54,7 +54,7 @@ export interface NotifyAccess {
  * Queries etcd on demand through this process's connections. An etcd failure or denial is returned in the response's
  * `problem` field instead of being thrown, because it does not concern the caller's own permissions.
  */
-export interface EtcdNow {
+export interface LiveEtcd {
   leases(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'leases'>>
   users(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'etcdUsers'>>
   /** Rejects with BAD_REQUEST if the input does not describe a valid connection. */

@@ -7,22 +7,22 @@ import type { Scope } from './scope'
 /** Reports what retention has pruned. Every response that may be incomplete as a result includes this. */
 
 /** The maximum number of removed ranges that are listed for one key. */
-const stretchLimit = 1_000
+const maxRemovedRanges = 1_000
 
 /** Returns the retention classes that were pruned at any of these points. */
-export async function thinnedAt(
+export async function prunedAt(
   scope: Scope,
   cluster: ClusterRow,
-  moments: readonly { readonly epoch: number; readonly revision: bigint }[],
+  points: readonly { readonly epoch: number; readonly revision: bigint }[],
 ): Promise<RetentionHorizon[]> {
   const horizons = await scope.reader.horizons(cluster)
   return horizons
-    .filter((horizon) => moments.some((at) => at.epoch === horizon.epoch && at.revision <= horizon.revision))
+    .filter((horizon) => points.some((at) => at.epoch === horizon.epoch && at.revision <= horizon.revision))
     .map(horizonItem)
 }
 
 /** Returns the retention classes that were pruned anywhere in the range of a filter. */
-export async function thinnedSince(
+export async function prunedSince(
   scope: Scope,
   cluster: ClusterRow,
   filter: ChangeFilter,
@@ -36,13 +36,13 @@ export async function thinnedSince(
 }
 
 export async function removedOf(scope: Scope, cluster: ClusterRow, key: Uint8Array): Promise<RemovedChanges[]> {
-  const stretches = await scope.reader.removedOf(cluster, key, stretchLimit)
-  return stretches.map((stretch) => ({
-    epoch: stretch.epoch,
-    fromRevision: String(stretch.firstRevision),
-    toRevision: String(stretch.lastRevision),
-    beforeRevision: String(stretch.beforeRevision),
-    changes: stretch.changes,
+  const ranges = await scope.reader.removedOf(cluster, key, maxRemovedRanges)
+  return ranges.map((range) => ({
+    epoch: range.epoch,
+    fromRevision: String(range.firstRevision),
+    toRevision: String(range.lastRevision),
+    beforeRevision: String(range.beforeRevision),
+    changes: range.changes,
   }))
 }
 

@@ -52,15 +52,15 @@ export function timeGrid(
       ? niceStep(Math.max(options.minStepMs, spanMs / options.points), grainMs)
       : Math.ceil(parseDurationMs(step, 'step') / grainMs) * grainMs
   // Reserve one extra point, because a range rarely starts on a step boundary.
-  const widest = spanMs / (pointLimit - 1)
-  const stepMs = wanted < widest ? niceStep(widest, grainMs) : wanted
+  const minAllowedStepMs = spanMs / (pointLimit - 1)
+  const stepMs = wanted < minAllowedStepMs ? niceStep(minAllowedStepMs, grainMs) : wanted
   return { fromMs: Math.floor(range.fromMs / stepMs) * stepMs, toMs: Math.ceil(range.toMs / stepMs) * stepMs, stepMs }
 }
 
-function niceStep(leastMs: number, grainMs: number): number {
+function niceStep(minMs: number, grainMs: number): number {
   const day = 24 * h
-  const fitting = niceStepsMs.find((step) => step >= leastMs && step % grainMs === 0)
-  return fitting ?? Math.ceil(leastMs / day) * day
+  const fitting = niceStepsMs.find((step) => step >= minMs && step % grainMs === 0)
+  return fitting ?? Math.ceil(minMs / day) * day
 }
 
 export function* bucketsOf(grid: TimeGrid): Generator<number> {

@@ -12,14 +12,14 @@ import { commitUrl, type Source, sourceOf, syncAt, toolManagers } from './syncs'
 
 /** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
 
-type Answer = ResponseOf<'gitops'>
-const unmanaged: Answer = { source: null, sync: null, manual: null }
+type GitopsResult = ResponseOf<'gitops'>
+const unmanaged: GitopsResult = { source: null, sync: null, manual: null }
 /** A sync reports its result within this time after its last change, which includes health checks. */
 const syncMs = 600_000
 const maxVersions = 50
 const controlPlane = /^(kube-controller-manager|kube-scheduler|kube-apiserver|kubelet|k3s)$/
 
-export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<Answer> {
+export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<GitopsResult> {
   const cluster = await clusterOf(scope, input.cluster)
   const revision = BigInt(input.revision)
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
@@ -83,7 +83,7 @@ class History {
     return last === undefined || last.op === 'delete' ? null : last.key
   }
 
-  async sync(source: Source, key: Uint8Array): Promise<Answer['sync']> {
+  async sync(source: Source, key: Uint8Array): Promise<GitopsResult['sync']> {
     const { revision, atMs } = this.change
     const later = (await this.#after(key, false)).filter((row) => row.atMs <= atMs + syncMs)
     for (const version of [revision, ...later.map((row) => row.revision)]) {

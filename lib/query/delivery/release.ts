@@ -5,9 +5,9 @@ import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
 import { clusterOf, type Scope } from '../common/scope'
 import { workloadItems } from '../workloads/items'
-import { withRefusals } from '../workloads/refusals'
+import { withPodRejections } from '../workloads/refusals'
 import { rolloutItems } from '../workloads/rolloutItems'
-import { rolloutsBy } from '../workloads/rolloutSpans'
+import { rolloutsAsOf } from '../workloads/rolloutSpans'
 import { changedMetadata } from './changedMetadata'
 import { releasePrefix, releaseRevisions } from './releases'
 
@@ -51,8 +51,14 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const tracked = (await reader.trackedAt(cluster, epoch, to, 'workload')).filter(({ key }) =>
     changed.has(Buffer.from(key).toString('latin1')),
   )
-  const moment = { epoch, revision: to, atMs: toMs, uncovered: null }
-  const states = await workloadItems(scope, cluster, moment, await withRefusals(reader, cluster, moment, tracked), null)
+  const point = { epoch, revision: to, atMs: toMs, uncovered: null }
+  const states = await workloadItems(
+    scope,
+    cluster,
+    point,
+    await withPodRejections(reader, cluster, point, tracked),
+    null,
+  )
   const span = { epoch, from, to, fromMs: Date.parse(found.startedAt), toMs }
   const workloads: ResponseOf<'release'>['workloads'] = []
   for (const [index, { keyId, key }] of tracked.entries()) {
@@ -61,7 +67,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
       cluster,
       span,
       key,
-      rolloutsBy(await reader.rollouts(cluster, epoch, [keyId], to), to),
+      rolloutsAsOf(await reader.rollouts(cluster, epoch, [keyId], to), to),
     )
     const rollout = all.findLast(
       ({ fromRevision }) => BigInt(fromRevision) >= from && BigInt(fromRevision) <= during.toRevision,

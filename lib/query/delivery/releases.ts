@@ -22,22 +22,22 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
   }
   const rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: maxWrites, after: null })
   // A reinstall uses the same Secret names again.
-  const lives: ChangeRow[][] = []
+  const lifetimes: ChangeRow[][] = []
   const open = new Map<string, ChangeRow[]>()
   for (const row of rows.toReversed()) {
     const id = `${row.epoch} ${row.namespace} ${row.name}`
     const known = row.op === 'create' ? undefined : open.get(id)
     const writes = known ?? []
-    if (known === undefined) lives.push(writes)
+    if (known === undefined) lifetimes.push(writes)
     writes.push(row)
     open.set(id, writes)
   }
   const byOf = await authorsOf(
     scope,
     cluster,
-    lives.flatMap((writes) => writes.slice(0, 1)),
+    lifetimes.flatMap((writes) => writes.slice(0, 1)),
   )
-  const items = lives.flatMap((writes): ReleaseRevision | [] => {
+  const items = lifetimes.flatMap((writes): ReleaseRevision | [] => {
     const [first] = writes
     const [, name, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(first?.name ?? '') ?? []
     if (first === undefined || name === undefined || (only !== undefined && name !== only.name)) return []

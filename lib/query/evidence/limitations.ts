@@ -1,10 +1,10 @@
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
-import { scopeSentence } from '../common/recordedScope'
+import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
-import { thinnedSince } from '../common/thinned'
+import { prunedSince } from '../common/thinned'
 
 /** A live collector confirms its position every few seconds. */
 const currentWithinMs = 10_000
@@ -43,8 +43,8 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       .slice(1)
       .filter(({ startedMs }) => startedMs >= fromMs && startedMs <= toMs)
       .map(({ epoch, startedMs, reason }) => `Epoch ${epoch} started at ${timeOf(startedMs)}: ${reason}.`),
-    ...cluster.epochs.map(({ epoch }) => scopeSentence(cluster, epoch)),
-    ...(await thinnedSince(scope, cluster, filter)).map(
+    ...cluster.epochs.map(({ epoch }) => scopeNotice(cluster, epoch)),
+    ...(await prunedSince(scope, cluster, filter)).map(
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),
     hasAudit ? null : 'No audit events are stored, so no change has an author.',

@@ -1,5 +1,5 @@
 import { leaderOf, type MemberSignals, type Signals, type Span } from './signals'
-import { countWords, listWords, msWords, percentWords } from './words'
+import { andListText, millisecondsText, percentText, roundedCountText } from './words'
 
 /**
  * Causes that follow from what happened to members. `find` returns null without evidence. The texts use durations
@@ -13,7 +13,7 @@ interface EventRule {
 }
 
 /** Restarts within this time of a change can belong to one rolling restart. */
-export const rollingReachMs = 10 * 60_000
+export const rollingRestartWindowMs = 10 * 60_000
 /** Members that start within this time of each other were started together. */
 const togetherMs = 5_000
 /** Polls are one second apart, and one may be in flight. */
@@ -34,7 +34,7 @@ export const eventRules: readonly EventRule[] = [
       const tookMs = (restarts.at(-1)?.atMs ?? 0) - (restarts[0]?.atMs ?? 0)
       const isOnceEach = members.every((one) => restarts.filter(({ name }) => name === one.name).length === 1)
       if (!isOnceEach || tookMs < togetherMs) return null
-      const names = listWords(restarts.map(({ name }) => name))
+      const names = andListText(restarts.map(({ name }) => name))
       return { score: 0.98, evidence: `${names} restarted one after another within ${durationText(tookMs)}` }
     },
   },
@@ -60,15 +60,15 @@ export const eventRules: readonly EventRule[] = [
   {
     kind: 'quorum-lost',
     planned: false,
-    find: ({ members, heldMs, change }) => {
-      const times = [heldMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
+    find: ({ members, lastLedMs, change }) => {
+      const times = [lastLedMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
       const down = times
-        .filter((ms) => ms >= heldMs && ms < change.atMs)
+        .filter((ms) => ms >= lastLedMs && ms < change.atMs)
         .map((ms) => members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs)))
         .find(({ length }) => length > 0 && length * 2 >= members.length)
       // With one member, what happened to that member is the better explanation.
       if (down === undefined || members.length === 1) return null
-      const names = listWords(down.map(({ name }) => name))
+      const names = andListText(down.map(({ name }) => name))
       const needed = Math.floor(members.length / 2) + 1
       return {
         score: 0.99,
@@ -117,7 +117,7 @@ export const eventRules: readonly EventRule[] = [
     kind: 'freeze',
     planned: false,
     find: (signals) => {
-      if (!wasSilent(signals) || !hasSameProcess(signals)) return null
+      if (!wasUnresponsive(signals) || !hasSameProcess(signals)) return null
       const evidence = `${nameOf(signals)} stopped responding and returned without a restart. Its process or host was paused, overloaded or disconnected`
       return { score: 0.95, evidence }
     },
@@ -126,7 +126,7 @@ export const eventRules: readonly EventRule[] = [
     kind: 'member-down',
     planned: false,
     find: (signals) => {
-      if (!wasSilent(signals) || hasCrashed(signals) || hasSameProcess(signals) || restartOf(signals) !== null)
+      if (!wasUnresponsive(signals) || hasCrashed(signals) || hasSameProcess(signals) || restartOf(signals) !== null)
         return null
       const backMs = leaderOf(signals)?.respondedMs ?? null
       const outcome = backMs === null ? 'No recovery was observed' : `It was next seen ${offsetText(backMs, signals)}`
@@ -138,7 +138,7 @@ export const eventRules: readonly EventRule[] = [
     planned: false,
     find: (signals) => {
       const { change, readings } = signals
-      if (wasSilent(signals) || restartOf(signals) !== null) return null
+      if (wasUnresponsive(signals) || restartOf(signals) !== null) return null
       const cut = cutPeers(signals)
       const wasAlone = leaderOf(signals)?.leaderless.some(
         ({ fromMs, toMs }) => fromMs <= change.atMs + pollSlackMs && toMs > change.atMs + pollSlackMs,
@@ -148,7 +148,7 @@ export const eventRules: readonly EventRule[] = [
         ?.some(({ memberId, before }) => memberId === change.fromMemberId && before >= stalledFsyncS)
       const isIsolated = change.transition === 'isolated' && !hasSlowDisk
       if (!isIsolated && !(wasAlone && cut.length > 0)) return null
-      const links = cut.length === 0 ? '' : `. Its connections to ${listWords(cut)} failed`
+      const links = cut.length === 0 ? '' : `. Its connections to ${andListText(cut)} failed`
       const evidence = `${nameOf(signals)} kept responding to etcdscope but did not learn that ${change.toName} had been elected${links}`
       return { score: 0.93, evidence }
     },
@@ -157,18 +157,18 @@ export const eventRules: readonly EventRule[] = [
     kind: 'member-rejoin',
     planned: false,
     find: (signals) => {
-      const { members, change, heldMs } = signals
-      if (change.elections < 2 || wasSilent(signals) || change.transition === 'isolated') return null
+      const { members, change, lastLedMs } = signals
+      if (change.elections < 2 || wasUnresponsive(signals) || change.transition === 'isolated') return null
       // Without pre-vote, a disconnected member keeps raising its term and deposes the leader when it returns.
       const rejoined = members.filter(
-        ({ memberId, leaderless, lives }) =>
+        ({ memberId, leaderless, lifetimes }) =>
           memberId !== change.fromMemberId &&
-          (leaderless.some(({ fromMs, toMs }) => fromMs < heldMs && toMs > heldMs) ||
-            lives.some(({ startMs }) => startMs > heldMs - pollSlackMs && startMs < change.atMs)),
+          (leaderless.some(({ fromMs, toMs }) => fromMs < lastLedMs && toMs > lastLedMs) ||
+            lifetimes.some(({ startMs }) => startMs > lastLedMs - pollSlackMs && startMs < change.atMs)),
       )
       if (rejoined.length === 0) return null
-      const names = listWords(rejoined.map(({ name }) => name))
-      const evidence = `${names} had restarted or lost contact with the leader, and the term then rose by ${countWords(change.elections)}. Without --pre-vote, a returning member forces an election`
+      const names = andListText(rejoined.map(({ name }) => name))
+      const evidence = `${names} had restarted or lost contact with the leader, and the term then rose by ${roundedCountText(change.elections)}. Without --pre-vote, a returning member forces an election`
       return { score: 0.85, evidence }
     },
   },
@@ -176,24 +176,24 @@ export const eventRules: readonly EventRule[] = [
     kind: 'write-burst',
     planned: false,
     find: ({ writes }) => {
-      if (writes === null || writes.before < burstFrom || writes.before < burstTimesUsual * (writes.usual ?? 0)) {
+      if (writes === null || writes.before < minBurstRate || writes.before < burstTimesUsual * (writes.usual ?? 0)) {
         return null
       }
-      const reach = Math.log(writes.before / burstFrom) / Math.log(burstDecisive / burstFrom)
-      const usual = writes.usual === null ? '' : ` (usually ${countWords(writes.usual)})`
-      const top = writes.busiest.map((one) => `${one.label} (${percentWords(one.share)})`)
-      const where = top.length === 0 ? '' : `, mostly in ${listWords(top)}`
+      const strength = Math.log(writes.before / minBurstRate) / Math.log(decisiveBurstRate / minBurstRate)
+      const usual = writes.usual === null ? '' : ` (usually ${roundedCountText(writes.usual)})`
+      const top = writes.busiest.map((one) => `${one.label} (${percentText(one.share)})`)
+      const where = top.length === 0 ? '' : `, mostly in ${andListText(top)}`
       return {
-        score: burstWeight * (0.3 + 0.7 * Math.min(1, reach)),
-        evidence: `Writes peaked at ${countWords(writes.before)} changes/s${usual}${where}`,
+        score: burstWeight * (0.3 + 0.7 * Math.min(1, strength)),
+        evidence: `Writes peaked at ${roundedCountText(writes.before)} changes/s${usual}${where}`,
       }
     },
   },
 ]
 
 /** Changes per second at which etcd starts to queue on a slow disk, and on a fast one. */
-export const burstFrom = 200
-const burstDecisive = 10_000
+export const minBurstRate = 200
+const decisiveBurstRate = 10_000
 const burstTimesUsual = 3
 const burstWeight = 0.6
 
@@ -201,29 +201,33 @@ const burstWeight = 0.6
 function restartOf(signals: Signals): number | null {
   const leader = leaderOf(signals)
   if (leader === null || leader.respondedMs === null) return null
-  const { heldMs, change } = signals
+  const { lastLedMs, change } = signals
   if (change.transition === 'isolated') return null
   // Skewed clocks are tolerated only when the process is known to have ended.
   const hasEnded = change.transition !== 'unresponsive' && change.transition !== 'timeout'
   const slackMs = hasEnded ? clockSlackMs : 0
   const latestMs = leader.respondedMs + slackMs
-  return leader.lives.findLast(({ startMs }) => startMs >= heldMs - slackMs && startMs <= latestMs)?.startMs ?? null
+  return (
+    leader.lifetimes.findLast(({ startMs }) => startMs >= lastLedMs - slackMs && startMs <= latestMs)?.startMs ?? null
+  )
 }
 
 /** A scrape after the change found the process that had been running before it. */
 function hasSameProcess(signals: Signals): boolean {
-  const { heldMs, change } = signals
-  const lives = leaderOf(signals)?.lives ?? []
-  return restartOf(signals) === null && lives.some((life) => life.startMs < heldMs && life.lastSeenMs > change.atMs)
+  const { lastLedMs, change } = signals
+  const lifetimes = leaderOf(signals)?.lifetimes ?? []
+  return (
+    restartOf(signals) === null && lifetimes.some((life) => life.startMs < lastLedMs && life.lastSeenMs > change.atMs)
+  )
 }
 
 const hasCrashed = (signals: Signals) => signals.change.transition === 'crash' && !hasSameProcess(signals)
 
-function wasSilent(signals: Signals): boolean {
+function wasUnresponsive(signals: Signals): boolean {
   const { transition, atMs } = signals.change
   if (transition === 'unresponsive' || transition === 'crash') return true
   if (transition === 'isolated' || transition === 'stopped') return false
-  return isDownDuring(leaderOf(signals), { fromMs: signals.heldMs, toMs: atMs })
+  return isDownDuring(leaderOf(signals), { fromMs: signals.lastLedMs, toMs: atMs })
 }
 
 function isDownDuring(member: MemberSignals | null, { fromMs, toMs }: Span): boolean {
@@ -232,8 +236,8 @@ function isDownDuring(member: MemberSignals | null, { fromMs, toMs }: Span): boo
 
 function restartsNear({ members, change }: Signals): { name: string; atMs: number }[] {
   return members
-    .flatMap(({ name, lives }) => lives.slice(1).map(({ startMs: atMs }) => ({ name, atMs })))
-    .filter(({ atMs }) => Math.abs(atMs - change.atMs) <= rollingReachMs)
+    .flatMap(({ name, lifetimes }) => lifetimes.slice(1).map(({ startMs: atMs }) => ({ name, atMs })))
+    .filter(({ atMs }) => Math.abs(atMs - change.atMs) <= rollingRestartWindowMs)
     .sort((a, b) => a.atMs - b.atMs)
 }
 
@@ -262,5 +266,5 @@ function offsetText(ms: number, { change }: Signals): string {
 }
 
 function durationText(ms: number): string {
-  return ms < 120_000 ? msWords(Math.round(ms / 1000) * 1000) : `${Math.round(ms / 60_000)} min`
+  return ms < 120_000 ? millisecondsText(Math.round(ms / 1000) * 1000) : `${Math.round(ms / 60_000)} min`
 }

@@ -1,5 +1,5 @@
 import type { Reading, SignalName } from './signals'
-import { countWords, percentWords, plural, secondsWords } from './words'
+import { percentText, plural, roundedCountText, secondsText } from './words'
 
 /**
  * Scores a metric from the minute before a leader was lost as a possible cause. A reading is not a cause if it is below
@@ -15,23 +15,24 @@ export interface MeasureRule {
   readonly timesUsual: number
   readonly weight: number
   /** Multiplies the score if the reading is from a member other than the leader. */
-  readonly elsewhere: number
-  readonly words: (reading: Reading) => string
+  readonly followerFactor: number
+  readonly evidence: (reading: Reading) => string
 }
 
 /** etcd's defaults: the leader sends a heartbeat every 0.1 s, and followers start an election after 1 s without one. */
 const electionTimeoutS = 1
 const heartbeatIntervalS = 0.1
 
-const usually = (words: string | null) => (words === null ? '' : ` (usually ${words})`)
-const secondsOf = (what: string) => (reading: Reading) => {
-  const whose = reading.to === null ? `on ${reading.member}` : `from ${reading.member} to ${reading.to}`
-  const usual = reading.usual === null ? null : secondsWords(reading.usual)
-  return `${what} ${whose} reached ${secondsWords(reading.before)} around the change${usually(usual)}`
+const usually = (text: string | null) => (text === null ? '' : ` (usually ${text})`)
+const durationEvidence = (what: string) => (reading: Reading) => {
+  const location = reading.to === null ? `on ${reading.member}` : `from ${reading.member} to ${reading.to}`
+  const usual = reading.usual === null ? null : secondsText(reading.usual)
+  return `${what} ${location} reached ${secondsText(reading.before)} around the change${usually(usual)}`
 }
-const countOf = (did: (count: number, to: string) => string) => (reading: Reading) => {
-  const usual = reading.usual === null ? null : reading.usual === 0 ? 'none' : `${countWords(reading.usual)} per minute`
-  return `${reading.member} ${did(reading.before, reading.to ?? 'its peers')} around the change${usually(usual)}`
+const countEvidence = (describeCount: (count: number, to: string) => string) => (reading: Reading) => {
+  const usual =
+    reading.usual === null ? null : reading.usual === 0 ? 'none' : `${roundedCountText(reading.usual)} per minute`
+  return `${reading.member} ${describeCount(reading.before, reading.to ?? 'its peers')} around the change${usually(usual)}`
 }
 
 export const measureRules: readonly MeasureRule[] = [
@@ -43,8 +44,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: electionTimeoutS,
     timesUsual: 3,
     weight: 0.9,
-    elsewhere: 0.5,
-    words: secondsOf('WAL fsync p99'),
+    followerFactor: 0.5,
+    evidence: durationEvidence('WAL fsync p99'),
   },
   {
     kind: 'defragmentation',
@@ -54,8 +55,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 2 * electionTimeoutS,
     timesUsual: 1,
     weight: 0.85,
-    elsewhere: 0.3,
-    words: (reading) => `${reading.member} defragmented its database for ${secondsWords(reading.before)}`,
+    followerFactor: 0.3,
+    evidence: (reading) => `${reading.member} defragmented its database for ${secondsText(reading.before)}`,
   },
   {
     kind: 'peer-round-trip',
@@ -65,8 +66,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: electionTimeoutS,
     timesUsual: 3,
     weight: 0.8,
-    elsewhere: 0.4,
-    words: secondsOf('Peer round trip p99'),
+    followerFactor: 0.4,
+    evidence: durationEvidence('Peer round trip p99'),
   },
   {
     kind: 'heartbeat-failures',
@@ -77,8 +78,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 10,
     timesUsual: 3,
     weight: 0.7,
-    elsewhere: 0.3,
-    words: countOf((count) => `sent ${plural(count, 'heartbeat')} late`),
+    followerFactor: 0.3,
+    evidence: countEvidence((count) => `sent ${plural(count, 'heartbeat')} late`),
   },
   {
     kind: 'backend-commit',
@@ -89,8 +90,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 2 * electionTimeoutS,
     timesUsual: 3,
     weight: 0.65,
-    elsewhere: 0.4,
-    words: secondsOf('Backend commit p99'),
+    followerFactor: 0.4,
+    evidence: durationEvidence('Backend commit p99'),
   },
   {
     kind: 'network-failures',
@@ -99,8 +100,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 50,
     timesUsual: 3,
     weight: 0.6,
-    elsewhere: 0.6,
-    words: countOf((count, to) => `failed to send ${plural(count, 'message')} to ${to}`),
+    followerFactor: 0.6,
+    evidence: countEvidence((count, to) => `failed to send ${plural(count, 'message')} to ${to}`),
   },
   {
     kind: 'snapshot',
@@ -110,8 +111,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 30,
     timesUsual: 1,
     weight: 0.5,
-    elsewhere: 0.3,
-    words: (reading) => `${reading.member} sent a snapshot of its database for ${secondsWords(reading.before)}`,
+    followerFactor: 0.3,
+    evidence: (reading) => `${reading.member} sent a snapshot of its database for ${secondsText(reading.before)}`,
   },
   {
     kind: 'cpu',
@@ -121,10 +122,10 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 4,
     timesUsual: 2,
     weight: 0.5,
-    elsewhere: 0.3,
-    words: (reading) => {
-      const usual = reading.usual === null ? null : percentWords(reading.usual)
-      return `${reading.member} used ${percentWords(reading.before)} of one core around the change${usually(usual)}`
+    followerFactor: 0.3,
+    evidence: (reading) => {
+      const usual = reading.usual === null ? null : percentText(reading.usual)
+      return `${reading.member} used ${percentText(reading.before)} of one core around the change${usually(usual)}`
     },
   },
   {
@@ -134,8 +135,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 100,
     timesUsual: 3,
     weight: 0.45,
-    elsewhere: 0.4,
-    words: countOf((count) => `applied ${plural(count, 'entry').replace(/entrys$/, 'entries')} slowly`),
+    followerFactor: 0.4,
+    evidence: countEvidence((count) => `applied ${plural(count, 'entry').replace(/entrys$/, 'entries')} slowly`),
   },
   {
     kind: 'compaction',
@@ -144,8 +145,8 @@ export const measureRules: readonly MeasureRule[] = [
     decisive: 1_000_000,
     timesUsual: 3,
     weight: 0.4,
-    elsewhere: 0.4,
-    words: countOf((count) => `compacted ${plural(count, 'revision')}`),
+    followerFactor: 0.4,
+    evidence: countEvidence((count) => `compacted ${plural(count, 'revision')}`),
   },
 ]
 
@@ -155,7 +156,7 @@ const floorShare = 0.3
 /** Returns 0 if the reading is not a cause. The scale is logarithmic, so each doubling adds the same amount. */
 export function measuredScore(rule: MeasureRule, reading: Reading, fromLeader: boolean): number {
   if (reading.before < rule.notable || reading.before < rule.timesUsual * (reading.usual ?? 0)) return 0
-  const reach = Math.log(reading.before / rule.notable) / Math.log(rule.decisive / rule.notable)
-  const grade = floorShare + (1 - floorShare) * Math.min(1, reach)
-  return rule.weight * grade * (fromLeader ? 1 : rule.elsewhere)
+  const strength = Math.log(reading.before / rule.notable) / Math.log(rule.decisive / rule.notable)
+  const grade = floorShare + (1 - floorShare) * Math.min(1, strength)
+  return rule.weight * grade * (fromLeader ? 1 : rule.followerFactor)
 }

@@ -6,35 +6,35 @@ import type { Signals } from './signals'
 export type Cause = LeaderChange['causes'][number]
 
 /** Below this a cause is noise. */
-const leastScore = 0.1
-const mostCauses = 8
+const minScore = 0.1
+const maxCauses = 8
 /** Once one cause explains the change, weak signals are more likely its effects or coincidence. */
 const conclusiveScore = 0.9
-const leastContributingScore = 0.5
+const minContributingScore = 0.5
 
 /** Returns the likely causes, most likely first. Without evidence, the only cause is `unknown` with score 0. */
 export function rankCauses(signals: Signals): Cause[] {
-  const happened = eventRules.flatMap(({ kind, planned, find }) => {
+  const eventCauses = eventRules.flatMap(({ kind, planned, find }) => {
     const finding = planned === signals.change.planned ? find(signals) : null
     return finding === null ? [] : [{ kind, ...finding }]
   })
-  const measured = measureRules.flatMap((rule): Cause[] => {
+  const metricCauses = measureRules.flatMap((rule): Cause[] => {
     if (signals.change.planned) return []
     const readings = (signals.readings.get(rule.signal) ?? []).map((reading) => {
-      const ofLeader = reading.memberId === signals.change.fromMemberId
-      return { reading, score: measuredScore(rule, reading, ofLeader) }
+      const isFromLeader = reading.memberId === signals.change.fromMemberId
+      return { reading, score: measuredScore(rule, reading, isFromLeader) }
     })
     const worst = readings.reduce<(typeof readings)[number] | null>(
       (best, one) => (best === null || one.score > best.score ? one : best),
       null,
     )
-    return worst === null ? [] : [{ kind: rule.kind, score: worst.score, evidence: rule.words(worst.reading) }]
+    return worst === null ? [] : [{ kind: rule.kind, score: worst.score, evidence: rule.evidence(worst.reading) }]
   })
-  const isExplained = happened.some(({ score }) => score >= conclusiveScore)
-  const causes = [...happened, ...measured]
-    .filter(({ score }) => score >= (isExplained ? leastContributingScore : leastScore))
+  const isExplained = eventCauses.some(({ score }) => score >= conclusiveScore)
+  const causes = [...eventCauses, ...metricCauses]
+    .filter(({ score }) => score >= (isExplained ? minContributingScore : minScore))
     .sort((a, b) => b.score - a.score)
-    .slice(0, mostCauses)
+    .slice(0, maxCauses)
     .map((cause) => ({ ...cause, score: Math.round(cause.score * 100) / 100 }))
   return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, evidence: noEvidenceText(signals) }]
 }

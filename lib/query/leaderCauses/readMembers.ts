@@ -1,9 +1,9 @@
 import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/store'
-import { rollingReachMs } from './eventRules'
-import type { MemberSignals, ProcessLife } from './signals'
+import { rollingRestartWindowMs } from './eventRules'
+import type { MemberSignals, ProcessLifetime } from './signals'
 
 /** Restarts are searched for within this time before and after a change. */
-const reachMs = rollingReachMs + 5 * 60_000
+const searchWindowMs = rollingRestartWindowMs + 5 * 60_000
 const scrapeMs = 5_000
 /** A process's reported start time varies slightly, because it is derived from the host's boot time, which drifts. */
 const sameStartMs = 2_000
@@ -18,7 +18,7 @@ export async function readMembers(
   change: LeaderChangeInput,
 ): Promise<MemberSignals[]> {
   const { atMs } = change
-  const range = { fromMs: atMs - reachMs, toMs: atMs + reachMs }
+  const range = { fromMs: atMs - searchWindowMs, toMs: atMs + searchWindowMs }
   const [states, starts, listed] = await Promise.all([
     reader.memberStates(cluster, range.fromMs, range.toMs),
     reader.series(cluster, { metric: processStart, agg: 'max', stepMs: scrapeMs, ...range }),
@@ -31,37 +31,42 @@ export async function readMembers(
   }
   const ids = [...new Set(states.map((one) => one.memberId))]
   return ids.flatMap((memberId) => {
-    const own = states.filter((one) => one.memberId === memberId).sort((a, b) => a.fromMs - b.fromMs)
-    const wasMember = own.some((one) => one.fromMs <= atMs) && own.some((one) => one.toMs >= atMs - change.leaderlessMs)
-    const role = own.findLast((one) => one.fromMs <= atMs && one.state !== 'down' && one.state !== 'no-leader')?.state
+    const ownStates = states.filter((one) => one.memberId === memberId).sort((a, b) => a.fromMs - b.fromMs)
+    const wasMember =
+      ownStates.some((one) => one.fromMs <= atMs) && ownStates.some((one) => one.toMs >= atMs - change.leaderlessMs)
+    const role = ownStates.findLast(
+      (one) => one.fromMs <= atMs && one.state !== 'down' && one.state !== 'no-leader',
+    )?.state
     if (memberId !== change.fromMemberId && (!wasMember || role === 'learner')) return []
-    const responded = own.find((one) => one.state !== 'down' && one.toMs >= atMs)
+    const responded = ownStates.find((one) => one.state !== 'down' && one.toMs >= atMs)
     const spans = (state: string) =>
-      own.flatMap((one, index) => {
+      ownStates.flatMap((one, index) => {
         if (one.state !== state) return []
-        const nextMs = own[index + 1]?.fromMs ?? one.toMs
+        const nextMs = ownStates[index + 1]?.fromMs ?? one.toMs
         return { fromMs: one.fromMs, toMs: nextMs - one.toMs <= adjacentMs ? Math.max(one.toMs, nextMs) : one.toMs }
       })
     return {
       memberId,
-      name: own.at(-1)?.name ?? memberId,
+      name: ownStates.at(-1)?.name ?? memberId,
       down: spans('down'),
       leaderless: spans('no-leader'),
       respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
       wasRemoved: wasRemoved(memberId),
-      lives: livesOf(starts.filter(({ labels }) => labels.member_id === memberId).flatMap(({ points }) => points)),
+      lifetimes: lifetimesOf(
+        starts.filter(({ labels }) => labels.member_id === memberId).flatMap(({ points }) => points),
+      ),
     }
   })
 }
 
-function livesOf(points: readonly (readonly [number, number])[]): ProcessLife[] {
-  const lives: ProcessLife[] = []
+function lifetimesOf(points: readonly (readonly [number, number])[]): ProcessLifetime[] {
+  const lifetimes: ProcessLifetime[] = []
   for (const [seenMs, seconds] of [...points].sort(([a], [b]) => a - b)) {
     const startMs = Math.round(seconds * 1000)
-    const last = lives.at(-1)
+    const last = lifetimes.at(-1)
     if (last !== undefined && Math.abs(startMs - last.startMs) < sameStartMs) {
-      lives[lives.length - 1] = { ...last, lastSeenMs: seenMs }
-    } else lives.push({ startMs, firstSeenMs: seenMs, lastSeenMs: seenMs })
+      lifetimes[lifetimes.length - 1] = { ...last, lastSeenMs: seenMs }
+    } else lifetimes.push({ startMs, firstSeenMs: seenMs, lastSeenMs: seenMs })
   }
-  return lives
+  return lifetimes
 }

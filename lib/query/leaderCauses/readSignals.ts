@@ -15,31 +15,31 @@ import {
 /** Reads a leader change's signals: each scrape of the last minute, and per-minute values of the hour before. */
 
 const minuteMs = 60_000
-const usualMs = 60 * minuteMs
+const baselineMs = 60 * minuteMs
 /** The baseline ends this long before the last minute, because the problem may have started earlier. */
-const apartMs = 30_000
+const baselineMarginMs = 30_000
 const scrapeMs = 5_000
 /** Samples from the leaderless period are scraped slightly later. */
 const scrapeLagMs = 3 * scrapeMs
 /** A shorter interval is one slow response, not an outage. */
-const silenceMs = 2_000
+const minOutageMs = 2_000
 
 export async function readSignals(
   reader: RecordReader,
   cluster: ClusterRef,
   change: LeaderChangeInput,
 ): Promise<Signals> {
-  const heldMs = change.atMs - change.leaderlessMs
+  const lastLedMs = change.atMs - change.leaderlessMs
   const members = await readMembers(reader, cluster, change)
-  const before = { fromMs: heldMs - minuteMs, toMs: change.atMs }
-  const usual = { fromMs: before.fromMs - apartMs - usualMs, toMs: before.fromMs - apartMs }
+  const before = { fromMs: lastLedMs - minuteMs, toMs: change.atMs }
+  const usual = { fromMs: before.fromMs - baselineMarginMs - baselineMs, toMs: before.fromMs - baselineMarginMs }
   const readings = new Map<SignalName, readonly Reading[]>()
   for (const name of signalNames) {
     const source = signalSources[name]
-    const ask = { metric: source.metric, agg: source.agg }
+    const query = { metric: source.metric, agg: source.agg }
     const [now, earlier] = await Promise.all([
-      reader.series(cluster, { ...ask, fromMs: before.fromMs, toMs: before.toMs + scrapeLagMs, stepMs: scrapeMs }),
-      reader.series(cluster, { ...ask, ...usual, stepMs: minuteMs }),
+      reader.series(cluster, { ...query, fromMs: before.fromMs, toMs: before.toMs + scrapeLagMs, stepMs: scrapeMs }),
+      reader.series(cluster, { ...query, ...usual, stepMs: minuteMs }),
     ])
     const usualBy = new Map(
       earlier.map(({ labels, points }) => [seriesKey(labels), median(points.map(([, value]) => value))]),
@@ -51,8 +51,10 @@ export async function readSignals(
         const memberId = labels.member_id ?? ''
         // Links to learners and removed members cannot cause an election.
         if (labels.to !== undefined && !members.some(({ name }) => name === labels.to)) return []
-        const away = silences(members, memberId, labels.to)
-        const values = points.filter(([t]) => !away.some((span) => t >= span.fromMs && t < span.toMs)).map(([, v]) => v)
+        const outages = outagesOf(members, memberId, labels.to)
+        const values = points
+          .filter(([t]) => !outages.some((span) => t >= span.fromMs && t < span.toMs))
+          .map(([, v]) => v)
         if (values.length === 0) return []
         return {
           memberId,
@@ -64,18 +66,18 @@ export async function readSignals(
       }),
     )
   }
-  return { change, heldMs, members, readings, writes: await readWrites(reader, cluster, before, usual) }
+  return { change, lastLedMs, members, readings, writes: await readWrites(reader, cluster, before, usual) }
 }
 
 /**
  * Returns the intervals in which a member or its peer was down. Samples from them are effects of the outage, not
  * causes. Each interval is extended, because the first scrape after recovery includes the entire outage.
  */
-function silences(members: readonly MemberSignals[], memberId: string, peer: string | undefined): Span[] {
+function outagesOf(members: readonly MemberSignals[], memberId: string, peer: string | undefined): Span[] {
   return members
     .filter((one) => one.memberId === memberId || one.name === peer)
     .flatMap((one) => one.down)
-    .filter((span) => span.toMs - span.fromMs >= silenceMs)
+    .filter((span) => span.toMs - span.fromMs >= minOutageMs)
     .map((span) => ({ fromMs: span.fromMs, toMs: span.toMs + scrapeLagMs }))
 }
 

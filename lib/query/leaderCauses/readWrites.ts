@@ -1,13 +1,13 @@
 import { median } from '../../core/median'
 import type { ClusterRef, RecordReader } from '../../store/store'
-import { burstFrom } from './eventRules'
+import { minBurstRate } from './eventRules'
 import type { Span, WriteSignals } from './signals'
 
 const bucketMs = 10_000
 const minuteMs = 60_000
 /** Above this number of changes, writes are grouped by resource, because grouping by prefix reads every change. */
-const prefixChangesMost = 20_000
-const keysMost = 1_000
+const maxChangesByPrefix = 20_000
+const maxKeys = 1_000
 const busiestCount = 3
 
 /** Reads the write rate before a leader change from the history. The busiest prefixes are read only for a burst. */
@@ -17,10 +17,10 @@ export async function readWrites(
   before: Span,
   usual: Span,
 ): Promise<WriteSignals | null> {
-  const ask = { metric: 'changes', by: 'op', top: 3 } as const
+  const query = { metric: 'changes', by: 'op', top: 3 } as const
   const [now, earlier] = await Promise.all([
-    reader.activity(cluster, { ...ask, ...before, stepMs: bucketMs }),
-    reader.activity(cluster, { ...ask, ...usual, stepMs: minuteMs }),
+    reader.activity(cluster, { ...query, ...before, stepMs: bucketMs }),
+    reader.activity(cluster, { ...query, ...usual, stepMs: minuteMs }),
   ])
   const buckets = summed(now.series)
   if (buckets.size === 0) return null
@@ -30,13 +30,13 @@ export async function readWrites(
   return {
     before: rate,
     usual: usualChanges === null ? null : (usualChanges * 1000) / minuteMs,
-    busiest: rate < burstFrom ? [] : await busiestOf(reader, cluster, before, total),
+    busiest: rate < minBurstRate ? [] : await busiestOf(reader, cluster, before, total),
   }
 }
 
 async function busiestOf(reader: RecordReader, cluster: ClusterRef, span: Span, total: number) {
-  const by = total > prefixChangesMost ? 'resource' : 'key'
-  const rows = await reader.ledger(cluster, { by, ...span, limit: keysMost })
+  const by = total > maxChangesByPrefix ? 'resource' : 'key'
+  const rows = await reader.ledger(cluster, { by, ...span, limit: maxKeys })
   const sums = new Map<string, number>()
   for (const { label, changes } of rows) {
     const name = by === 'key' ? prefixOf(label) : label || 'plain keys'

@@ -69,10 +69,10 @@ export interface MemberSignals {
   /** True if the member was no longer in the member list at the time of the change. */
   readonly wasRemoved: boolean
   /** The member's processes around the change, oldest first. */
-  readonly lives: readonly ProcessLife[]
+  readonly lifetimes: readonly ProcessLifetime[]
 }
 
-export interface ProcessLife {
+export interface ProcessLifetime {
   readonly startMs: number
   /** The times of the first and last scrape of this process. */
   readonly firstSeenMs: number
@@ -91,7 +91,7 @@ export interface WriteSignals {
 export interface Signals {
   readonly change: LeaderChangeInput
   /** The last time at which the old leader is known to have been the leader. */
-  readonly heldMs: number
+  readonly lastLedMs: number
   readonly members: readonly MemberSignals[]
   readonly readings: ReadonlyMap<SignalName, readonly Reading[]>
   readonly writes: WriteSignals | null

@@ -1,25 +1,25 @@
 /** Formats numbers for evidence texts, rounded to about two significant digits. */
 
-export function secondsWords(seconds: number): string {
+export function secondsText(seconds: number): string {
   if (seconds >= 1) return `${trimmed(seconds)} s`
   const ms = seconds * 1000
   return ms >= 10 ? `${Math.round(ms)} ms` : `${trimmed(ms)} ms`
 }
 
-export const msWords = (ms: number) => secondsWords(ms / 1000)
+export const millisecondsText = (ms: number) => secondsText(ms / 1000)
 
-export function countWords(count: number): string {
+export function roundedCountText(count: number): string {
   return count >= 10 ? Math.round(count).toLocaleString('en-US') : trimmed(count)
 }
 
-export const percentWords = (share: number) => `${Math.round(share * 100)} %`
+export const percentText = (share: number) => `${Math.round(share * 100)} %`
 
 /** `1 heartbeat`, `3 heartbeats`. */
 export function plural(count: number, noun: string): string {
-  return `${countWords(count)} ${noun}${countWords(count) === '1' ? '' : 's'}`
+  return `${roundedCountText(count)} ${noun}${roundedCountText(count) === '1' ? '' : 's'}`
 }
 
-export function listWords(items: readonly string[]): string {
+export function andListText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }
 

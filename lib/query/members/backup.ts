@@ -34,14 +34,14 @@ export async function backupOf(reader: RecordReader, cluster: ClusterRef, nowMs:
 export async function backupHistory(reader: RecordReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
   if (!cache.has(reader)) cache.set(reader, new Map())
   const cached = cache.get(reader)?.get(cluster.id)
-  const known = cached !== undefined && cached.atMs <= atMs ? cached : undefined
-  if (known !== undefined && atMs - known.atMs < cachedMs) return known
-  const fromMs = Math.max(atMs - searchedMs, (known?.atMs ?? 0) - overlapMs)
+  const previous = cached !== undefined && cached.atMs <= atMs ? cached : undefined
+  if (previous !== undefined && atMs - previous.atMs < cachedMs) return previous
+  const fromMs = Math.max(atMs - searchedMs, (previous?.atMs ?? 0) - overlapMs)
   const [sinceMs, lastMs] = await Promise.all([
-    known?.sinceMs ?? find('first', reader, cluster, { metric: scrapeMarker, fromMs, toMs: atMs }),
+    previous?.sinceMs ?? find('first', reader, cluster, { metric: scrapeMarker, fromMs, toMs: atMs }),
     find('last', reader, cluster, { ...snapshots, fromMs, toMs: atMs }),
   ])
-  const history = { atMs, sinceMs, lastMs: lastMs ?? known?.lastMs ?? null }
+  const history = { atMs, sinceMs, lastMs: lastMs ?? previous?.lastMs ?? null }
   cache.get(reader)?.set(cluster.id, history)
   return history
 }

@@ -1,9 +1,9 @@
 import type { EtcdLeasesResponse, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { leaseHolderFinder } from '../applications/holderOfLease'
-import { clusterOf, type EtcdNow, type WriteScope } from '../common/scope'
+import { clusterOf, type LiveEtcd, type WriteScope } from '../common/scope'
 
-function etcdOf({ etcd }: WriteScope): EtcdNow {
+function etcdOf({ etcd }: WriteScope): LiveEtcd {
   if (etcd !== undefined) return etcd
   throw new ScopeError(
     'UNREACHABLE',
@@ -17,12 +17,12 @@ const holdersLimit = 100
 /** Lists the current leases from etcd, with the holders of locks and elections. */
 export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>): Promise<ResponseOf<'leases'>> {
   const holderOf = leaseHolderFinder(scope.reader, await clusterOf(scope, cluster))
-  const answer = await etcdOf(scope).leases(cluster, scope.signal)
+  const response = await etcdOf(scope).leases(cluster, scope.signal)
   const items: EtcdLeasesResponse['items'] = []
-  for (const [index, lease] of answer.items.entries()) {
+  for (const [index, lease] of response.items.entries()) {
     items.push({ ...lease, holder: index < holdersLimit ? await holderOf(lease) : null })
   }
-  return { ...answer, items }
+  return { ...response, items }
 }
 
 /** Lists etcd's users and roles. Call it only on a user's request, because each call adds entries to the Raft log. */

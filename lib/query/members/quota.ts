@@ -15,16 +15,16 @@ const fitMinimumPoints = 5
 const horizonMs = 365 * 24 * hourMs
 /** The number of recent changes that are sampled to find the busiest prefix. */
 const sampledChanges = 500
-const keepMs = 30_000
+const cacheTtlMs = 30_000
 
 type Forecast = Omit<Cluster['quota'], 'reclaimableBytes'>
 
-interface Kept {
+interface CacheEntry {
   readonly atMs: number
   readonly forecast: Promise<Forecast>
 }
 /** Every open tab requests the cluster list each second, but the forecast changes only over minutes. */
-const kept = new WeakMap<RecordReader, Map<string, Kept>>()
+const cache = new WeakMap<RecordReader, Map<string, CacheEntry>>()
 
 export function quotaForecast(
   reader: RecordReader,
@@ -32,18 +32,18 @@ export function quotaForecast(
   quotaBytes: number | null,
   nowMs: number,
 ): Promise<Forecast> {
-  const ofReader = kept.get(reader) ?? new Map<string, Kept>()
-  kept.set(reader, ofReader)
+  const readerCache = cache.get(reader) ?? new Map<string, CacheEntry>()
+  cache.set(reader, readerCache)
   const id = `${row.id} ${quotaBytes}`
-  const entry = ofReader.get(id)
-  if (entry && Math.abs(nowMs - entry.atMs) < keepMs) return entry.forecast
-  const forecast = makeForecast(reader, row, quotaBytes, nowMs)
-  ofReader.set(id, { atMs: nowMs, forecast })
-  forecast.catch(() => ofReader.delete(id))
+  const entry = readerCache.get(id)
+  if (entry && Math.abs(nowMs - entry.atMs) < cacheTtlMs) return entry.forecast
+  const forecast = computeForecast(reader, row, quotaBytes, nowMs)
+  readerCache.set(id, { atMs: nowMs, forecast })
+  forecast.catch(() => readerCache.delete(id))
   return forecast
 }
 
-async function makeForecast(
+async function computeForecast(
   reader: RecordReader,
   row: ClusterRow,
   quotaBytes: number | null,
@@ -57,7 +57,7 @@ async function makeForecast(
     stepMs: fitStepMs,
     agg: 'last',
   })
-  const growth = growthOf(sinceLastFall(largestPerBucket(series.map((s) => s.points))))
+  const growth = growthOf(sinceLastShrink(largestPerBucket(series.map((s) => s.points))))
   return {
     growthBytesPerDay: growth && growth.bytesPerMs * 24 * hourMs,
     fullAt: growth && quotaBytes ? fullAt(growth, quotaBytes, nowMs) : null,
@@ -73,11 +73,13 @@ function largestPerBucket(series: readonly (readonly (readonly [number, number])
 }
 
 /** Drops the points before the file last shrank, as it does after a defragmentation or a cluster replacement. */
-export function sinceLastFall(points: readonly (readonly [number, number])[]): readonly (readonly [number, number])[] {
-  const fall = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * leastFall)
-  return fall === -1 ? points : points.slice(fall)
+export function sinceLastShrink(
+  points: readonly (readonly [number, number])[],
+): readonly (readonly [number, number])[] {
+  const shrinkIndex = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * shrinkRatio)
+  return shrinkIndex === -1 ? points : points.slice(shrinkIndex)
 }
-const leastFall = 0.95
+const shrinkRatio = 0.95
 
 export interface Growth {
   readonly bytesPerMs: number
@@ -92,10 +94,10 @@ function hasStopped(points: readonly (readonly [number, number])[], bytesPerMs: 
   const rise = points.findLastIndex(([, value], i) => i > 0 && value > (points[i - 1]?.[1] ?? 0))
   const [riseMs = lastMs, after = 0] = points[rise] ?? []
   const stepMs = (after - (points[rise - 1]?.[1] ?? after)) / bytesPerMs
-  return lastMs - riseMs > Math.max(stillAfterMs, stillAfterSteps * stepMs)
+  return lastMs - riseMs > Math.max(stoppedAfterMs, stoppedAfterSteps * stepMs)
 }
-const stillAfterMs = 15 * 60_000
-const stillAfterSteps = 3
+const stoppedAfterMs = 15 * 60_000
+const stoppedAfterSteps = 3
 
 /** Fits a line by least squares. Returns null if the points cover too little time. */
 export function growthOf(points: readonly (readonly [number, number])[]): Growth | null {
@@ -107,9 +109,9 @@ export function growthOf(points: readonly (readonly [number, number])[]): Growth
   let covariance = 0
   let variance = 0
   for (const [t, value] of points) {
-    const away = t - first[0] - meanT
-    covariance += away * (value - meanV)
-    variance += away * away
+    const offset = t - first[0] - meanT
+    covariance += offset * (value - meanV)
+    variance += offset * offset
   }
   const bytesPerMs = covariance / variance
   if (bytesPerMs > 0 && hasStopped(points, bytesPerMs)) return { bytesPerMs: 0, lastBytes: last[1], lastMs: last[0] }

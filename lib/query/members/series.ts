@@ -13,23 +13,23 @@ type Agg = NonNullable<InputOf<'series'>['agg']>
 /** The default scrape interval. Finer buckets would be mostly empty. */
 const scrapeMs = 5_000
 /** If buckets are finer than the scrape interval, a sample is carried forward for at most this long. */
-const holdMs = 2.5 * scrapeMs
-const pointsByDefault = 300
+const carryForwardMs = 2.5 * scrapeMs
+const defaultPointCount = 300
 
 /** Returns one metric over time. A point is null if nothing was measured. */
 export async function series(scope: Scope, input: InputOf<'series'>): Promise<ResponseOf<'series'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const up = input.metric === 'up'
-  const grid = timeGrid(range, input.step, { points: pointsByDefault, minStepMs: up ? 1_000 : scrapeMs })
+  const grid = timeGrid(range, input.step, { points: defaultPointCount, minStepMs: up ? 1_000 : scrapeMs })
   const matches = filtersOf(input.match)
   if (up) {
-    const stretches = await scope.reader.memberStates(cluster, grid.fromMs, grid.toMs)
+    const intervals = await scope.reader.memberStates(cluster, grid.fromMs, grid.toMs)
     return {
       metric: 'up',
       unit: 'ratio',
       stepMs: grid.stepMs,
-      series: upSeries(stretches, grid, input.agg ?? 'min').filter(({ labels }) =>
+      series: upSeries(intervals, grid, input.agg ?? 'min').filter(({ labels }) =>
         matches.every(({ name, values }) => values.includes(labels[name] ?? '')),
       ),
     }
@@ -87,14 +87,15 @@ function unitOf(metric: Metric, agg: Agg): string {
 export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesResponse['series'][number]['points'] {
   const measured = new Map(points.map(([t, value]) => [t, value]))
   const filled: [number, number | null][] = []
-  let held: readonly [number, number] | null = null
+  let previous: readonly [number, number] | null = null
   const lastMs = points.at(-1)?.[0] ?? 0
   for (const t of bucketsOf(grid)) {
     const value: number | undefined = measured.get(t)
-    if (value !== undefined) held = [t, value]
+    if (value !== undefined) previous = [t, value]
     // An empty bucket between two scrapes is a sampling artifact, so it takes the previous value.
-    const stands: boolean = held !== null && t < lastMs && t - held[0] < holdMs && grid.stepMs < 2 * scrapeMs
-    filled.push([t, value ?? (stands && held ? held[1] : null)])
+    const isCarried: boolean =
+      previous !== null && t < lastMs && t - previous[0] < carryForwardMs && grid.stepMs < 2 * scrapeMs
+    filled.push([t, value ?? (isCarried && previous ? previous[1] : null)])
   }
   return filled
 }

@@ -6,10 +6,10 @@ import { timeGrid } from '../common/timeGrid'
 
 const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
-const leastSpanMs = 60_000
+const minSpanMs = 60_000
 
 /** Lists the top writers by bytes, with the number of their writes that were heartbeats or no-ops. */
-export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
+export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promise<ResponseOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const [rows, totalBytes] = await Promise.all([
@@ -17,7 +17,7 @@ export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<Re
     bytesWritten(scope, cluster, fromMs, toMs),
   ])
   const firstMs = cluster.epochs.find((epoch) => epoch.firstMs !== null)?.firstMs ?? fromMs
-  const spanMs = Math.max(leastSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs))
+  const spanMs = Math.max(minSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs))
   const items = rows.map((row) => ({
     ...row,
     bytesPerDay: Math.round((row.bytes * dayMs) / spanMs),

@@ -16,10 +16,10 @@ export async function operatorLog(scope: Scope, input: InputOf<'operatorLog'>): 
     ({ atMs, ...row }) => operatorLogEntry.parse({ ...row, at: timeOf(atMs) }),
     ({ seq }) => writeCursor('operator-log', [seq]),
   )
-  return { ...page, proof: beforeSeq === null ? await proofOf(scope, input.head) : null }
+  return { ...page, proof: beforeSeq === null ? await verifyLog(scope, input.head) : null }
 }
 
-async function proofOf({ reader }: Scope, knownHead: string | undefined) {
+async function verifyLog({ reader }: Scope, knownHead: string | undefined) {
   const { entries, head, firstBad, holdsKnownHead } = await reader.verifyOperatorLog(knownHead)
   return { ok: firstBad === null && holdsKnownHead !== false, entries, head, firstBad, holdsHead: holdsKnownHead }
 }

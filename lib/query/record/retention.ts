@@ -15,11 +15,11 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'
 import { horizonItem } from '../common/thinned'
 
-const keepNothingAway: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
+const noCutoffs: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 
 /** Returns the retention policy, where it is set, and the current storage usage. */
 export async function retention(scope: Scope, input: InputOf<'retention'>): Promise<ResponseOf<'retention'>> {
-  return answerFor(scope, await clusterOf(scope, input.cluster))
+  return describeRetention(scope, await clusterOf(scope, input.cluster))
 }
 
 /** Sets the policy of a cluster. Rejects with PERMISSION_DENIED if the configuration file defines one. */
@@ -35,7 +35,7 @@ export async function setRetention(
     )
   }
   await scope.operator.setRetentionPolicy(cluster, input.body, scope.nowMs)
-  return answerFor(scope, cluster)
+  return describeRetention(scope, cluster)
 }
 
 /** Estimates what a policy would remove from the current history, without changing anything. */
@@ -55,7 +55,7 @@ export async function previewRetention(
   const excess = limit === null ? 0 : Math.max(0, usage.usedBytes - freed - limit)
   let left = excess
   const classes = byAge.map((each) => {
-    const { rest, takes } = takenForSize(cost[each.class], left)
+    const { rest, takes } = removedForSize(cost[each.class], left)
     left = rest
     const changes = each.changes + takes.changes
     const bytes = each.bytes + takes.bytes
@@ -75,10 +75,10 @@ export async function previewRetention(
 }
 
 /** Estimates how much of a class the size limit would remove, in addition to what the age limit removes. */
-function takenForSize(cost: ClassCost, wantedBytes: number) {
-  const there = { changes: cost.changes - cost.freed.changes, bytes: cost.bytes - cost.freed.bytes }
-  const bytes = Math.min(wantedBytes, Math.max(0, there.bytes))
-  const changes = there.bytes === 0 ? 0 : Math.round((there.changes * bytes) / there.bytes)
+function removedForSize(cost: ClassCost, wantedBytes: number) {
+  const remaining = { changes: cost.changes - cost.freed.changes, bytes: cost.bytes - cost.freed.bytes }
+  const bytes = Math.min(wantedBytes, Math.max(0, remaining.bytes))
+  const changes = remaining.bytes === 0 ? 0 : Math.round((remaining.changes * bytes) / remaining.bytes)
   return { rest: wantedBytes - bytes, takes: { changes, bytes } }
 }
 
@@ -101,21 +101,21 @@ function oldestKept(
   return timeOrNull(cutoffMs === null || oldestMs === null ? oldestMs : Math.max(cutoffMs, oldestMs))
 }
 
-async function answerFor(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'retention'>> {
-  const [cost, usage, horizons, onScreen, state] = await Promise.all([
-    scope.reader.retentionCost(cluster, keepNothingAway, scope.signal),
+async function describeRetention(scope: Scope, cluster: ClusterRow): Promise<ResponseOf<'retention'>> {
+  const [cost, usage, horizons, uiPolicy, state] = await Promise.all([
+    scope.reader.retentionCost(cluster, noCutoffs, scope.signal),
     scope.reader.usage(),
     scope.reader.horizons(cluster),
     scope.reader.screenPolicy(cluster),
     scope.reader.retentionState(cluster),
   ])
   const fromFile = scope.filePolicies?.[cluster.name]
-  const isLapsed = onScreen === null || isReplacedByFile(onScreen.setMs, cluster.snapshot?.document)
-  const fromScreen = isLapsed ? undefined : retentionPolicy.safeParse(onScreen.policy).data
+  const isLapsed = uiPolicy === null || isReplacedByFile(uiPolicy.setMs, cluster.snapshot?.document)
+  const fromUi = isLapsed ? undefined : retentionPolicy.safeParse(uiPolicy.policy).data
   return {
-    policy: fromFile ?? fromScreen ?? keepAll,
-    source: fromFile !== undefined ? 'file' : fromScreen !== undefined ? 'screen' : 'default',
-    setAt: fromFile === undefined && fromScreen !== undefined && onScreen !== null ? timeOf(onScreen.setMs) : null,
+    policy: fromFile ?? fromUi ?? keepAll,
+    source: fromFile !== undefined ? 'file' : fromUi !== undefined ? 'screen' : 'default',
+    setAt: fromFile === undefined && fromUi !== undefined && uiPolicy !== null ? timeOf(uiPolicy.setMs) : null,
     archived: snapshotOf(cluster, scope.nowMs)?.document.state === 'archived',
     classes: retentionClass.options.map((name) => ({
       class: name,

@@ -4,7 +4,7 @@ import { changeCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { provenRange } from './provenRange'
+import { checkRangeCoverage } from './provenRange'
 
 /** Verifies the hash chain, every value, and that no revision is missing outside a gap. Slow on a large history. */
 export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<ResponseOf<'verify'>> {
@@ -35,7 +35,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),
     ...(input.from === undefined
       ? {}
-      : { range: await provenRange(scope, cluster, { from: input.from, to: input.to }) }),
+      : { range: await checkRangeCoverage(scope, cluster, { from: input.from, to: input.to }) }),
     checkedAt: timeOf(scope.nowMs),
     tookMs: Math.round(performance.now() - startedMs),
   }

@@ -4,7 +4,7 @@ import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
 import type { ChangeRow } from '../../store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { rowsIn } from '../restore/rowsThen'
+import { listKeysIn } from '../restore/rowsThen'
 
 /** These resources are copies, bookkeeping or schemas. A rule for a Pod template also covers its copies. */
 const skipped =
@@ -22,7 +22,7 @@ export async function probableCredentials(
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const findings = new Map<string, Finding>()
   let [checked, bytes, truncated] = [0, 0, false]
-  for await (const { key, valueBytes } of rowsIn(scope, { cluster, moment: { epoch, revision } }, prefixRange(''))) {
+  for await (const { key, valueBytes } of listKeysIn(scope, { cluster, point: { epoch, revision } }, prefixRange(''))) {
     const text = textOfBytes(key)
     if (text === null || (isKubernetesKey.test(text) && skipped.test(text))) continue
     truncated = checked >= limits.values || bytes >= limits.bytes || findings.size >= limits.findings

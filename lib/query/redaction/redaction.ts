@@ -39,13 +39,13 @@ async function ruleItem(
   prefixes: readonly string[],
 ): Promise<RedactionRuleItem> {
   const { typed, resource, keyPrefix, path } = rule
-  const found = resource === null ? none : await resourcesMeant(scope, cluster, resource, known, prefixes)
+  const found = resource === null ? noMatch : await matchResources(scope, cluster, resource, known, prefixes)
   const selection = {
     resources: found.resources,
     prefixes: keyPrefix === null ? [] : matchedPrefixes(keyPrefix, prefixes).map(bytesOfText),
   }
   const stored = await scope.reader.storedValues(cluster, selection, scope.signal)
-  const parts = path === null ? null : await partsOf(scope, cluster, path, stored.examples)
+  const parts = path === null ? null : await countPathMatches(scope, cluster, path, stored.examples)
   const remark =
     stored.keys === 0
       ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
@@ -73,29 +73,30 @@ function missesCopies(resources: readonly string[], path: RedactionRule['path'])
   return isWholeTemplate && resources.some((resource) => workloads.has(resource))
 }
 
-interface Meant {
+interface ResourceMatch {
   readonly resources: readonly string[]
   /** The closest known resource, as a suggestion if none matches. */
   readonly nearest: string | null
 }
-const none: Meant = { resources: [], nearest: null }
+const noMatch: ResourceMatch = { resources: [], nearest: null }
 
 /** Matches by resource name, and otherwise by custom resource kind, because plurals can be irregular. */
-async function resourcesMeant(
+async function matchResources(
   scope: Scope,
   cluster: ClusterRow,
   typed: ResourceSelector,
   known: readonly string[],
   prefixes: readonly string[],
-): Promise<Meant> {
-  const byName = known.filter((word) => matchesResource(typed, word))
+): Promise<ResourceMatch> {
+  const byName = known.filter((resource) => matchesResource(typed, resource))
   if (byName.length > 0) return { resources: byName, nearest: null }
   const kinds = await customKinds(scope, cluster, prefixes)
   const byKind = kinds.filter((kind) => matchesObjectType(typed, kind)).map(({ resource }) => resource)
   if (byKind.length > 0) return { resources: byKind, nearest: null }
   const short = kinds.find(({ shortNames }) => shortNames.includes(typed.name))
   const name = typed.group === null ? typed.name : `${typed.name}.${typed.group}`
-  const bare = typed.group === null ? new Map(known.map((word) => [word.split('.')[0] ?? word, word])) : null
+  const bare =
+    typed.group === null ? new Map(known.map((resource) => [resource.split('.')[0] ?? resource, resource])) : null
   const nearest = nearestName(name, bare === null ? known : [...bare.keys()])
   return { resources: [], nearest: short?.resource ?? (nearest === null ? null : (bare?.get(nearest) ?? nearest)) }
 }
@@ -116,8 +117,8 @@ async function customKinds(scope: Scope, cluster: ClusterRow, prefixes: readonly
   if (discovered.length > 0 || epoch === undefined) return [...discovered]
   const kinds: CustomKind[] = []
   for (const prefix of prefixes) {
-    const place = { group: 'apiextensions.k8s.io', plural: 'customresourcedefinitions' }
-    const range = prefixRange(storagePrefix(prefix, place))
+    const crdResource = { group: 'apiextensions.k8s.io', plural: 'customresourcedefinitions' }
+    const range = prefixRange(storagePrefix(prefix, crdResource))
     const page = { limit: maxDefinitions, afterKey: null }
     for (const { key } of await scope.reader.keysAt(cluster, epoch.epoch, epoch.storedRevision, range, page)) {
       const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
@@ -142,7 +143,7 @@ function definedKind(definition: Uint8Array): CustomKind | null {
 }
 
 /** Counts the keys whose newest version contains the path, and how many of those are stored in clear text. */
-async function partsOf(
+async function countPathMatches(
   scope: Scope,
   cluster: ClusterRow,
   path: NonNullable<RedactionRule['path']>,

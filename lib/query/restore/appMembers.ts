@@ -5,28 +5,28 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ValueRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { isOfApp, recordedObject } from './recordedObject'
-import { liveOf, type Place, readRow, rowsIn, type Then } from './rowsThen'
+import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './rowsThen'
 
 /** The objects of an application, as `resource/name`. Null means that all objects are selected. */
-export type Members = ReadonlySet<string> | null
+export type AppMembers = ReadonlySet<string> | null
 
 /**
  * Collects the objects that belong to the application and the Secrets, ConfigMaps, service accounts and claims that
  * they reference. The namespace is included if it was deleted. `owned` includes objects that a controller re-creates.
  */
-export async function membersOf(scope: Scope, then: Then, owned: boolean): Promise<Members> {
-  const { app } = then
+export async function appMembersOf(scope: Scope, target: ExportTarget, owned: boolean): Promise<AppMembers> {
+  const { app } = target
   if (app === null) return null
   const members = new Set<string>()
   const needs = new Map<string, ReadonlySet<string>>()
-  for (const place of then.places.filter(({ volumesOf }) => volumesOf === undefined)) {
-    for await (const key of rowsIn(scope, then, place)) {
-      const row = !owned && isShortLivedResource(key.key) ? null : await readRow(scope, then, key)
+  for (const selection of target.selections.filter(({ volumesOf }) => volumesOf === undefined)) {
+    for await (const key of listKeysIn(scope, target, selection)) {
+      const row = !owned && isShortLivedResource(key.key) ? null : await readRow(scope, target, key)
       if (row === null) continue
       const object = recordedObject(row)
-      const isMade = object !== null && !owned && restorableObject(object, null)?.leftOut !== null
-      if (object !== null && !isMade) needs.set(idOf(row), requiredObjectsOf(object))
-      if (isOfApp(row, app) || (row.resource === 'namespaces' && !(await liveOf(scope, then, row)).isThere)) {
+      const isGenerated = object !== null && !owned && restorableObject(object, null)?.leftOut !== null
+      if (object !== null && !isGenerated) needs.set(idOf(row), requiredObjectsOf(object))
+      if (isOfApp(row, app) || (row.resource === 'namespaces' && !(await latestStateOf(scope, target, row)).isThere)) {
         members.add(idOf(row))
       }
     }
@@ -39,7 +39,7 @@ export async function membersOf(scope: Scope, then: Then, owned: boolean): Promi
 const idOf = ({ resource, name }: Pick<ValueRow, 'resource' | 'name'>) => `${resource}/${name}`
 
 /** Whether a version that was listed for a key selection belongs in the export. */
-export function isMeant(row: ValueRow, { volumesOf }: Place, members: Members): boolean {
+export function isSelected(row: ValueRow, { volumesOf }: ExportSelection, members: AppMembers): boolean {
   if (volumesOf === undefined) return isMember(row, members)
   const spec = recordedObject(row)?.spec
   const claim = isJsonObject(spec) ? spec.claimRef : undefined
@@ -47,6 +47,6 @@ export function isMeant(row: ValueRow, { volumesOf }: Place, members: Members): 
   return isMember({ resource: 'persistentvolumeclaims', name: String(claim.name) }, members)
 }
 
-function isMember(row: Pick<ValueRow, 'resource' | 'name'>, members: Members): boolean {
+function isMember(row: Pick<ValueRow, 'resource' | 'name'>, members: AppMembers): boolean {
   return members === null || members.has(idOf(row)) || members.has(idOf(row).replace(/\d+$/, '#'))
 }

@@ -42,17 +42,17 @@ export async function planRollback(
     const page = await scope.reader.differences(cluster, { from: to, to: from }, range, { limit: 200, fromKey })
     for (const row of page.rows) {
       const key = (row.after ?? row.before)?.key ?? new Uint8Array(0)
-      const [then = null, now = null] = row.unknown
+      const [earlier = null, now = null] = row.unknown
         ? []
         : await Promise.all([row.before, row.after].map((side) => versionOf(scope, cluster, side)))
       const reason = row.unknown
         ? 'removed by retention'
         : isRecorded(key)
-          ? obstacle(cluster, then, now, isOneKey)
+          ? skipReason(cluster, earlier, now, isOneKey)
           : 'outside the scope at one of the two times'
       if (reason !== null) leftOut.push({ key, reason })
-      else writes.push({ key, value: then?.value ?? null, modRevision: now?.revision ?? 0n })
-      bytes += reason === null ? (then?.valueBytes ?? 0) : 0
+      else writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
+      bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
       if (bytes > limits.bytes || writes.length + leftOut.length > limits.keys) {
         throw new ScopeError(
           'BAD_REQUEST',
@@ -72,15 +72,20 @@ async function versionOf(scope: Scope, cluster: ClusterRow, side: DifferenceRow[
     : scope.reader.valueAt(cluster, side.epoch, side.key, side.revision)
 }
 
-function obstacle(cluster: ClusterRow, then: ValueRow | null, now: ValueRow | null, isOneKey: boolean): string | null {
-  const versions = [then, now].filter((version) => version !== null)
+function skipReason(
+  cluster: ClusterRow,
+  earlier: ValueRow | null,
+  now: ValueRow | null,
+  isOneKey: boolean,
+): string | null {
+  const versions = [earlier, now].filter((version) => version !== null)
   if (versions.some((row) => isKubernetesObject(row) || (row.value !== null && isKubernetesProtobuf(row.value))))
     return 'a Kubernetes object, use the YAML format'
   if (versions.some(({ leaseId }) => leaseId !== 0n)) return 'leased'
-  if (then !== null && (then.value === null || then.fingerprint !== null))
+  if (earlier !== null && (earlier.value === null || earlier.fingerprint !== null))
     return 'redacted, the earlier value is not stored in full'
   // The deletion could not be undone from the history.
-  if (then === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
+  if (earlier === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
   const found = recognizeVersions(cluster, versions)
   const isState = found !== null && typeOf(found.rule) !== 'configuration'
   return isState && !isOneKey ? 'state that the application maintains' : null

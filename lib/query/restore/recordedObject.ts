@@ -5,8 +5,8 @@ import type { ValueRow } from '../../store/store'
 
 /** Decodes a version as a Kubernetes object. Returns null if it is not one, or if its value is not stored. */
 export function recordedObject(row: ValueRow): JsonObject | null {
-  const shown = row.value === null ? null : presentValue(row.key, row.value, row.revision)
-  return shown?.encoding === 'kubernetes' && isJsonObject(shown.object) ? shown.object : null
+  const presented = row.value === null ? null : presentValue(row.key, row.value, row.revision)
+  return presented?.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
 }
 
 /** A redacted value has no readable labels, so it is matched by name. */

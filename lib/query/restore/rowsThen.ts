@@ -8,18 +8,18 @@ import { prefixOf } from '../workloads/events'
 import { recordedObject } from './recordedObject'
 
 /** The keys to export, and the point in history to read them at. */
-export interface Then {
+export interface ExportTarget {
   readonly cluster: ClusterRow
-  readonly moment: { readonly epoch: number; readonly revision: bigint }
+  readonly point: { readonly epoch: number; readonly revision: bigint }
   /** The key ranges to export. Empty for a single key. */
-  readonly places: readonly Place[]
+  readonly selections: readonly ExportSelection[]
   /** The version to export, if a single key was requested. */
   readonly row: ValueRow | null
   /** Limits the export to this application. */
   readonly app: string | null
 }
 
-export interface Place {
+export interface ExportSelection {
   readonly from: Uint8Array
   readonly to: Uint8Array
   /** Selects only keys in this namespace. */
@@ -31,15 +31,15 @@ export interface Place {
 /** Keys are listed in pages of this size. Their values are read one at a time. */
 const keysPerPage = 500
 
-export async function* rowsIn(
+export async function* listKeysIn(
   scope: Scope,
-  { cluster, moment }: Pick<Then, 'cluster' | 'moment'>,
-  { namespace, ...range }: Place,
+  { cluster, point }: Pick<ExportTarget, 'cluster' | 'point'>,
+  { namespace, ...range }: ExportSelection,
 ): AsyncGenerator<KeyAtRow> {
   const only = namespace === undefined ? {} : { namespaces: [namespace] }
   for (let afterKey: Uint8Array | null = null; ; ) {
     const page = { limit: keysPerPage, afterKey, ...only }
-    const keys: KeyAtRow[] = await scope.reader.keysAt(cluster, moment.epoch, moment.revision, range, page)
+    const keys: KeyAtRow[] = await scope.reader.keysAt(cluster, point.epoch, point.revision, range, page)
     yield* keys
     afterKey = keys.at(-1)?.key ?? null
     if (keys.length < keysPerPage || afterKey === null) return
@@ -49,11 +49,11 @@ export async function* rowsIn(
 /** Reads the version of a listed key. Returns null if retention removed it. */
 export async function readRow(
   scope: Scope,
-  { cluster, moment }: Pick<Then, 'cluster' | 'moment'>,
+  { cluster, point }: Pick<ExportTarget, 'cluster' | 'point'>,
   { key, modRevision, unknown }: KeyAtRow,
 ): Promise<ValueRow | null> {
   if (unknown) return null
-  const row = await scope.reader.valueAt(cluster, moment.epoch, key, modRevision)
+  const row = await scope.reader.valueAt(cluster, point.epoch, key, modRevision)
   if (row === null)
     throw new ScopeError(
       'INTERNAL',
@@ -63,12 +63,16 @@ export async function readRow(
 }
 
 /** The latest recorded state of a key. */
-interface Live {
+interface LatestState {
   readonly isThere: boolean
   readonly object: JsonObject | null
 }
 
-export async function liveOf(scope: Scope, { cluster }: Pick<Then, 'cluster'>, row: ValueRow): Promise<Live> {
+export async function latestStateOf(
+  scope: Scope,
+  { cluster }: Pick<ExportTarget, 'cluster'>,
+  row: ValueRow,
+): Promise<LatestState> {
   const now = cluster.epochs.at(-1)
   if (now === undefined) return { isThere: false, object: null }
   const newest = await scope.reader.valueAt(cluster, now.epoch, row.key, now.storedRevision)
@@ -77,14 +81,14 @@ export async function liveOf(scope: Scope, { cluster }: Pick<Then, 'cluster'>, r
 }
 
 /** Selects a namespace, its objects and the volumes of its claims. Rejects with NOT_FOUND if it is empty. */
-export async function placeOfNamespace(
+export async function namespaceSelections(
   scope: Scope,
   cluster: ClusterRow,
-  moment: Then['moment'],
+  point: ExportTarget['point'],
   namespace: string,
-): Promise<readonly Place[]> {
-  const everywhere = prefixRange('')
-  const [first] = await scope.reader.keysAt(cluster, moment.epoch, moment.revision, everywhere, {
+): Promise<readonly ExportSelection[]> {
+  const allKeys = prefixRange('')
+  const [first] = await scope.reader.keysAt(cluster, point.epoch, point.revision, allKeys, {
     limit: 1,
     afterKey: null,
     namespaces: [namespace],
@@ -94,16 +98,16 @@ export async function placeOfNamespace(
   if (prefix === null) {
     throw new ScopeError(
       'NOT_FOUND',
-      `No objects are recorded in namespace ${namespace} at revision ${moment.revision}.`,
+      `No objects are recorded in namespace ${namespace} at revision ${point.revision}.`,
       {
         subject: 'namespace',
       },
     )
   }
-  const own = prefixRange(`${prefix}namespaces/${namespace}`)
+  const namespaceKey = prefixRange(`${prefix}namespaces/${namespace}`)
   return [
-    { from: own.from, to: new Uint8Array([...own.from, 0]) },
-    { ...everywhere, namespace },
+    { from: namespaceKey.from, to: new Uint8Array([...namespaceKey.from, 0]) },
+    { ...allKeys, namespace },
     { ...prefixRange(`${prefix}persistentvolumes/`), volumesOf: namespace },
   ]
 }

@@ -29,12 +29,12 @@ function batchesOf(writes: readonly Write[]): Write[][] {
   const batches: Write[][] = []
   let bytes = 0
   for (const write of writes) {
-    const own = 2 * write.key.length + (write.value?.length ?? 0) + overheadBytes
+    const writeBytes = 2 * write.key.length + (write.value?.length ?? 0) + overheadBytes
     const last = batches.at(-1)
-    const fits = last !== undefined && last.length < limits.operations && bytes + own <= limits.bytes - 1024
+    const fits = last !== undefined && last.length < limits.operations && bytes + writeBytes <= limits.bytes - 1024
     if (fits) last.push(write)
     else batches.push([write])
-    bytes = (fits ? bytes : 0) + own
+    bytes = (fits ? bytes : 0) + writeBytes
   }
   return batches
 }
@@ -55,8 +55,8 @@ function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly st
 export function txnFile(plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   if (batches.length > 1) {
-    const sentence = `The rollback of ${plan.writes.length} keys exceeds etcd's limit of 128 operations or 1.5 MiB in one transaction. Use the format txn-script, which runs ${batches.length} transactions.`
-    throw new ScopeError('BAD_REQUEST', sentence, { subject: 'format' })
+    const message = `The rollback of ${plan.writes.length} keys exceeds etcd's limit of 128 operations or 1.5 MiB in one transaction. Use the format txn-script, which runs ${batches.length} transactions.`
+    throw new ScopeError('BAD_REQUEST', message, { subject: 'format' })
   }
   const usage = 'apply with: etcdctl txn < FILE   (it prints FAILURE and changes nothing if a key has changed since)'
   return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])

@@ -6,13 +6,13 @@ import { restorableObject } from '../../kubernetes/restore/restorableObject'
  * Removes the fields that the API server and controllers manage, as a rollback manifest does, so that objects from two
  * clusters can be compared. Values that are not Kubernetes objects are returned unchanged.
  */
-export function writtenObject({ encoding, object }: Pick<PresentedValue, 'encoding' | 'object'>): unknown {
+export function withoutServerFields({ encoding, object }: Pick<PresentedValue, 'encoding' | 'object'>): unknown {
   if (encoding !== 'kubernetes' || !isJsonObject(object)) return object
   return restorableObject(object, null)?.object ?? object
 }
 
 /** Returns null for an object created by an owner or the control plane, whose name differs per cluster. */
-export function ownWords(object: JsonObject): JsonObject | null {
+export function userSpecifiedFields(object: JsonObject): JsonObject | null {
   const restorable = restorableObject(object, null)
   return restorable === null || restorable.leftOut !== null ? null : restorable.object
 }

@@ -2,16 +2,16 @@ import { canAccessCluster } from '../../access'
 import type { ResponseOf } from '../../contract'
 import { timeOf } from '../common/instant'
 import type { WriteScope } from '../common/scope'
-import type { ServingInput } from './serving'
+import type { ServerContextInput } from './serving'
 
-export function configurationStatus({ configuration, startedAtMs }: ServingInput): ResponseOf<'configuration'> {
+export function configurationStatus({ configuration, startedAtMs }: ServerContextInput): ResponseOf<'configuration'> {
   return configuration?.() ?? { file: null, loadedAt: timeOf(startedAtMs), error: null, needsRestart: [] }
 }
 
 /** Describes this instance. The composition root has already removed credentials from `settings`. */
 export async function about(
   scope: Pick<WriteScope, 'reader' | 'version' | 'caller'>,
-  { startedAtMs, settings }: Pick<ServingInput, 'startedAtMs' | 'settings'>,
+  { startedAtMs, settings }: Pick<ServerContextInput, 'startedAtMs' | 'settings'>,
 ): Promise<ResponseOf<'about'>> {
   return {
     version: scope.version,

@@ -6,13 +6,13 @@ import { clusterOf, type WriteScope } from '../common/scope'
 
 /** Renames, archives and deletes a cluster (ADR 0029). */
 
-const refusal = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const badRequest = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
 const isConfigured = ({ configured }: WriteScope, name: string) => configured?.clusters.includes(name) ?? false
 const isArchived = ({ nowMs }: WriteScope, row: ClusterRow) => snapshotOf(row, nowMs)?.document.state === 'archived'
 
 function checkNotConfigured(scope: WriteScope, { name }: ClusterRow): void {
   if (!isConfigured(scope, name)) return
-  throw refusal(`Cluster "${name}" is still configured. Remove it from the configuration first.`, 'cluster')
+  throw badRequest(`Cluster "${name}" is still configured. Remove it from the configuration first.`, 'cluster')
 }
 
 export async function renameCluster(
@@ -20,8 +20,8 @@ export async function renameCluster(
   { cluster, body: { name } }: InputOf<'renameCluster'>,
 ): Promise<ResponseOf<'renameCluster'>> {
   const row = await clusterOf(scope, cluster)
-  if (name === row.name) throw refusal(`The cluster is already named "${name}".`, 'name')
-  if (row.demo && isConfigured(scope, row.name)) throw refusal('The running demo cannot be renamed.', 'cluster')
+  if (name === row.name) throw badRequest(`The cluster is already named "${name}".`, 'name')
+  if (row.demo && isConfigured(scope, row.name)) throw badRequest('The running demo cannot be renamed.', 'cluster')
   const context = { isArchived: isArchived(scope, row), groups: scope.configured?.groups ?? [] }
   return { name, notes: await scope.operator.renameCluster(row, name, context) }
 }
@@ -41,7 +41,8 @@ export async function deleteCluster(
   { cluster, confirm }: InputOf<'deleteCluster'>,
 ): Promise<ResponseOf<'deleteCluster'>> {
   const row = await clusterOf(scope, cluster)
-  if (confirm.trim() !== row.name) throw refusal(`confirm must be "${row.name}". Deleting cannot be undone.`, 'confirm')
+  if (confirm.trim() !== row.name)
+    throw badRequest(`confirm must be "${row.name}". Deleting cannot be undone.`, 'confirm')
   checkNotConfigured(scope, row)
   return { name: row.name, notes: await scope.operator.deleteCluster(row) }
 }

@@ -3,7 +3,7 @@ import type { ClusterRow, EpochRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage } from '../common/coverage'
 import { timeOf, timeOrNull } from '../common/instant'
-import { type RecordedSnapshot, silenceOf, snapshotOf } from '../common/recordedSnapshot'
+import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
@@ -22,28 +22,28 @@ export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<
 
 export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
   const snapshot = snapshotOf(row, scope.nowMs)
-  const silence = await explained(scope, silenceOf(row, snapshot, scope.nowMs))
-  const known = snapshot?.document ?? null
-  const members = membersOf(snapshot, silence)
+  const staleness = await preferWriteError(scope, stalenessMessage(row, snapshot, scope.nowMs))
+  const lastSnapshot = snapshot?.document ?? null
+  const members = membersOf(snapshot, staleness)
   const epoch = row.epochs.at(-1)
   const sizes = sizesOf(members)
   const forecast = await quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)
   return {
     name: row.name,
-    clusterId: known?.clusterId ?? epoch?.etcdClusterId ?? null,
+    clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
     epoch: epoch?.epoch ?? 1,
     source: row.source,
     demo: row.demo,
-    labels: known?.labels ?? {},
-    version: known?.version ?? null,
-    ...collectorState(snapshot, silence, epoch),
-    leader: silence === null ? (known?.leader ?? null) : null,
-    raftTerm: known?.raftTerm ?? null,
-    quorum: quorumOf(members, known?.healthy ?? null),
-    revision: known?.revision ?? null,
-    compactRevision: known?.compactRevision ?? null,
+    labels: lastSnapshot?.labels ?? {},
+    version: lastSnapshot?.version ?? null,
+    ...collectorState(snapshot, staleness, epoch),
+    leader: staleness === null ? (lastSnapshot?.leader ?? null) : null,
+    raftTerm: lastSnapshot?.raftTerm ?? null,
+    quorum: quorumOf(members, lastSnapshot?.healthy ?? null),
+    revision: lastSnapshot?.revision ?? null,
+    compactRevision: lastSnapshot?.compactRevision ?? null,
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
-    lagMs: silence === null ? (known?.lagMs ?? null) : null,
+    lagMs: staleness === null ? (lastSnapshot?.lagMs ?? null) : null,
     firstTime: timeOrNull(epoch?.firstMs ?? null),
     epochs: row.epochs.map(({ epoch, startedMs, reason, scope }) => ({
       epoch,
@@ -70,26 +70,26 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     })),
     ...sizes,
     quota: { ...forecast, reclaimableBytes: reclaimable(members) },
-    alarms: known?.alarms ?? [],
-    restrictions: known?.restrictions ?? [],
-    alarmsKnown: known?.alarmsKnown ?? true,
-    foreign: silence === null ? (known?.foreign ?? []) : [],
+    alarms: lastSnapshot?.alarms ?? [],
+    restrictions: lastSnapshot?.restrictions ?? [],
+    alarmsKnown: lastSnapshot?.alarmsKnown ?? true,
+    foreign: staleness === null ? (lastSnapshot?.foreign ?? []) : [],
     backup: members.length === 0 ? null : await backupOf(scope.reader, row, scope.nowMs),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
 }
 
 /** An unwritable database also stops snapshots, so report its error instead if there is one. */
-async function explained({ reader }: Scope, silence: string | null): Promise<string | null> {
-  return silence === null ? null : ((await reader.writeTrouble()) ?? silence)
+async function preferWriteError({ reader }: Scope, staleness: string | null): Promise<string | null> {
+  return staleness === null ? null : ((await reader.writeTrouble()) ?? staleness)
 }
 
-function collectorState(snapshot: RecordedSnapshot | null, silence: string | null, epoch: EpochRow | undefined) {
-  if (snapshot && silence === null) {
+function collectorState(snapshot: RecordedSnapshot | null, staleness: string | null, epoch: EpochRow | undefined) {
+  if (snapshot && staleness === null) {
     const { state, error, since, backfill } = snapshot.document
     return { state, error, since, ...(backfill && { backfill }) }
   }
-  return { state: 'stopped' as const, error: silence, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
+  return { state: 'stopped' as const, error: staleness, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }
 
 /** Reports the size of the largest member and the smallest quota. */

@@ -1,6 +1,6 @@
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
-import { isScaling, rolloutsBy } from '../workloads/rolloutSpans'
+import { isScaling, rolloutsAsOf } from '../workloads/rolloutSpans'
 import { type Family, family, type Sample } from './prometheusText'
 
 /** One short-lived series for each leader change and rollout. Its value is the time at which Grafana draws it. */
@@ -54,7 +54,7 @@ async function recentRollouts({ reader, nowMs }: Scope, cluster: ClusterRow): Pr
   const { epoch, storedRevision: to } = current
   const from = (await reader.revisionAt(cluster, epoch, nowMs - windowMs)) ?? 0n
   if (from >= to) return []
-  const rollouts = rolloutsBy(await reader.rolloutsWithin(cluster, epoch, { from, to }), to)
+  const rollouts = rolloutsAsOf(await reader.rolloutsWithin(cluster, epoch, { from, to }), to)
     .filter((rollout) => rollout.fromRevision > from && !isScaling(rollout))
     .sort((a, b) => b.startedMs - a.startedMs)
     .slice(0, maxEvents)

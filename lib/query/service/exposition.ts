@@ -6,23 +6,26 @@ import { listClusters } from './clusters'
 import { eventFamilies } from './eventFamilies'
 import { health } from './health'
 import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
-import { loopSampleMs, type Serving } from './serving'
+import { loopSampleMs, type ServerContext } from './serving'
 
 /** Renders cluster and etcdscope metrics in the Prometheus text format. Unknown values are omitted instead of 0. */
-export async function exposition(scope: Scope, serving: Serving): Promise<string> {
-  return printFamilies(await exposedFamilies(scope, serving))
+export async function exposition(scope: Scope, context: ServerContext): Promise<string> {
+  return printFamilies(await exposedFamilies(scope, context))
 }
 
-export async function exposedFamilies(scope: Scope, serving: Serving): Promise<readonly Family[]> {
+export async function exposedFamilies(scope: Scope, context: ServerContext): Promise<readonly Family[]> {
   const [{ items: clusters }, state] = await Promise.all([listClusters(scope), health(scope)])
-  const moves = await leaderMoves(scope)
+  const changeCounts = await leaderChangeCounts(scope)
   return [
     ...withLabel('cluster', clusterFamilies(clusters)),
-    family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', moves, ['cluster', 'planned']),
+    family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', changeCounts, [
+      'cluster',
+      'planned',
+    ]),
     ...(await eventFamilies(scope)),
     ...(await alertFamilies(scope)),
     ...(await channelFamilies(scope)),
-    ...processFamilies(scope, serving),
+    ...processFamilies(scope, context),
     family(
       'etcdscope_store_size_bytes',
       'gauge',
@@ -71,7 +74,7 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
   ]
 }
 
-async function leaderMoves(scope: Scope): Promise<Sample[]> {
+async function leaderChangeCounts(scope: Scope): Promise<Sample[]> {
   const rows = await scope.reader.clusters()
   const all = await Promise.all(
     rows.map(async (row) => {
@@ -88,7 +91,7 @@ async function leaderMoves(scope: Scope): Promise<Sample[]> {
 
 const collectorStates = ['backfilling', 'live', 'reconnecting', 'stopped', 'archived'] as const
 /** In these collector states, the current state of the cluster is unknown. */
-const silentStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
+const unobservedStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
 
 function clusterFamilies(clusters: readonly Cluster[]): Family[] {
   const each = (value: (cluster: Cluster) => number | string | boolean | null): Sample[] =>
@@ -97,7 +100,7 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
       return known === null ? [] : [{ labels: { cluster: cluster.name }, value: Number(known) }]
     })
   const fresh = (value: (cluster: Cluster) => number | boolean | null) =>
-    each((c) => (silentStates.has(c.state) ? null : value(c)))
+    each((c) => (unobservedStates.has(c.state) ? null : value(c)))
   return [
     family('etcdscope_cluster_up', 'gauge', '1 while the cluster is confirmed to have a leader and quorum.', [
       ...fresh((c) => c.quorum.state === 'available' && hasLeader(c) === true),
@@ -201,11 +204,11 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
   ]
 }
 
-function processFamilies(scope: Scope, serving: Serving): Family[] {
+function processFamilies(scope: Scope, context: ServerContext): Family[] {
   const cpu = process.cpuUsage()
   // The histogram measures nanoseconds between sampler ticks, so subtract the sampling interval.
   const delay = (percentile: number) =>
-    Math.max(0, serving.loopDelay.percentile(percentile) / 1e9 - loopSampleMs / 1000)
+    Math.max(0, context.loopDelay.percentile(percentile) / 1e9 - loopSampleMs / 1000)
   return [
     family('process_resident_memory_bytes', 'gauge', 'Resident memory of the web process.', [
       { labels: {}, value: process.memoryUsage.rss() },
@@ -214,7 +217,7 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
       { labels: {}, value: (cpu.user + cpu.system) / 1e6 },
     ]),
     family('process_start_time_seconds', 'gauge', 'Unix start time of the web process.', [
-      { labels: {}, value: serving.startedAtMs / 1000 },
+      { labels: {}, value: context.startedAtMs / 1000 },
     ]),
     family(
       'etcdscope_event_loop_delay_seconds',
@@ -231,7 +234,7 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
       'counter',
       'API requests by endpoint and HTTP status.',
       [
-        ...serving.requests.list().map(({ endpoint, status, count }) => ({
+        ...context.requests.list().map(({ endpoint, status, count }) => ({
           labels: { endpoint, status: String(status) },
           value: count,
         })),
@@ -239,10 +242,10 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
       ['endpoint', 'status'],
     ),
     family('etcdscope_stream_subscribers', 'gauge', 'Open event streams.', [
-      { labels: {}, value: serving.live.subscribers },
+      { labels: {}, value: context.live.subscribers },
     ]),
     family('etcdscope_uptime_seconds', 'gauge', 'Uptime of the web process.', [
-      { labels: {}, value: (scope.nowMs - serving.startedAtMs) / 1000 },
+      { labels: {}, value: (scope.nowMs - context.startedAtMs) / 1000 },
     ]),
   ]
 }

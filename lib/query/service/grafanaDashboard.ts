@@ -29,8 +29,8 @@ const annotations: Readonly<Record<string, object>> = {
 export function grafanaDashboard(exposed: readonly Family[]): object {
   const families = exposed.filter(({ name }) => !(name in annotations))
   const groups = [
-    { title: 'Clusters', of: families.filter(isOfCluster) },
-    { title: 'etcdscope itself', of: families.filter((one) => !isOfCluster(one)) },
+    { title: 'Clusters', of: families.filter(hasClusterLabel) },
+    { title: 'etcdscope itself', of: families.filter((one) => !hasClusterLabel(one)) },
   ]
   let y = 0
   let id = 0
@@ -75,10 +75,10 @@ export function grafanaDashboard(exposed: readonly Family[]): object {
 
 /** Returns the PromQL query of a panel. Grafana substitutes `$cluster` and the interval. */
 export const queryOf = (family: Family): string => {
-  const selector = isOfCluster(family) ? '{cluster=~"$cluster"}' : ''
+  const selector = hasClusterLabel(family) ? '{cluster=~"$cluster"}' : ''
   if (family.name === 'ALERTS') return `count by (cluster, alertname, severity, alertstate) (ALERTS${selector})`
   if (family.type === 'counter') return `increase(${family.name}${selector}[$__rate_interval])`
-  return `${family.name}${selector}${isMoment(family) ? ' * 1000' : ''}`
+  return `${family.name}${selector}${isTimestamp(family) ? ' * 1000' : ''}`
 }
 
 /**
@@ -115,11 +115,11 @@ function panelOf(family: Family): object {
   }
 }
 
-const isOfCluster = ({ labelNames }: Family) => labelNames.includes('cluster')
-const isMoment = ({ name }: Family) => /_(timestamp|start_time)_seconds$/.test(name)
+const hasClusterLabel = ({ labelNames }: Family) => labelNames.includes('cluster')
+const isTimestamp = ({ name }: Family) => /_(timestamp|start_time)_seconds$/.test(name)
 
 function unitOf(family: Family): string {
-  if (isMoment(family)) return 'dateTimeAsIso'
+  if (isTimestamp(family)) return 'dateTimeAsIso'
   if (family.name.endsWith('_bytes')) return 'bytes'
   return /_seconds(_total)?$/.test(family.name) ? 's' : 'short'
 }

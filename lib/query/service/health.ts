@@ -1,10 +1,10 @@
 import type { CollectorState, Health, ResponseOf } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import type { ClusterRow } from '../../store/store'
-import { silenceOf, snapshotOf } from '../common/recordedSnapshot'
+import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
-const wellStates: ReadonlySet<CollectorState> = new Set(['live', 'backfilling', 'archived'])
+const healthyStates: ReadonlySet<CollectorState> = new Set(['live', 'backfilling', 'archived'])
 
 /** Summarizes the store and every collector. The status is degraded if any of them is not working. */
 export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
@@ -14,7 +14,7 @@ export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
     scope.reader.writeTrouble(),
   ])
   const collectors = rows.map((row) => collectorHealth(row, scope.nowMs))
-  const working = collectors.every((c) => c.error === null && wellStates.has(c.state))
+  const working = collectors.every((c) => c.error === null && healthyStates.has(c.state))
   return {
     status: working && error === null ? 'ok' : 'degraded',
     version: scope.version,
@@ -25,18 +25,18 @@ export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
 
 function collectorHealth(row: ClusterRow, nowMs: number): Health['collectors'][number] {
   const snapshot = snapshotOf(row, nowMs)
-  const silence = silenceOf(row, snapshot, nowMs)
-  const known = snapshot?.document
+  const staleness = stalenessMessage(row, snapshot, nowMs)
+  const lastSnapshot = snapshot?.document
   const stored = row.epochs.at(-1)?.storedRevision ?? 0n
-  const head = known?.revision ?? null
+  const head = lastSnapshot?.revision ?? null
   return {
     cluster: row.name,
-    state: known && silence === null ? known.state : 'stopped',
+    state: lastSnapshot && staleness === null ? lastSnapshot.state : 'stopped',
     storedRevision: stored > 0n ? String(stored) : null,
     headRevision: head,
     lagRevisions: head === null ? null : String(maxBigInt(0n, BigInt(head) - stored)),
-    lagMs: silence === null ? (known?.lagMs ?? null) : null,
-    eventsPerSecond: silence === null ? (known?.eventsPerSecond ?? null) : null,
-    error: silence ?? known?.error ?? null,
+    lagMs: staleness === null ? (lastSnapshot?.lagMs ?? null) : null,
+    eventsPerSecond: staleness === null ? (lastSnapshot?.eventsPerSecond ?? null) : null,
+    error: staleness ?? lastSnapshot?.error ?? null,
   }
 }

@@ -10,14 +10,14 @@ import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'
 import type { RecordReader } from '../../store/store'
 import type { ServerStores } from '../../store/threads/serverStores'
-import type { AuditWebhook, EtcdNow, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
+import type { AuditWebhook, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
 /**
  * The dependencies of route handlers. The custom server and each route handler are separate bundles with their own
  * module instances, so they share this object through `globalThis`, under a registered symbol.
  */
-export interface ServingInput {
+export interface ServerContextInput {
   readonly reader: RecordReader
   /** Absent if the reader runs in this thread. */
   readonly cancellable?: ServerStores['cancellable']
@@ -27,13 +27,13 @@ export interface ServingInput {
   readonly audit?: AuditStore
   readonly webhook?: AuditWebhook
   readonly access: Access
-  readonly etcd?: EtcdNow
+  readonly etcd?: LiveEtcd
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
     /** For display. Credentials are removed. */
     readonly databaseUrl: string
-    readonly clusters: readonly ServedCluster[]
+    readonly clusters: readonly ConfiguredClusterInfo[]
     /** The grants in the configuration file. */
     readonly groups?: readonly Grant[]
   }
@@ -44,7 +44,7 @@ export interface ServingInput {
 }
 
 /** The parts of a cluster's configuration that are safe to show to users. */
-export interface ServedCluster extends RedactedCluster {
+export interface ConfiguredClusterInfo extends RedactedCluster {
   readonly name: string
   /** Credentials are removed. */
   readonly endpoints: readonly string[]
@@ -52,7 +52,7 @@ export interface ServedCluster extends RedactedCluster {
   readonly retention?: RetentionPolicy | undefined
 }
 
-export interface Serving extends ServingInput {
+export interface ServerContext extends ServerContextInput {
   /** Shared by all bundles. It starts with the first subscriber. */
   readonly live: LiveHub
   readonly requests: RequestCounts
@@ -61,69 +61,75 @@ export interface Serving extends ServingInput {
 }
 
 /** The dependencies of one request. Reads follow the caller's permissions, and writes use the caller's name. */
-export interface Served extends Serving {
+export interface RequestContext extends ServerContext {
   readonly caller: Caller
   /** Whether the caller still has the same permissions. Long-running responses check this periodically. */
-  readonly isStillTheirs: () => Promise<boolean>
+  readonly isStillAuthorized: () => Promise<boolean>
 }
 
 export const loopSampleMs = 100
 
-const place = Symbol.for('etcdscope.serving')
-const shared = globalThis as { [place]?: Serving }
+const globalKey = Symbol.for('etcdscope.serving')
+const shared = globalThis as { [globalKey]?: ServerContext }
 
 /** Called once by the composition root, after the database is open and migrated. Returns a cleanup function. */
-export function provideServing(input: ServingInput): () => void {
+export function provideServerContext(input: ServerContextInput): () => void {
   const loopDelay = monitorEventLoopDelay({ resolution: loopSampleMs })
   loopDelay.enable()
-  const serving: Serving = {
+  const serverContext: ServerContext = {
     ...input,
     live: new LiveHub(input.reader),
     requests: new RequestCounts(),
     admission: new Admission(),
     loopDelay,
   }
-  shared[place] = serving
+  shared[globalKey] = serverContext
   return () => {
     loopDelay.disable()
-    serving.live.close()
-    if (shared[place] === serving) delete shared[place]
+    serverContext.live.close()
+    if (shared[globalKey] === serverContext) delete shared[globalKey]
   }
 }
 
 /** Applies a reloaded configuration to later requests. Open streams stay connected. */
-export function updateServing(changed: Pick<ServingInput, 'reader' | 'audit' | 'notify' | 'settings'>): void {
-  Object.assign(serving(), changed)
+export function updateServerContext(
+  changed: Pick<ServerContextInput, 'reader' | 'audit' | 'notify' | 'settings'>,
+): void {
+  Object.assign(serverContext(), changed)
 }
 
-export function servingIfProvided(): Serving | null {
-  return shared[place] ?? null
+export function serverContextIfProvided(): ServerContext | null {
+  return shared[globalKey] ?? null
 }
 
 /** Throws UNREACHABLE (503) if no context was provided, as under a plain `next dev`. */
-export function serving(): Serving {
-  const provided = shared[place]
-  if (!provided) {
+export function serverContext(): ServerContext {
+  const context = shared[globalKey]
+  if (!context) {
     throw new ScopeError(
       'UNREACHABLE',
       'The database is not open in this process. Start etcdscope with npm start or npm run dev.',
     )
   }
-  return provided
+  return context
 }
 
-export function servedTo(provided: Serving, caller: Caller, isStillTheirs: Served['isStillTheirs']): Served {
+export function createRequestContext(
+  context: ServerContext,
+  caller: Caller,
+  isStillAuthorized: RequestContext['isStillAuthorized'],
+): RequestContext {
   return {
-    ...provided,
-    reader: limitedReader(provided.reader, caller),
-    operator: limitedOperator(provided.operator.as(actorOf(caller)), provided.reader, caller),
+    ...context,
+    reader: limitedReader(context.reader, caller),
+    operator: limitedOperator(context.operator.as(actorOf(caller)), context.reader, caller),
     caller,
-    isStillTheirs,
+    isStillAuthorized,
   }
 }
 
-export function scopeOf(provided: Served, signal?: AbortSignal): WriteScope {
-  const { reader, operator, notify, access, etcd, caller, version, settings } = provided
+export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteScope {
+  const { reader, operator, notify, access, etcd, caller, version, settings } = context
   const policies = settings.clusters.flatMap(({ name, retention }) =>
     retention === undefined ? [] : [[name, retention]],
   )
@@ -141,6 +147,6 @@ export function scopeOf(provided: Served, signal?: AbortSignal): WriteScope {
     filePolicies: Object.fromEntries(policies),
     redacted,
     configured: { clusters: Object.keys(redacted), groups: settings.groups ?? [] },
-    webhook: provided.webhook,
+    webhook: context.webhook,
   }
 }

@@ -7,9 +7,9 @@ import { keyFieldsOf, keyOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { plainLines, printedLines } from './blamePrinted'
 import { firstLines, lineLimit } from './blameText'
-import { ascribeAll, type BlameNode, blameTree, showOlder } from './blameTree'
+import { attributeRemaining, type BlameNode, blameTree, compareWithOlder } from './blameTree'
 import { blamedVersion, isCreation, relationOf } from './blameVersions'
-import { shownBytesLimit, versionAt } from './value'
+import { maxDisplayBytes, versionAt } from './value'
 
 /** These limits bound the response time, regardless of the length of the history. */
 const versionLimit = 500
@@ -17,14 +17,14 @@ const readLimitBytes = 16 * 1024 * 1024
 const pageSize = 100
 const itemLimit = 5_000
 
-type Answer = ResponseOf<'blame'>
+type BlameResult = ResponseOf<'blame'>
 interface Origin {
   readonly row: ValueRow
   readonly afterGap: boolean
 }
 
 /** Finds the change that last modified each line of a value. Rejects with NOT_FOUND if the key did not exist. */
-export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answer> {
+export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<BlameResult> {
   const cluster = await clusterOf(scope, input.cluster)
   const { row, revision } = await versionAt(scope, cluster, keyOf(input), input.at, { epoch: input.epoch })
   if (!row || row.op === 'delete') {
@@ -34,23 +34,25 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answ
   const newest = blamedVersion(row)
   const root = blameTree<Origin>(newest.value)
   const walked = await walkBack(scope, cluster, newest, root)
-  const whole = newest.text()
-  const shownBytes = whole.slice(0, shownBytesLimit)
+  const fullText = newest.text()
+  const shownBytes = fullText.slice(0, maxDisplayBytes)
   const text = firstLines(shownBytes)
   const structured = newest.language === 'yaml' || newest.language === 'json'
   const printed = structured ? printedLines(text, newest.language, root) : plainLines(text, root)
-  const origins = new Set(printed.flatMap(({ node, line: own }) => (own ? own.origin : node?.origin)?.row ?? []))
+  const origins = new Set(
+    printed.flatMap(({ node, line: textLine }) => (textLine ? textLine.origin : node?.origin)?.row ?? []),
+  )
   const byOf = await authorsOf(scope, cluster, [...origins])
-  const lines = printed.map(({ text: line, node, line: own }) => ({
+  const lines = printed.map(({ text: line, node, line: textLine }) => ({
     text: line,
     path: structured ? (node?.path ?? null) : null,
-    ...originFields(own ? own.origin : (node?.origin ?? null), byOf),
+    ...originFields(textLine ? textLine.origin : (node?.origin ?? null), byOf),
   }))
   const { items, more } = itemsOf(root)
   const notes = [newest.note ?? null, walked.note]
   if (text.length < shownBytes.length)
     notes.push(`Only the first ${lineLimit.toLocaleString('en-US')} lines are shown.`)
-  else if (text.length < whole.length) notes.push('Only the first 2 MiB are shown.')
+  else if (text.length < fullText.length) notes.push('Only the first 2 MiB are shown.')
   if (more) notes.push(`Only the first ${itemLimit.toLocaleString('en-US')} fields are listed.`)
   if (printed.some((line) => line.node === null))
     notes.push('The value is too long to attribute each line to a change.')
@@ -85,24 +87,29 @@ async function walkBack(
       ? []
       : await scope.reader.history(cluster, row.key, { limit: pageSize, after: { ...row } })
     // If the oldest version is not a creation, the earlier versions were never recorded.
-    if (page.length === 0) ascribeAll(root, { row, afterGap: !isCreation(row) })
+    if (page.length === 0) attributeRemaining(root, { row, afterGap: !isCreation(row) })
     for (const change of page) {
       scope.signal?.throwIfAborted()
       const relation = relationOf(change, newer.row)
       const origin = { row: newer.row, afterGap: relation !== 'before' && !isCreation(newer.row) }
       if (relation === 'other' || change.op === 'delete') {
-        ascribeAll(root, origin)
+        attributeRemaining(root, origin)
         break
       }
       if (versions === versionLimit || readBytes > readLimitBytes)
         return { versions, note: noteOf(newer.row, versions) }
       const found = await scope.reader.valueAt(cluster, change.epoch, row.key, change.revision)
-      if (!found || found.revision !== change.revision) throw lost(change.revision)
+      if (!found || found.revision !== change.revision) throw unreadableVersion(change.revision)
       const older = blamedVersion(found)
       // If the older version's Secret entries were not recorded, treat that like a gap.
       const known = older.withEntries || !newer.withEntries
       const comparable = older.language === newer.language && known
-      showOlder(root, newer.value, comparable ? older.value : undefined, known ? origin : { ...origin, afterGap: true })
+      compareWithOlder(
+        root,
+        newer.value,
+        comparable ? older.value : undefined,
+        known ? origin : { ...origin, afterGap: true },
+      )
       newer = older
       versions += 1
       readBytes += found.valueBytes
@@ -116,14 +123,14 @@ function noteOf(oldest: ValueRow, versions: number): string {
   return `Only the latest ${versions.toLocaleString('en-US')} versions were checked, back to revision ${oldest.revision} at ${timeOf(oldest.atMs)}. Lines without a revision are older.`
 }
 
-function lost(revision: bigint): ScopeError {
+function unreadableVersion(revision: bigint): ScopeError {
   return new ScopeError('INTERNAL', `The version at revision ${revision} is listed but cannot be read.`)
 }
 
 function originFields(
   origin: Origin | null,
   byOf: (row: ValueRow) => Change['by'] = () => undefined,
-): Pick<Answer['lines'][number], 'revision' | 'at' | 'manager' | 'user' | 'actingAs' | 'afterGap'> {
+): Pick<BlameResult['lines'][number], 'revision' | 'at' | 'manager' | 'user' | 'actingAs' | 'afterGap'> {
   if (origin === null) return { revision: null, at: null, manager: null, afterGap: false }
   const { row, afterGap } = origin
   const by = byOf(row)
@@ -131,8 +138,8 @@ function originFields(
   return { revision: String(row.revision), at: timeOf(row.atMs), manager: row.manager, ...user, afterGap }
 }
 
-function itemsOf(root: BlameNode<Origin>): { items: Answer['items']; more: boolean } {
-  const items: Answer['items'] = []
+function itemsOf(root: BlameNode<Origin>): { items: BlameResult['items']; more: boolean } {
+  const items: BlameResult['items'] = []
   let more = false
   const collect = (node: BlameNode<Origin>): void => {
     if (node.kind !== 'leaf') for (const child of node.children.values()) collect(child)

@@ -33,7 +33,8 @@ export function printedLines<Origin>(
       uniqueKeys: false,
       logLevel: 'silent',
     })
-    if (document.contents !== null && document.errors.length === 0) place(document.contents, root, 0, counter, found)
+    if (document.contents !== null && document.errors.length === 0)
+      assignLines(document.contents, root, 0, counter, found)
   }
   return texts.map((line, i) => ({ text: line, node: null, line: null, ...found[i] }))
 }
@@ -43,15 +44,15 @@ export function plainLines<Origin>(text: string, root: BlameNode<Origin>): Print
   return textLines(text).map((line, i) => ({ text: line, node: root, line: root.lines?.[i] ?? null }))
 }
 
-type Found<Origin> = { node: BlameNode<Origin> | null; line: LineBlame<Origin> | null }[]
+type LineAssignments<Origin> = { node: BlameNode<Origin> | null; line: LineBlame<Origin> | null }[]
 
 /** Assigns lines to a node and then to its children, which override it. `from` is the line of the field's name. */
-function place<Origin>(
+function assignLines<Origin>(
   parsed: ParsedNode,
   node: BlameNode<Origin>,
   from: number,
   counter: LineCounter,
-  found: Found<Origin>,
+  found: LineAssignments<Origin>,
 ): void {
   const [start, end] = parsed.range
   const last = counter.linePos(Math.max(start, end - 1)).line - 1
@@ -60,23 +61,23 @@ function place<Origin>(
     for (const { key, value } of parsed.items) {
       const child = isScalar(key) ? node.children.get(String(key.value)) : undefined
       if (child === undefined || value === null || !isScalar(key) || !key.range) continue
-      place(value, child, counter.linePos(key.range[0]).line - 1, counter, found)
+      assignLines(value, child, counter.linePos(key.range[0]).line - 1, counter, found)
     }
   } else if (isSeq(parsed)) {
     parsed.items.forEach((item, i) => {
       const child = node.children.get(i)
-      if (child !== undefined) place(item, child, counter.linePos(item.range[0]).line - 1, counter, found)
+      if (child !== undefined) assignLines(item, child, counter.linePos(item.range[0]).line - 1, counter, found)
     })
-  } else if (node.lines !== null) placeText(node, node.lines, from, last, found)
+  } else if (node.lines !== null) assignTextLines(node, node.lines, from, last, found)
 }
 
 /** Maps the lines of a block scalar, which follow the field's line. Quoted strings have no separate lines. */
-function placeText<Origin>(
+function assignTextLines<Origin>(
   node: BlameNode<Origin>,
   lines: readonly LineBlame<Origin>[],
   from: number,
   last: number,
-  found: Found<Origin>,
+  found: LineAssignments<Origin>,
 ): void {
   if (last - from !== lines.length) return
   lines.forEach((line, i) => {

@@ -1,5 +1,5 @@
 import { lineLimit, matchLines, textLines } from './blameText'
-import { element, identityOf, isFields, join, own } from './structuralDiff'
+import { element, identityOf, isFields, join, ownField } from './structuralDiff'
 
 /**
  * Tracks which version last changed each part of a value. The newest version is built as a tree and compared with older
@@ -19,19 +19,19 @@ export interface BlameNode<Origin> {
   /** True while some part of this subtree has no origin. */
   open: boolean
   /** For a list element, its index in the version that was compared last. */
-  place: number
+  index: number
 }
 
 export interface LineBlame<Origin> {
   readonly text: string
   origin: Origin | null
   /** The index of the line in the version that was compared last. */
-  place: number
+  index: number
 }
 
 const noChildren: ReadonlyMap<never, never> = new Map<never, never>()
 
-export function blameTree<Origin>(value: unknown, path = '', place = 0): BlameNode<Origin> {
+export function blameTree<Origin>(value: unknown, path = '', index = 0): BlameNode<Origin> {
   const kind = kindOf(value)
   return {
     path,
@@ -41,7 +41,7 @@ export function blameTree<Origin>(value: unknown, path = '', place = 0): BlameNo
     lines: typeof value === 'string' && value.includes('\n') ? lineBlames(value) : null,
     origin: null,
     open: true,
-    place,
+    index,
   }
 }
 
@@ -66,66 +66,71 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
 function lineBlames<Origin>(text: string): LineBlame<Origin>[] {
   return textLines(text)
     .slice(0, lineLimit)
-    .map((line, place): LineBlame<Origin> => ({ text: line, origin: null, place }))
+    .map((line, index): LineBlame<Origin> => ({ text: line, origin: null, index }))
 }
 
 /**
  * Compares a node with the next older version. `newer` and `older` are this part in the two versions, and `older` is
  * undefined if it is missing. Differences are attributed to `origin`, the newer version.
  */
-export function showOlder<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknown, origin: Origin): void {
+export function compareWithOlder<Origin>(
+  node: BlameNode<Origin>,
+  newer: unknown,
+  older: unknown,
+  origin: Origin,
+): void {
   if (!node.open) return
-  if (older === undefined || kindOf(older) !== node.kind) ascribeAll(node, origin)
-  else if (node.kind === 'leaf') showLeaf(node, newer, older, origin)
-  else if (Array.isArray(newer) && Array.isArray(older)) showList(node, newer, older, origin)
+  if (older === undefined || kindOf(older) !== node.kind) attributeRemaining(node, origin)
+  else if (node.kind === 'leaf') compareLeaf(node, newer, older, origin)
+  else if (Array.isArray(newer) && Array.isArray(older)) compareList(node, newer, older, origin)
   else if (isFields(newer) && isFields(older)) {
     for (const [name, child] of node.children) {
-      if (child.open) showOlder(child, own(newer, String(name)), own(older, String(name)), origin)
+      if (child.open) compareWithOlder(child, ownField(newer, String(name)), ownField(older, String(name)), origin)
     }
   }
 }
 
 /** Attributes all remaining parts to this version. Used if it created the key or nothing older is known. */
-export function ascribeAll<Origin>(node: BlameNode<Origin>, origin: Origin): void {
+export function attributeRemaining<Origin>(node: BlameNode<Origin>, origin: Origin): void {
   if (!node.open) return
   node.origin ??= origin
   for (const line of node.lines ?? []) line.origin ??= origin
-  for (const child of node.children.values()) ascribeAll(child, origin)
+  for (const child of node.children.values()) attributeRemaining(child, origin)
   node.open = false
 }
 
-function showList<Origin>(
+function compareList<Origin>(
   node: BlameNode<Origin>,
   newer: readonly unknown[],
   older: readonly unknown[],
   origin: Origin,
 ): void {
   const identity = identityOf(older, newer)
-  const places = identity === null ? null : new Map(older.map((item, i) => [identity.of(item), i]))
+  const olderIndexes = identity === null ? null : new Map(older.map((item, i) => [identity.of(item), i]))
   for (const child of node.children.values()) {
     if (!child.open) continue
-    const item = newer[child.place]
-    const place = places === null || identity === null ? child.place : places.get(identity.of(item))
-    showOlder(child, item, place === undefined ? undefined : older[place], origin)
-    if (place !== undefined) child.place = place
+    const item = newer[child.index]
+    const index = olderIndexes === null || identity === null ? child.index : olderIndexes.get(identity.of(item))
+    compareWithOlder(child, item, index === undefined ? undefined : older[index], origin)
+    if (index !== undefined) child.index = index
   }
 }
 
-function showLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknown, origin: Origin): void {
+function compareLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknown, origin: Origin): void {
   if (sameLeaf(newer, older)) return
   node.origin ??= origin
   if (node.lines === null || typeof newer !== 'string' || typeof older !== 'string') {
-    ascribeAll(node, origin)
+    attributeRemaining(node, origin)
     return
   }
-  const places = matchLines(textLines(older), textLines(newer))
+  const olderIndexes = matchLines(textLines(older), textLines(newer))
   let open = false
   for (const line of node.lines) {
     if (line.origin !== null) continue
-    const place = places[line.place] ?? -1
-    if (place === -1) line.origin = origin
+    const index = olderIndexes[line.index] ?? -1
+    if (index === -1) line.origin = origin
     else {
-      line.place = place
+      line.index = index
       open = true
     }
   }

@@ -20,19 +20,19 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
     const text = redactedText(row)
     return { row, language: 'redacted', withEntries: redactedEntries(row) !== null, value: text, text: () => text }
   }
-  const shown = presentValue(row.key, row.value, row.revision)
-  if (shown.encoding === 'kubernetes' || shown.encoding === 'json') {
-    const language = shown.encoding === 'json' ? 'json' : 'yaml'
-    return { row, language, withEntries: false, value: shown.object, text: () => printValue(shown).text }
+  const presented = presentValue(row.key, row.value, row.revision)
+  if (presented.encoding === 'kubernetes' || presented.encoding === 'json') {
+    const language = presented.encoding === 'json' ? 'json' : 'yaml'
+    return { row, language, withEntries: false, value: presented.object, text: () => printValue(presented).text }
   }
-  const { text, language } = printValue(shown)
+  const { text, language } = printValue(presented)
   return {
     row,
     language,
     withEntries: false,
     value: text,
     text: () => text,
-    note: language === 'text' ? shown.note : null,
+    note: language === 'text' ? presented.note : null,
   }
 }
 

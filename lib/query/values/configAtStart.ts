@@ -37,7 +37,7 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
   const rows = await versions.of(key)
   const current = rows[0]
   const atStart = rows.find((row) => row.atMs <= startedMs)
-  const standing = current === undefined || current.op === 'delete' ? null : current
+  const existing = current === undefined || current.op === 'delete' ? null : current
   return {
     namespace,
     pod: pod.name ?? '',
@@ -48,12 +48,12 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
     key,
     way: use.way,
     revisionAtStart: atStart === undefined || atStart.op === 'delete' ? null : String(atStart.revision),
-    currentRevision: standing && String(standing.revision),
-    ...(await verdict(use, atStart, standing, versions)),
+    currentRevision: existing && String(existing.revision),
+    ...(await stalenessOf(use, atStart, existing, versions)),
   }
 }
 
-async function verdict(
+async function stalenessOf(
   use: ConfigUse,
   atStart: ChangeRow | undefined,
   current: ChangeRow | null,
@@ -90,21 +90,21 @@ const since: Readonly<Record<Exclude<ConfigUse['way'], 'imagePullSecrets'>, stri
 export class ConfigVersions {
   readonly #scope: Scope
   readonly #cluster: ClusterRow
-  readonly #moment: { readonly epoch: number; readonly revision: bigint }
+  readonly #point: { readonly epoch: number; readonly revision: bigint }
   readonly #rows = new Map<string, Promise<ChangeRow[]>>()
   readonly #contents = new Map<string, Promise<string>>()
 
-  constructor(scope: Scope, cluster: ClusterRow, moment: { readonly epoch: number; readonly revision: bigint }) {
+  constructor(scope: Scope, cluster: ClusterRow, point: { readonly epoch: number; readonly revision: bigint }) {
     this.#scope = scope
     this.#cluster = cluster
-    this.#moment = moment
+    this.#point = point
   }
 
   /** Returns the versions of a key up to the requested revision, newest first. */
   of(key: string): Promise<ChangeRow[]> {
-    const known = this.#rows.get(key)
-    if (known !== undefined) return known
-    const { epoch, revision } = this.#moment
+    const cached = this.#rows.get(key)
+    if (cached !== undefined) return cached
+    const { epoch, revision } = this.#point
     const rows = this.#scope.reader.changes(
       this.#cluster,
       { key: Buffer.from(key), epoch, toRevision: revision },
@@ -124,15 +124,15 @@ export class ConfigVersions {
   /** Returns a comparable string for the given entries, or for all if `keys` is null. Metadata is ignored. */
   content(row: ChangeRow, keys: readonly string[] | null): Promise<string> {
     const id = `${row.revision} ${Buffer.from(row.key).toString('latin1')} ${stringifyExactJson(keys)}`
-    const known = this.#contents.get(id)
-    if (known !== undefined) return known
+    const cached = this.#contents.get(id)
+    if (cached !== undefined) return cached
     const content = this.#read(row, keys)
     this.#contents.set(id, content)
     return content
   }
 
   async #read({ key, revision }: ChangeRow, keys: readonly string[] | null): Promise<string> {
-    const row = await this.#scope.reader.valueAt(this.#cluster, this.#moment.epoch, key, revision)
+    const row = await this.#scope.reader.valueAt(this.#cluster, this.#point.epoch, key, revision)
     if (row?.fingerprint && row.value === null) return contentOfSecret(row.fingerprint, keys)
     const object = row?.value ? decodeValue(row.value).object : null
     if (object === null) return Buffer.from(row?.value ?? []).toString('latin1')

@@ -6,23 +6,23 @@ import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/without
 import { timeOf } from '../common/instant'
 import { keyOf, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { writtenObject } from '../restore/writtenObject'
+import { withoutServerFields } from '../restore/writtenObject'
 import { redactedEntries, redactedText } from './redactedText'
 import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
-import { shownBytesLimit, versionAt } from './value'
+import { maxDisplayBytes, versionAt } from './value'
 
-type Answer = ResponseOf<'diff'>
+type DiffResult = ResponseOf<'diff'>
 interface Side {
-  readonly end: Answer['from']
+  readonly end: DiffResult['from']
   readonly text: string
-  readonly language: Answer['language'] | null
+  readonly language: DiffResult['language'] | null
   readonly object: unknown
   readonly redacted: boolean
 }
 
 /** Compares one key at two points in history. Rejects with NOT_FOUND if it has no version at either. */
-export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer> {
+export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffResult> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
   const other = input.with === undefined || input.with === input.cluster ? null : await clusterOf(scope, input.with)
@@ -50,12 +50,12 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
     after: after.text,
     language: languageOf(before, after),
     changes,
-    truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= shownBytesLimit),
+    truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= maxDisplayBytes),
   }
 }
 
 /** For a comparison across clusters, server-managed fields are removed. */
-function sideOf(row: ValueRow | null, isElsewhere: boolean, noise: readonly string[]): Side {
+function sideOf(row: ValueRow | null, isCrossCluster: boolean, noise: readonly string[]): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent
     return { end, text: '', language: null, object: undefined, redacted: false }
@@ -66,10 +66,10 @@ function sideOf(row: ValueRow | null, isElsewhere: boolean, noise: readonly stri
     const object = data === null ? undefined : { data }
     return { end, text: redactedText(row), language: 'redacted', object, redacted: true }
   }
-  const own = presentValue(row.key, row.value, row.revision)
-  const shown = isElsewhere ? { ...own, object: writtenObject(own) } : own
+  const presented = presentValue(row.key, row.value, row.revision)
+  const shown = isCrossCluster ? { ...presented, object: withoutServerFields(presented) } : presented
   const printed = printValue(withoutNoiseText(noise, shown))
-  const text = printed.text.length > shownBytesLimit ? printed.text.slice(0, shownBytesLimit) : printed.text
+  const text = printed.text.length > maxDisplayBytes ? printed.text.slice(0, maxDisplayBytes) : printed.text
   return { end, text, language: printed.language, object: shown.object, redacted: false }
 }
 
@@ -79,22 +79,22 @@ function labelOf(name: string, { end }: Side): DiffSide {
   return end.exists ? { name, version: `revision ${end.revision}` } : { name: '/dev/null' }
 }
 
-function languageOf(before: Side, after: Side): Answer['language'] {
+function languageOf(before: Side, after: Side): DiffResult['language'] {
   const language = after.language ?? before.language ?? 'text'
   if (before.redacted || after.redacted) return 'redacted'
   return before.language !== null && before.language !== language ? 'text' : language
 }
 
-function stepsOf(before: Side, after: Side): Answer['changes'] {
+function stepsOf(before: Side, after: Side): DiffResult['changes'] {
   if (before.text === after.text && before.end.exists === after.end.exists) return []
   const comparable = (side: Side) => !side.end.exists || side.object !== undefined
   const redacted = before.redacted || after.redacted
   const bothKinds = before.end.exists && after.end.exists && before.redacted !== after.redacted
   const steps = comparable(before) && comparable(after) && !bothKinds ? structuralDiff(before.object, after.object) : []
-  return redacted && steps.length === 0 ? structuralDiff(wholeOf(before), wholeOf(after)) : steps
+  return redacted && steps.length === 0 ? structuralDiff(wholeValueText(before), wholeValueText(after)) : steps
 }
 
 /** Returns the fingerprint line of a redacted value, which shows a rewrite even if its entries are equal or unknown. */
-function wholeOf(side: Side): string | undefined {
+function wholeValueText(side: Side): string | undefined {
   return side.end.exists ? (side.redacted ? side.text.split('\n', 1)[0] : side.text.trimEnd()) : undefined
 }

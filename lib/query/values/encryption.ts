@@ -3,31 +3,38 @@ import { encryptionOf } from '../../kubernetes/decode/encryptionAtRest'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRef, ValueRow } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
-import { coveredMoment } from '../common/moment'
+import { resolveCoveredPoint } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
-import { sideBySide } from '../common/sideBySide'
+import { readInBatches } from '../common/sideBySide'
 
 /** Reports the key that encrypts each object, so that users know when an old encryption key can be removed. */
 
 /** A resource is treated as unencrypted if none of its first objects is encrypted. */
-const lookedAt = 20
-const readMost = 20_000
-const keysNamed = 50
+const sampleSize = 20
+const maxObjects = 20_000
+const maxListedKeys = 50
 
 export async function encryption(scope: Scope, input: InputOf<'encryption'>): Promise<ResponseOf<'encryption'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const moment = await coveredMoment(scope, cluster, 'now')
+  const point = await resolveCoveredPoint(scope, cluster, 'now')
   const uses = new Map<string, Use>()
   let read = 0
-  for await (const [place, row] of objectsOf(scope, cluster, moment, uses)) {
-    if (read++ === readMost) return { items: itemsOf(uses), complete: false }
+  for await (const [prefix, row] of objectsOf(scope, cluster, point, uses)) {
+    if (read++ === maxObjects) return { items: itemsOf(uses), complete: false }
     if (row === null) continue
     const use = useOf(row)
-    const id = JSON.stringify([place, use.state, use.provider, use.key])
-    const known = uses.get(id) ?? { ...use, place, resource: row.resource ?? place, objects: 0, keys: [], revision: 0n }
+    const id = JSON.stringify([prefix, use.state, use.provider, use.key])
+    const known = uses.get(id) ?? {
+      ...use,
+      prefix,
+      resource: row.resource ?? prefix,
+      objects: 0,
+      keys: [],
+      revision: 0n,
+    }
     uses.set(id, known)
     known.objects++
-    if (known.keys.length < keysNamed) known.keys.push(textOfBytes(row.key) ?? '')
+    if (known.keys.length < maxListedKeys) known.keys.push(textOfBytes(row.key) ?? '')
     if (row.revision > known.revision) known.revision = row.revision
   }
   return { items: itemsOf(uses), complete: true }
@@ -35,13 +42,14 @@ export async function encryption(scope: Scope, input: InputOf<'encryption'>): Pr
 
 interface Use extends Omit<EncryptionUse, 'newest'> {
   /** The key prefix of the resource. */
-  readonly place: string
+  readonly prefix: string
   revision: bigint
 }
 
 /** The key of a custom resource has its API group before the resource name. */
-const places = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
-const placeOf = (key: Uint8Array = new Uint8Array()) => places.exec(textOfBytes(key) ?? '')?.[0] ?? ''
+const resourcePrefixPattern = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
+const resourcePrefixOf = (key: Uint8Array = new Uint8Array()) =>
+  resourcePrefixPattern.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
 /** Yields a null row for each key that is skipped individually, so that it counts towards the limit. */
 async function* objectsOf(
@@ -51,55 +59,58 @@ async function* objectsOf(
   uses: ReadonlyMap<string, Use>,
 ): AsyncGenerator<[prefix: string, row: ValueRow | null]> {
   const all = { from: new Uint8Array(0), to: new Uint8Array(0) }
-  let place = ''
-  let looked = 0
+  let prefix = ''
+  let sampled = 0
   let afterKey: Uint8Array | null = null
   for (;;) {
-    const page = await reader.keysAt(cluster, epoch, revision, all, { limit: 10 * lookedAt, afterKey })
+    const page = await reader.keysAt(cluster, epoch, revision, all, { limit: 10 * sampleSize, afterKey })
     if (page.length === 0) return
     // Reading thousands of values takes about a second, so let other requests run.
     await new Promise(setImmediate)
     signal?.throwIfAborted()
     for (let from = 0; from < page.length; ) {
-      const own = placeOf(page[from]?.key)
-      if (own !== place) looked = 0
-      place = own
-      const next = page.findIndex(({ key }, at) => at > from && placeOf(key) !== own)
+      const currentPrefix = resourcePrefixOf(page[from]?.key)
+      if (currentPrefix !== prefix) sampled = 0
+      prefix = currentPrefix
+      const next = page.findIndex(({ key }, at) => at > from && resourcePrefixOf(key) !== currentPrefix)
       const end = next === -1 ? page.length : next
       const isPlain =
-        looked >= lookedAt && ![...uses.values()].some((use) => use.place === own && use.state !== 'plain')
-      const some = page.slice(from, looked < lookedAt ? Math.min(end, from + lookedAt - looked) : end)
-      from += some.length
-      looked += some.length
+        sampled >= sampleSize &&
+        ![...uses.values()].some((use) => use.prefix === currentPrefix && use.state !== 'plain')
+      const batch = page.slice(from, sampled < sampleSize ? Math.min(end, from + sampleSize - sampled) : end)
+      from += batch.length
+      sampled += batch.length
       // 0xff never occurs in UTF-8, so this skips the rest of the resource. Keys without a resource are not contiguous.
       afterKey =
-        isPlain && own !== '' ? Buffer.concat([Buffer.from(own), Uint8Array.of(0xff)]) : (some.at(-1)?.key ?? null)
-      if (isPlain && own === '') yield* some.map((): [string, null] => [own, null])
+        isPlain && currentPrefix !== ''
+          ? Buffer.concat([Buffer.from(currentPrefix), Uint8Array.of(0xff)])
+          : (batch.at(-1)?.key ?? null)
+      if (isPlain && currentPrefix === '') yield* batch.map((): [string, null] => [currentPrefix, null])
       if (isPlain) continue
-      for await (const row of sideBySide(some, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {
-        if (row !== null) yield [own, row]
+      for await (const row of readInBatches(batch, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {
+        if (row !== null) yield [currentPrefix, row]
       }
     }
   }
 }
 
 function useOf({ value, fingerprint }: ValueRow): Pick<EncryptionUse, 'state' | 'provider' | 'key'> {
-  const kept = fingerprint === null ? null : readFingerprint(fingerprint)
-  const found = value === null ? (kept?.encryption ?? null) : encryptionOf(value)
+  const stored = fingerprint === null ? null : readFingerprint(fingerprint)
+  const found = value === null ? (stored?.encryption ?? null) : encryptionOf(value)
   if (found !== null) return { state: 'encrypted', provider: found.provider, key: found.key || null }
-  const isKnown = value !== null || kept?.entries != null
+  const isKnown = value !== null || stored?.entries != null
   return { state: isKnown ? 'plain' : 'unknown', provider: null, key: null }
 }
 
 /** Lists only resources with encrypted objects. Within each, the most recently used key comes first. */
 function itemsOf(uses: ReadonlyMap<string, Use>): EncryptionUse[] {
   const all = [...uses.values()]
-  const ofPlace = (place: string) => all.filter((use) => use.place === place)
+  const usesWithPrefix = (prefix: string) => all.filter((use) => use.prefix === prefix)
   return all
-    .filter(({ place }) => ofPlace(place).some(({ state }) => state === 'encrypted'))
-    .sort((a, b) => a.place.localeCompare(b.place) || (a.revision < b.revision ? 1 : -1))
-    .map(({ place, revision, ...use }) => ({
+    .filter(({ prefix }) => usesWithPrefix(prefix).some(({ state }) => state === 'encrypted'))
+    .sort((a, b) => a.prefix.localeCompare(b.prefix) || (a.revision < b.revision ? 1 : -1))
+    .map(({ prefix, revision, ...use }) => ({
       ...use,
-      newest: ofPlace(place).every((other) => other.revision <= revision),
+      newest: usesWithPrefix(prefix).every((other) => other.revision <= revision),
     }))
 }

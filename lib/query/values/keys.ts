@@ -3,10 +3,10 @@ import type { InputOf, KeyItem, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { KeyAtRow } from '../../store/store'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { coveredMoment } from '../common/moment'
+import { resolveCoveredPoint } from '../common/moment'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
-import { thinnedAt } from '../common/thinned'
+import { prunedAt } from '../common/thinned'
 
 type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
 
@@ -19,19 +19,19 @@ export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<Respon
   const kind = input.delimiter === undefined ? 'keys' : 'tree'
   const cursor = readCursor(input.cursor, kind, cursorShape)
   const prefix = prefixOf(input)
-  const moment = cursor
+  const point = cursor
     ? { epoch: cursor[0], revision: BigInt(cursor[1]) }
-    : await coveredMoment(scope, cluster, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
+    : await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
   const page = { limit: input.limit + 1, afterKey: cursor ? new Uint8Array(Buffer.from(cursor[2], 'base64url')) : null }
   const rows: (Branch | KeyAtRow)[] =
     input.delimiter === undefined
-      ? await scope.reader.keysAt(cluster, moment.epoch, moment.revision, prefixRange(prefix), page)
-      : await scope.reader.treeAt(cluster, moment.epoch, moment.revision, prefix, delimiterByte(input.delimiter), page)
+      ? await scope.reader.keysAt(cluster, point.epoch, point.revision, prefixRange(prefix), page)
+      : await scope.reader.treeAt(cluster, point.epoch, point.revision, prefix, delimiterByte(input.delimiter), page)
   const found = pageFrom(rows, input.limit, keyItemOf, (row) => {
     const last = 'prefix' in row ? row.prefix : row.key
-    return writeCursor(kind, [moment.epoch, String(moment.revision), Buffer.from(last).toString('base64url')])
+    return writeCursor(kind, [point.epoch, String(point.revision), Buffer.from(last).toString('base64url')])
   })
-  return { ...found, thinned: await thinnedAt(scope, cluster, [moment]) }
+  return { ...found, thinned: await prunedAt(scope, cluster, [point]) }
 }
 
 function delimiterByte(delimiter: string): number {

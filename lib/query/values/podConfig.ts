@@ -1,9 +1,9 @@
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
-import { coveredMoment, type Moment } from '../common/moment'
+import { type ResolvedPoint, resolveCoveredPoint } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
-import { sideBySide } from '../common/sideBySide'
+import { readInBatches } from '../common/sideBySide'
 import { ConfigVersions, configItemsOf } from './configAtStart'
 
 /** Limits on the Pods examined and the items returned. Filtering by namespace helps to stay within them. */
@@ -17,13 +17,13 @@ const podsPerPage = 500
  */
 export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<ResponseOf<'podConfig'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const moment = await coveredMoment(scope, cluster, input.at)
+  const point = await resolveCoveredPoint(scope, cluster, input.at)
   const prefix = await prefixOfPods(scope, cluster)
-  const versions = new ConfigVersions(scope, cluster, moment)
+  const versions = new ConfigVersions(scope, cluster, point)
   const items: PodConfigItem[] = []
   let pods = 0
   let truncated = false
-  for await (const pod of prefix === null ? [] : podsAt(scope, cluster, moment, prefix, input)) {
+  for await (const pod of prefix === null ? [] : podsAt(scope, cluster, point, prefix, input)) {
     if (++pods > podLimit || items.length >= itemLimit) {
       truncated = true
       break
@@ -33,7 +33,7 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
     }
   }
   return {
-    revision: String(moment.revision),
+    revision: String(point.revision),
     items: items.slice(0, itemLimit),
     pods: Math.min(pods, podLimit),
     truncated: truncated || items.length > itemLimit,
@@ -51,7 +51,7 @@ async function prefixOfPods(scope: Scope, cluster: ClusterRow): Promise<string |
 async function* podsAt(
   scope: Scope,
   cluster: ClusterRow,
-  { epoch, revision }: Moment,
+  { epoch, revision }: ResolvedPoint,
   prefix: string,
   { namespace, pod }: Pick<InputOf<'podConfig'>, 'namespace' | 'pod'>,
 ): AsyncGenerator<ValueRow> {
@@ -68,7 +68,7 @@ async function* podsAt(
     const wanted = page.filter(
       ({ key, unknown }) => !unknown && (pod === undefined || Buffer.from(key).toString('utf8').endsWith(`/${pod}`)),
     )
-    for await (const row of sideBySide(wanted, ({ key }) => scope.reader.valueAt(cluster, epoch, key, revision))) {
+    for await (const row of readInBatches(wanted, ({ key }) => scope.reader.valueAt(cluster, epoch, key, revision))) {
       if (row !== null && row.op !== 'delete') yield row
     }
     afterKey = page.at(-1)?.key ?? null

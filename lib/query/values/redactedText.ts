@@ -14,18 +14,18 @@ export function redactedText(row: ValueRow): string {
 
 /** Like `redactedText`, for the `redacted` field of an API response. */
 export function redactedLines({ fingerprint, valueBytes, entries }: Redacted): string {
-  const whole = `redacted, ${sizeOf(valueBytes)}, fingerprint ${fingerprint}\n`
-  return `${whole}${(entries ?? []).map((entry) => `${entry.name}: ${entryWords(entry)}\n`).join('')}`
+  const firstLine = `redacted, ${sizeOf(valueBytes)}, fingerprint ${fingerprint}\n`
+  return `${firstLine}${(entries ?? []).map((entry) => `${entry.name}: ${entryText(entry)}\n`).join('')}`
 }
 
 /** Maps each entry of a Secret to a text that changes with its value. Null if the entries are unknown. */
 export function redactedEntries(row: ValueRow): Readonly<Record<string, string>> | null {
   const entries = entriesOf(row)
   if (entries === null) return null
-  return Object.fromEntries(entries.map((entry) => [entry.name, entryWords(entry)]))
+  return Object.fromEntries(entries.map((entry) => [entry.name, entryText(entry)]))
 }
 
-function entryWords({ valueBytes, fingerprint }: Omit<Redacted, 'entries'>): string {
+function entryText({ valueBytes, fingerprint }: Omit<Redacted, 'entries'>): string {
   return `${sizeOf(valueBytes)}, fingerprint ${fingerprint}`
 }
 

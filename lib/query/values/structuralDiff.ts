@@ -32,7 +32,7 @@ function compare(before: unknown, after: unknown, path: string, steps: Steps): v
 
 function compareFields(before: Fields, after: Fields, path: string, steps: Steps): void {
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    compare(own(before, name), own(after, name), join(path, name), steps)
+    compare(ownField(before, name), ownField(after, name), join(path, name), steps)
   }
 }
 
@@ -80,7 +80,7 @@ function unique(list: readonly unknown[], of: (item: unknown) => string | null):
 
 function idOf(item: unknown, fields: readonly string[]): string | null {
   if (!isFields(item)) return null
-  const [first, ...rest] = fields.map((field) => own(item, field))
+  const [first, ...rest] = fields.map((field) => ownField(item, field))
   if (typeof first !== 'string' && typeof first !== 'number') return null
   // An object with a field named `toString` cannot be converted to a string.
   return [first, ...rest.map((part) => (typeof part === 'object' ? '' : (part ?? '')))].join(',')
@@ -90,7 +90,7 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-export function own(fields: Fields, name: string): unknown {
+export function ownField(fields: Fields, name: string): unknown {
   return Object.hasOwn(fields, name) ? fields[name] : undefined
 }
 

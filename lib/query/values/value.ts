@@ -8,11 +8,11 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf, keyOf, keyRange } from '../common/keyBytes'
-import { findMoment } from '../common/moment'
+import { resolvePoint } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */
-export const shownBytesLimit = 2 * 1024 * 1024
+export const maxDisplayBytes = 2 * 1024 * 1024
 
 /** Returns the value of a key at a point in history. Rejects with NOT_FOUND if the key did not exist. */
 export async function value(scope: Scope, input: InputOf<'value'>): Promise<ResponseOf<'value'>> {
@@ -46,10 +46,10 @@ export async function versionAt(
   at: string,
   options: { parameter?: string; epoch?: number | undefined },
 ): Promise<{ row: ValueRow | null; revision: bigint; epoch: number }> {
-  const moment = await findMoment(scope, cluster, at, { ...options, range: keyRange(key) })
-  const row = await scope.reader.valueAt(cluster, moment.epoch, key, moment.revision)
-  if (moment.uncovered && row?.revision !== moment.revision) throw moment.uncovered
-  return { row, revision: moment.revision, epoch: moment.epoch }
+  const point = await resolvePoint(scope, cluster, at, { ...options, range: keyRange(key) })
+  const row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
+  if (point.uncovered && row?.revision !== point.revision) throw point.uncovered
+  return { row, revision: point.revision, epoch: point.epoch }
 }
 
 type Content = Pick<
@@ -70,21 +70,25 @@ function contentOf(row: ValueRow, raw: boolean): Content {
         : 'Redacted values are never stored. Their lengths and keyed fingerprints show whether two values are equal.',
     }
   }
-  const shown = presentValue(row.key, row.value, row.revision)
-  const object = shown.object === undefined ? {} : { object: shown.object }
-  const text = shown.text?.slice(0, shownBytesLimit)
-  const withBytes = raw || (text === undefined && shown.object === undefined)
-  const bytes = row.value.subarray(0, shownBytesLimit)
+  const presented = presentValue(row.key, row.value, row.revision)
+  const object = presented.object === undefined ? {} : { object: presented.object }
+  const text = presented.text?.slice(0, maxDisplayBytes)
+  const withBytes = raw || (text === undefined && presented.object === undefined)
+  const bytes = row.value.subarray(0, maxDisplayBytes)
   return {
-    encoding: shown.encoding,
+    encoding: presented.encoding,
     redacted: null,
-    note: shown.note,
-    status: isJsonObject(shown.object) && shown.encoding === 'kubernetes' ? statusOf(shown.object, row.atMs) : null,
+    note: presented.note,
+    status:
+      isJsonObject(presented.object) && presented.encoding === 'kubernetes'
+        ? statusOf(presented.object, row.atMs)
+        : null,
     ...object,
     ...(text === undefined ? {} : { text }),
     ...(withBytes ? { base64: Buffer.from(bytes).toString('base64') } : {}),
     truncated:
-      (text !== undefined && text.length < (shown.text ?? '').length) || (withBytes && bytes.length < row.value.length),
+      (text !== undefined && text.length < (presented.text ?? '').length) ||
+      (withBytes && bytes.length < row.value.length),
   }
 }
 

@@ -4,45 +4,45 @@ import type { Scope } from '../common/scope'
 import type { Span } from './span'
 
 /** The objects that a workload owned in a range, directly or indirectly, including deleted ones. */
-export interface Belongings {
+export interface Descendants {
   /** Intermediate owners, such as ReplicaSets and Jobs, by start revision. */
-  readonly between: readonly OwnedRow[]
+  readonly intermediates: readonly OwnedRow[]
   /** The lifetimes of the newest Pods, oldest first. */
   readonly pods: readonly OwnedRow[]
   readonly podsTotal: number
   readonly names: ReadonlyMap<number, KeyName>
 }
 
-const podsShown = 500
+const maxListedPods = 500
 /** The limit per ownership level. A Deployment keeps about ten ReplicaSets, but a busy CronJob creates many Jobs. */
-const ownersRead = 2_000
-const podsRead = 20_000
+const maxOwners = 2_000
+const maxOwnedObjects = 20_000
 /** Covers CronJob, Job and Pod, plus one level for a custom resource that owns them. */
-const levels = 4
+const maxOwnerDepth = 4
 
-export async function belongingsOf(
+export async function descendantsOf(
   { reader }: Scope,
   cluster: ClusterRow,
   { epoch, from, to }: Span,
   keyId: number,
-): Promise<Belongings> {
+): Promise<Descendants> {
   const pods: OwnedRow[] = []
-  const between: OwnedRow[] = []
+  const intermediates: OwnedRow[] = []
   let names = await reader.keyNames([keyId])
   let owners = [keyId]
   const seen = new Set(owners)
-  for (let level = 0; level < levels && owners.length > 0; level++) {
-    const owned = await reader.ownedBy(cluster, epoch, owners, { from, to, limit: podsRead })
+  for (let level = 0; level < maxOwnerDepth && owners.length > 0; level++) {
+    const owned = await reader.ownedBy(cluster, epoch, owners, { from, to, limit: maxOwnedObjects })
     const found = await reader.keyNames(owned.map((row) => row.keyId))
     names = new Map([...names, ...found])
     const next = owned.filter((row) => found.get(row.keyId)?.resource !== 'pods')
     pods.push(...owned.filter((row) => found.get(row.keyId)?.resource === 'pods'))
-    between.push(...next)
-    owners = [...new Set(next.map((row) => row.keyId))].filter((id) => !seen.has(id)).slice(-ownersRead)
+    intermediates.push(...next)
+    owners = [...new Set(next.map((row) => row.keyId))].filter((id) => !seen.has(id)).slice(-maxOwners)
     for (const id of owners) seen.add(id)
   }
   pods.sort((a, b) => (a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : a.keyId - b.keyId))
-  return { between, pods: pods.slice(-podsShown), podsTotal: pods.length, names }
+  return { intermediates, pods: pods.slice(-maxListedPods), podsTotal: pods.length, names }
 }
 
 /** Whether the ownership had ended by revision `to`. */

@@ -10,7 +10,7 @@ import type { Span } from './span'
 /** Aggregates the startup configuration of the Pods that a workload had at the end of the range. */
 
 /** The Pods of one workload have similar configuration, so a sample of this size is sufficient. */
-const podsRead = 100
+const maxPods = 100
 
 type ConfigItem = WorkloadResponse['config'][number]
 
@@ -22,12 +22,12 @@ export async function workloadConfig(
 ): Promise<ConfigItem[]> {
   const versions = new ConfigVersions(scope, cluster, { epoch: span.epoch, revision: span.to })
   const items: PodConfigItem[] = []
-  for (const pod of pods.filter(({ to }) => to === null).slice(-podsRead)) {
+  for (const pod of pods.filter(({ to }) => to === null).slice(-maxPods)) {
     const row = await scope.reader.valueAt(cluster, span.epoch, bytesOfText(pod.key), span.to)
     const prefix = pod.key.slice(0, pod.key.lastIndexOf('pods/'))
     if (row !== null && row.op !== 'delete') items.push(...(await configItemsOf(row, prefix, versions)))
   }
-  return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(summed)
+  return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(aggregate)
 }
 
 /** Only the detail page has this insight, because a list would have to read every Pod to compute it. */
@@ -52,13 +52,13 @@ function namespaceOf(key: string): string | null {
   return key.split('/').at(-2) ?? null
 }
 
-function summed(items: readonly PodConfigItem[]): ConfigItem[] {
+function aggregate(items: readonly PodConfigItem[]): ConfigItem[] {
   // A container can use one source in several ways. The first stale use provides the reason.
   const first = items.find(({ stale }) => stale === true) ?? items[0]
   if (first === undefined) return []
   const { container, kind, name, key, currentRevision, reason } = first
   const starts = items.flatMap(({ revisionAtStart }) => (revisionAtStart === null ? [] : [BigInt(revisionAtStart)]))
-  const stalePods = podsOf(items.filter(({ stale }) => stale === true))
+  const stalePods = countPods(items.filter(({ stale }) => stale === true))
   const unknown = items.every(({ stale }) => stale === null)
   return [
     {
@@ -69,13 +69,13 @@ function summed(items: readonly PodConfigItem[]): ConfigItem[] {
       revisionAtStart: starts.length === 0 ? null : String(starts.reduce(minBigInt)),
       currentRevision,
       stale: unknown ? null : stalePods > 0,
-      pods: podsOf(items),
+      pods: countPods(items),
       stalePods,
       reason,
     },
   ]
 }
 
-function podsOf(items: readonly PodConfigItem[]): number {
+function countPods(items: readonly PodConfigItem[]): number {
   return new Set(items.map(({ pod }) => pod)).size
 }

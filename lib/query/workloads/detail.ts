@@ -4,22 +4,22 @@ import type { ClusterRow } from '../../store/store'
 import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { belongingsOf } from './belongings'
+import { descendantsOf } from './belongings'
 import { causeOf } from './cause'
 import { staleConfig, workloadConfig } from './config'
 import { eventsAbout } from './events'
-import { figuresOf, identityOf, shownStatus, textOrNull, workloadItems } from './items'
+import { identityOf, shownStatus, stepReplicaCounts, textOrNull, workloadItems } from './items'
 import { podLanes } from './podLanes'
-import { withRefusals } from './refusals'
-import { relativesOf } from './relatives'
+import { withPodRejections } from './refusals'
+import { relatedObjectsOf } from './relatives'
 import { rolloutItems } from './rolloutItems'
-import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
+import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
 import { type Span, spanOf } from './span'
 
 /** Builds the detail view of one workload over time, using only the recorded history. */
 
-const stepsShown = 20_000
+const maxSteps = 20_000
 
 export async function workload(scope: Scope, input: InputOf<'workload'>): Promise<ResponseOf<'workload'>> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -27,15 +27,15 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const { reader } = scope
   const { epoch, to } = span
   const found = await findWorkload(scope, cluster, span, input)
-  const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: stepsShown + 1 })
-  const steps = read.slice(-stepsShown)
+  const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: maxSteps + 1 })
+  const steps = read.slice(-maxSteps)
   const last = steps.at(-1)
-  const isThere = last !== undefined && last.status !== 'gone' && last.status !== 'unrecorded'
-  const current = isThere ? await stateAt(scope, cluster, span, found) : null
-  const rollouts = rolloutsBy(await reader.rollouts(cluster, epoch, [found.keyId], to), to)
+  const exists = last !== undefined && last.status !== 'gone' && last.status !== 'unrecorded'
+  const current = exists ? await stateAt(scope, cluster, span, found) : null
+  const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to), to)
   const lastRollout = rollouts.at(-1)
-  const belongings = await belongingsOf(scope, cluster, span, found.keyId)
-  const pods = await podLanes(scope, cluster, span, belongings)
+  const descendants = await descendantsOf(scope, cluster, span, found.keyId)
+  const pods = await podLanes(scope, cluster, span, descendants)
   const config = await workloadConfig(scope, cluster, span, pods)
   const services = await workloadServices(scope, cluster, span, found)
   return {
@@ -44,19 +44,19 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     revision: String(to),
     derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
-    cause: isThere ? await causeOf(scope, cluster, span, { ...found, step: last }) : null,
+    cause: exists ? await causeOf(scope, cluster, span, { ...found, step: last }) : null,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,
     timeline: steps.map(timelineStep),
-    truncated: read.length > stepsShown,
+    truncated: read.length > maxSteps,
     rollouts: await rolloutItems(scope, cluster, span, found.key, rollouts),
     lastRolloutAt: lastRollout === undefined ? null : timeOf(lastRollout.startedMs),
     converge: percentilesOf(convergedBy(rollouts, to)),
     pods,
-    podsTotal: belongings.podsTotal,
-    ...(await eventsAbout(scope, cluster, span, found, belongings)),
+    podsTotal: descendants.podsTotal,
+    ...(await eventsAbout(scope, cluster, span, found, descendants)),
     config,
     services,
-    ...(await relativesOf(scope, cluster, span, found, belongings, services)),
+    ...(await relatedObjectsOf(scope, cluster, span, found, descendants, services)),
   }
 }
 
@@ -72,20 +72,20 @@ async function findWorkload(
   const namespace = input.namespace === '-' ? null : input.namespace
   const found = await reader.findTracked(cluster, epoch, { kind, group, namespace, name: input.name })
   if (found !== null) return found
-  const place = namespace === null ? '' : ` in namespace ${JSON.stringify(namespace)}`
+  const location = namespace === null ? '' : ` in namespace ${JSON.stringify(namespace)}`
   throw new ScopeError(
     'NOT_FOUND',
-    `Workload ${JSON.stringify(`${input.kind} ${input.name}`)} was not found${place}.`,
+    `Workload ${JSON.stringify(`${input.kind} ${input.name}`)} was not found${location}.`,
     { subject: 'name' },
   )
 }
 
 async function stateAt(scope: Scope, cluster: ClusterRow, span: Span, found: Omit<TrackedRow, 'step'>) {
-  const moment = { epoch: span.epoch, revision: span.to, atMs: span.toMs, uncovered: null }
+  const point = { epoch: span.epoch, revision: span.to, atMs: span.toMs, uncovered: null }
   const step = await scope.reader.trackedStep(cluster, span.epoch, found.keyId, span.to)
   if (step === null) return null
-  const rows = await withRefusals(scope.reader, cluster, moment, [{ ...found, step }])
-  const [item] = await workloadItems(scope, cluster, moment, rows, null)
+  const rows = await withPodRejections(scope.reader, cluster, point, [{ ...found, step }])
+  const [item] = await workloadItems(scope, cluster, point, rows, null)
   return item ?? null
 }
 
@@ -95,7 +95,7 @@ function timelineStep(step: WorkloadStepRow): ResponseOf<'workload'>['timeline']
   return {
     revision: String(step.revision),
     at: timeOf(step.atMs),
-    ...figuresOf(step),
+    ...stepReplicaCounts(step),
     status: step.status === 'gone' ? 'Terminating' : shownStatus(step.status),
     health: step.health,
     reason,

@@ -8,36 +8,36 @@ import type { KeyName, ObjectRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
-import type { Belongings } from './belongings'
+import type { Descendants } from './belongings'
 import type { Span } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
 
 type EventItem = WorkloadResponse['events'][number]
 
-const eventsShown = 200
+const maxEvents = 200
 /** Owned objects whose names do not start with the workload's name need one query each. */
-const otherNames = 40
+const maxOtherNames = 40
 
 export async function eventsAbout(
   { reader }: Scope,
   cluster: ClusterRow,
   span: Span,
   workload: KeyName & { kind: string },
-  { between, pods, names }: Belongings,
+  { intermediates, pods, names }: Descendants,
 ): Promise<Pick<WorkloadResponse, 'events' | 'eventsCluster'>> {
-  const own = workload.name ?? ''
+  const workloadName = workload.name ?? ''
   const prefix = prefixOf(workload)
-  if (prefix === null || own === '') return { events: [], eventsCluster: null }
-  const owned = [...between, ...pods].flatMap(({ keyId }) => names.get(keyId) ?? [])
-  const wanted = new Set([own, ...owned.flatMap(({ name }) => name ?? [])])
-  const others = [...wanted].filter((name) => !name.startsWith(own)).slice(-otherNames)
+  if (prefix === null || workloadName === '') return { events: [], eventsCluster: null }
+  const owned = [...intermediates, ...pods].flatMap(({ keyId }) => names.get(keyId) ?? [])
+  const wanted = new Set([workloadName, ...owned.flatMap(({ name }) => name ?? [])])
+  const others = [...wanted].filter((name) => !name.startsWith(workloadName)).slice(-maxOtherNames)
 
   async function versionsIn(source: ClusterRow, { epoch, from, to }: Pick<Span, 'epoch' | 'from' | 'to'>) {
     const found: ObjectRow[] = []
-    for (const start of [own, ...others]) {
+    for (const start of [workloadName, ...others]) {
       const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)
-      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * eventsShown })))
+      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * maxEvents })))
     }
     return found
   }
@@ -45,7 +45,7 @@ export async function eventsAbout(
     rows
       .flatMap((row) => eventOf(row, wanted))
       .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
-      .slice(0, eventsShown)
+      .slice(0, maxEvents)
 
   const events = listed(await versionsIn(cluster, span))
   const anyEvent = { resources: ['events'], epoch: span.epoch, fromRevision: span.from, toRevision: span.to }
@@ -57,7 +57,7 @@ export async function eventsAbout(
   }
 
   // The API server can store Events in a separate etcd. A matching UID proves that another cluster is that etcd.
-  const versions = [workload, ...owned.slice(-otherNames)].map(({ key }) =>
+  const versions = [workload, ...owned.slice(-maxOtherNames)].map(({ key }) =>
     reader.valueAt(cluster, span.epoch, key, span.to),
   )
   const uids = new Set(

@@ -4,7 +4,7 @@ import type { KeyName, StoredInsight } from '../../store/workloadStore'
 
 /** Converts stored insights to messages, with the objects that they refer to. */
 
-const info: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig'])
+const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig'])
 
 /** Returns the insights that apply at the given time. */
 export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
@@ -16,8 +16,8 @@ export function insightsAt(insights: readonly StoredInsight[], atMs: number): St
 export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, KeyName>): Insight {
   return {
     kind: stored.kind,
-    severity: info.has(stored.kind) ? 'info' : 'warning',
-    message: sentenceOf(stored),
+    severity: infoKinds.has(stored.kind) ? 'info' : 'warning',
+    message: insightMessage(stored),
     objects: stored.keyIds.flatMap((keyId) => {
       const name = names.get(keyId)
       return name === undefined ? [] : [objectOf(name)]
@@ -34,7 +34,7 @@ function objectOf({ resource, namespace, name, key }: KeyName): Insight['objects
   return { kind: kindNameOf(resource), namespace, name: name ?? '', key: Buffer.from(key).toString('utf8') }
 }
 
-export function sentenceOf({ kind, count, detail, fromMs }: StoredInsight): string {
+export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): string {
   const pods = count === 1 ? '1 pod' : `${count} pods`
   const because = detail === '' ? '' : `: ${detail}`
   switch (kind) {

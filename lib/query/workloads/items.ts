@@ -12,39 +12,39 @@ import type { ClusterRow } from '../../store/store'
 import type { StoredInsight, TrackedRow, WorkloadStepRow } from '../../store/workloadStore'
 import { timeOf, timeOrNull } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { sideBySide } from '../common/sideBySide'
-import { insightItem, insightsAt, sentenceOf } from './insightItems'
-import { convergedBy, rolloutsBy, spanOfRollout, usualOf } from './rolloutSpans'
-import type { TimedMoment } from './span'
+import { readInBatches } from '../common/sideBySide'
+import { insightItem, insightMessage, insightsAt } from './insightItems'
+import { convergedBy, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
+import type { TimedPoint } from './span'
 
 /** Converts tracked workloads at one point in history to their API representation. */
 
-const stepsShown = 200
+const maxSteps = 200
 
 export async function workloadItems(
   scope: Scope,
   cluster: ClusterRow,
-  moment: TimedMoment,
+  point: TimedPoint,
   rows: readonly TrackedRow[],
   stepsFrom: bigint | null,
 ): Promise<WorkloadItem[]> {
   const { reader } = scope
-  const { epoch, revision, atMs } = moment
-  const about = rows.flatMap(({ step }) => insightsAt(step.insights, atMs).flatMap(({ keyIds }) => keyIds))
-  const names = await reader.keyNames(about)
+  const { epoch, revision, atMs } = point
+  const relatedKeyIds = rows.flatMap(({ step }) => insightsAt(step.insights, atMs).flatMap(({ keyIds }) => keyIds))
+  const names = await reader.keyNames(relatedKeyIds)
   const rollouts = await reader.rollouts(
     cluster,
     epoch,
     rows.map(({ keyId }) => keyId),
     revision,
   )
-  const ofKey = groupedBy(rollouts, ({ keyId }) => keyId)
+  const rolloutsByKey = groupedBy(rollouts, ({ keyId }) => keyId)
   const itemOf = async (row: TrackedRow): Promise<WorkloadItem> => {
-    const own = rolloutsBy(ofKey.get(row.keyId) ?? [], revision)
-    const last = own.at(-1)
+    const ownRollouts = rolloutsAsOf(rolloutsByKey.get(row.keyId) ?? [], revision)
+    const last = ownRollouts.at(-1)
     return {
       ...identityOf(row),
-      ...figuresOf(row.step),
+      ...stepReplicaCounts(row.step),
       generation: textOrNull(row.step.generation),
       observedGeneration: textOrNull(row.step.observedGeneration),
       status: shownStatus(row.step.status),
@@ -52,17 +52,17 @@ export async function workloadItems(
       health: row.step.health,
       healthReason: row.step.healthReason,
       healthSince: timeOf(row.step.healthSinceMs),
-      ...(await objectParts(scope, cluster, moment, row)),
+      ...(await objectParts(scope, cluster, point, row)),
       insights: insightsAt(row.step.insights, atMs).map((one) => insightItem(one, names)),
       since: timeOf(row.step.sinceMs),
-      usualConvergeMs: usualOf(convergedBy(own, revision)),
+      usualConvergeMs: usualDuration(convergedBy(ownRollouts, revision)),
       revision: String(row.step.revision),
       lastRollout: last === undefined ? null : spanOfRollout(last),
-      steps: stepsFrom === null ? null : await shownSteps(scope, cluster, moment, row.keyId, stepsFrom),
+      steps: stepsFrom === null ? null : await shownSteps(scope, cluster, point, row.keyId, stepsFrom),
     }
   }
   const items: WorkloadItem[] = []
-  for await (const item of sideBySide(rows, itemOf)) items.push(item)
+  for await (const item of readInBatches(rows, itemOf)) items.push(item)
   return items
 }
 
@@ -77,7 +77,7 @@ export function identityOf({ kind, group, resource, namespace, name, key }: Omit
   }
 }
 
-export function figuresOf({ desired, current, updated, ready, available }: WorkloadStepRow) {
+export function stepReplicaCounts({ desired, current, updated, ready, available }: WorkloadStepRow) {
   return { desired, current, updated, ready, available }
 }
 
@@ -95,7 +95,7 @@ export function textOrNull(value: number | null): string | null {
 async function objectParts(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch, revision, atMs }: TimedMoment,
+  { epoch, revision, atMs }: TimedPoint,
   row: TrackedRow,
 ): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner'>> {
   const version = await reader.valueAt(cluster, epoch, row.key, revision)
@@ -105,7 +105,7 @@ async function objectParts(
   const owner = controllerOf(object)
   return {
     message:
-      refusalOf(object, row.step.insights) ??
+      podRejectionOf(object, row.step.insights) ??
       scheduleRemark(row, object, version.atMs) ??
       statusOf(object, version.atMs).message,
     healthMessage: healthMessageOf(row, object, version.atMs, insightsAt(row.step.insights, atMs)),
@@ -125,9 +125,9 @@ function healthMessageOf(
   if (health === 'Healthy') return null
   const causes = health === 'Suspended' ? [] : [...degradingInsights, 'CronJobFailing', healthReason]
   const [cause] = causes.flatMap((kind) => insights.filter((one) => one.kind === kind))
-  if (cause !== undefined) return sentenceOf(cause)
-  const own = factsOf(resource ?? '', object, atMs, null)?.health
-  if (own?.health === health && own.reason === healthReason) return own.message
+  if (cause !== undefined) return insightMessage(cause)
+  const builtIn = factsOf(resource ?? '', object, atMs, null)?.health
+  if (builtIn?.health === health && builtIn.reason === healthReason) return builtIn.message
   // The health came from a rule in the configuration file.
   const status = objectAt(object, 'status')
   const condition = statusConditions(status).find(
@@ -137,9 +137,9 @@ function healthMessageOf(
 }
 
 /** Returns why Pod creation is rejected, such as by a webhook or quota. Missing Pods are only the symptom. */
-function refusalOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
-  const refusal = conditionsOf(object)?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
-  return refusal?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null
+function podRejectionOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
+  const failure = conditionsOf(object)?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
+  return failure?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null
 }
 
 function scheduleRemark({ resource }: TrackedRow, object: JsonObject, atMs: number): string | null {
@@ -150,11 +150,11 @@ function scheduleRemark({ resource }: TrackedRow, object: JsonObject, atMs: numb
 async function shownSteps(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch, revision }: TimedMoment,
+  { epoch, revision }: TimedPoint,
   keyId: number,
   from: bigint,
 ): Promise<WorkloadItem['steps']> {
-  const steps = await reader.workloadSteps(cluster, epoch, keyId, { from, to: revision, limit: stepsShown })
+  const steps = await reader.workloadSteps(cluster, epoch, keyId, { from, to: revision, limit: maxSteps })
   return steps.map((step) => ({
     t: step.atMs,
     revision: String(step.revision),

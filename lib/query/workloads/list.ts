@@ -9,8 +9,8 @@ import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
 import { insightsAt } from './insightItems'
 import { shownStatus, workloadItems } from './items'
-import { withRefusals } from './refusals'
-import { timedMoment } from './span'
+import { withPodRejections } from './refusals'
+import { resolveTimedPoint } from './span'
 
 /** Lists the workloads of a cluster at any point in history, unhealthy ones first. */
 
@@ -21,16 +21,16 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const position = readCursor(input.cursor, 'workloads', positionShape)
   // The cursor pins the revision, so that all pages are consistent.
   const at = position === null ? input.at : position[1]
-  const moment = await timedMoment(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
-  const { epoch, revision, atMs } = moment
+  const point = await resolveTimedPoint(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
+  const { epoch, revision, atMs } = point
   const tracked = await scope.reader.trackedAt(cluster, epoch, revision, 'workload')
-  const all = (await withRefusals(scope.reader, cluster, moment, tracked)).map((row) => ({
+  const all = (await withPodRejections(scope.reader, cluster, point, tracked)).map((row) => ({
     row,
     status: shownStatus(row.step.status),
     hasInsight: insightsAt(row.step.insights, atMs).length > 0,
   }))
   const scoped = all.filter(
-    ({ row }) => isOfKind(row, input.kind) && isIn(row, input.namespace) && holds(row, atMs, input.q),
+    ({ row }) => isOfKind(row, input.kind) && isInNamespaces(row, input.namespace) && matchesText(row, atMs, input.q),
   )
   const wanted = statusesOf(input.status)
   const healths = healthsOf(input.health)
@@ -50,7 +50,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     healthCounts: healthCountsOf(scoped.map(({ row }) => row.step.health)),
     withInsight: scoped.filter(({ hasInsight }) => hasInsight).length,
     derivedThrough: String((await scope.reader.derivedThrough(cluster, epoch)) ?? 0n),
-    items: await workloadItems(scope, cluster, moment, page, stepsFrom),
+    items: await workloadItems(scope, cluster, point, page, stepsFrom),
     nextCursor: more ? writeCursor('workloads', [epoch, String(revision), first + input.limit]) : null,
   }
 }
@@ -72,7 +72,7 @@ function isOfKind({ kind, group }: TrackedRow, kinds: readonly string[] | undefi
   return kinds.some((wanted) => wanted.toLowerCase() === bare || wanted.toLowerCase() === full)
 }
 
-function isIn({ namespace }: TrackedRow, namespaces: readonly string[] | undefined): boolean {
+function isInNamespaces({ namespace }: TrackedRow, namespaces: readonly string[] | undefined): boolean {
   if (namespaces === undefined) return true
   const own = namespace ?? ''
   const wanted = namespaces.filter((one) => !one.startsWith('-'))
@@ -80,38 +80,38 @@ function isIn({ namespace }: TrackedRow, namespaces: readonly string[] | undefin
   return wanted.length === 0 || wanted.includes(own)
 }
 
-function holds({ kind, namespace, name, step }: TrackedRow, atMs: number, q: string | undefined): boolean {
+function matchesText({ kind, namespace, name, step }: TrackedRow, atMs: number, q: string | undefined): boolean {
   if (q === undefined || q === '') return true
-  const insightWords = insightsAt(step.insights, atMs).flatMap((one) => [one.kind, one.detail])
-  const words = [kind, namespace, name, step.reason, step.healthReason, ...insightWords]
+  const insightTexts = insightsAt(step.insights, atMs).flatMap((one) => [one.kind, one.detail])
+  const values = [kind, namespace, name, step.reason, step.healthReason, ...insightTexts]
   const wanted = q.toLowerCase()
-  return words.some((word) => word?.toLowerCase().includes(wanted))
+  return values.some((value) => value?.toLowerCase().includes(wanted))
 }
 
 const statuses: readonly WorkloadStatus[] = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown']
 
 /** Returns null to match all statuses. Throws BAD_REQUEST for an unknown one. */
-function statusesOf(words: readonly string[] | undefined): ReadonlySet<WorkloadStatus> | null {
-  if (words === undefined || words.length === 0) return null
+function statusesOf(values: readonly string[] | undefined): ReadonlySet<WorkloadStatus> | null {
+  if (values === undefined || values.length === 0) return null
   return new Set(
-    words.flatMap((word) => {
-      if (word.toLowerCase() === 'notcurrent') return statuses.filter((status) => status !== 'Current')
-      const known = statuses.find((status) => status.toLowerCase() === word.toLowerCase())
+    values.flatMap((value) => {
+      if (value.toLowerCase() === 'notcurrent') return statuses.filter((status) => status !== 'Current')
+      const known = statuses.find((status) => status.toLowerCase() === value.toLowerCase())
       if (known !== undefined) return [known]
       const names = [...statuses, 'notCurrent'].join(', ')
-      throw new ScopeError('BAD_REQUEST', `status: ${JSON.stringify(word)} is not valid. Use one of ${names}.`, {
+      throw new ScopeError('BAD_REQUEST', `status: ${JSON.stringify(value)} is not valid. Use one of ${names}.`, {
         subject: 'status',
       })
     }),
   )
 }
 
-function healthsOf(words: readonly string[] = []): readonly WorkloadHealth[] {
-  if (words.length === 0) return healthStatuses
-  return words.map((word) => {
-    const known = healthStatuses.find((health) => health.toLowerCase() === word.trim().toLowerCase())
+function healthsOf(values: readonly string[] = []): readonly WorkloadHealth[] {
+  if (values.length === 0) return healthStatuses
+  return values.map((value) => {
+    const known = healthStatuses.find((health) => health.toLowerCase() === value.trim().toLowerCase())
     if (known !== undefined) return known
-    const message = `health: ${JSON.stringify(word)} is not valid. Use one of ${healthStatuses.join(', ')}.`
+    const message = `health: ${JSON.stringify(value)} is not valid. Use one of ${healthStatuses.join(', ')}.`
     throw new ScopeError('BAD_REQUEST', message, { subject: 'health' })
   })
 }

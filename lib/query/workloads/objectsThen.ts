@@ -6,12 +6,12 @@ import type { Scope } from '../common/scope'
 import type { Span } from './span'
 
 /** Reads and caches objects as they were at the end of a range. */
-export interface ObjectsThen {
+export interface ObjectCache {
   read(key: string): Promise<{ row: ValueRow; object: JsonObject } | null>
 }
 
-export function objectsThen({ reader }: Scope, cluster: ClusterRow, { epoch, to }: Span): ObjectsThen {
-  const known = new Map<string, Promise<{ row: ValueRow; object: JsonObject } | null>>()
+export function createObjectCache({ reader }: Scope, cluster: ClusterRow, { epoch, to }: Span): ObjectCache {
+  const cache = new Map<string, Promise<{ row: ValueRow; object: JsonObject } | null>>()
   const read = async (text: string) => {
     const key = bytesOfText(text)
     const newest = await reader.valueAt(cluster, epoch, key, to)
@@ -22,8 +22,8 @@ export function objectsThen({ reader }: Scope, cluster: ClusterRow, { epoch, to 
   }
   return {
     read(key) {
-      const found = known.get(key) ?? read(key)
-      known.set(key, found)
+      const found = cache.get(key) ?? read(key)
+      cache.set(key, found)
       return found
     },
   }

@@ -5,7 +5,7 @@ import type { KeyName } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { textOfKey } from './belongings'
-import type { ObjectsThen } from './objectsThen'
+import type { ObjectCache } from './objectsThen'
 import type { Span } from './span'
 
 /** Follows an object's controller references at the end of a range, nearest owner first. */
@@ -16,7 +16,7 @@ export async function ownersOf(
   { reader }: Scope,
   cluster: ClusterRow,
   span: Span,
-  objects: ObjectsThen,
+  objects: ObjectCache,
   workload: KeyName,
 ): Promise<OwnedObject[]> {
   const owners: OwnedObject[] = []

@@ -5,7 +5,7 @@ import type { ClusterRow } from '../../store/store'
 import type { OwnedRow, PodStepRow } from '../../store/workloadStore'
 import { timeOf, timeOrNull } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { type Belongings, endedBy, textOfKey } from './belongings'
+import { type Descendants, endedBy, textOfKey } from './belongings'
 import { kindNameOf } from './insightItems'
 import { groupedBy } from './items'
 import type { Span } from './span'
@@ -13,56 +13,57 @@ import type { Span } from './span'
 /** Builds one timeline lane per Pod lifetime, with its phases and how it ended. */
 
 /** A status message requires reading the Pod, so it is read only for this many Pods that are not Current. */
-const messagesRead = 50
+const maxMessages = 50
 
 export async function podLanes(
   scope: Scope,
   cluster: ClusterRow,
   span: Span,
-  { pods, names }: Belongings,
+  { pods, names }: Descendants,
 ): Promise<WorkloadPod[]> {
   const keyIds = [...new Set(pods.map(({ keyId }) => keyId))]
   const steps = groupedBy(await scope.reader.podSteps(cluster, span.epoch, keyIds, span.to), ({ keyId }) => keyId)
   const lanes: WorkloadPod[] = []
-  let left = messagesRead
-  for (const life of pods) {
-    const own = stepsOf(life, steps.get(life.keyId) ?? [])
-    const last = own.at(-1)
-    const name = names.get(life.keyId)
-    const owner = life.ownerId === life.keyId ? undefined : names.get(life.ownerId)
-    const ended = endedBy(life, span.to)
-    const asksWhy = last !== undefined && last.status !== 'Current' && !ended && left > 0
-    if (asksWhy) left--
+  let remaining = maxMessages
+  for (const lifetime of pods) {
+    const ownSteps = stepsOf(lifetime, steps.get(lifetime.keyId) ?? [])
+    const last = ownSteps.at(-1)
+    const name = names.get(lifetime.keyId)
+    const owner = lifetime.ownerId === lifetime.keyId ? undefined : names.get(lifetime.ownerId)
+    const ended = endedBy(lifetime, span.to)
+    const needsMessage = last !== undefined && last.status !== 'Current' && !ended && remaining > 0
+    if (needsMessage) remaining--
     lanes.push({
       namespace: name?.namespace ?? null,
       name: name?.name ?? '',
       key: textOfKey(name),
       owner: owner === undefined ? null : { kind: kindNameOf(owner.resource), name: owner.name ?? '' },
-      node: life.node,
-      from: timeOf(life.fromMs),
-      to: ended ? timeOrNull(life.toMs) : null,
-      stretches: stretchesOf(own, ended ? life.toMs : null),
+      node: lifetime.node,
+      from: timeOf(lifetime.fromMs),
+      to: ended ? timeOrNull(lifetime.toMs) : null,
+      stretches: phaseIntervalsOf(ownSteps, ended ? lifetime.toMs : null),
       restarts: last?.restarts ?? 0,
       status: last?.status ?? 'Unknown',
       reason: last?.reason ?? null,
-      message: asksWhy && name !== undefined ? await messageOf(scope, cluster, span, name.key) : null,
+      message: needsMessage && name !== undefined ? await messageOf(scope, cluster, span, name.key) : null,
     })
   }
   return lanes
 }
 
 /** Returns the Pod's state when the ownership began, followed by its transitions until the ownership ended. */
-function stepsOf(life: OwnedRow, steps: readonly PodStepRow[]): PodStepRow[] {
+function stepsOf(lifetime: OwnedRow, steps: readonly PodStepRow[]): PodStepRow[] {
   const within = steps.filter(
-    ({ revision }) => revision >= life.fromRevision && (life.toRevision === null || revision < life.toRevision),
+    ({ revision }) =>
+      revision >= lifetime.fromRevision && (lifetime.toRevision === null || revision < lifetime.toRevision),
   )
-  const before = steps.findLast(({ revision }) => revision < life.fromRevision)
-  return within[0]?.revision === life.fromRevision || before === undefined
+  const before = steps.findLast(({ revision }) => revision < lifetime.fromRevision)
+  return within[0]?.revision === lifetime.fromRevision || before === undefined
     ? within
-    : [{ ...before, revision: life.fromRevision, atMs: life.fromMs }, ...within]
+    : [{ ...before, revision: lifetime.fromRevision, atMs: lifetime.fromMs }, ...within]
 }
 
-function stretchesOf(steps: readonly PodStepRow[], endMs: number | null): WorkloadPod['stretches'] {
+function phaseIntervalsOf(steps: readonly PodStepRow[], endMs: number | null): WorkloadPod['stretches'] {
   const shown = steps.filter((step, at) => {
     const before = steps[at - 1]
     return before === undefined || before.phase !== step.phase || before.reason !== step.reason

@@ -7,25 +7,25 @@ import { eventOf, prefixOf } from './events'
  * Finds why Pod creation is rejected, such as by a quota or webhook. Deployments report that in their conditions. For
  * these resources, it appears only in the newest creation Event.
  */
-const silentResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
+const eventOnlyResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
 
 /** Controllers retry at least every 17 minutes, and the API server keeps an Event for an hour. */
 const freshMs = 3_600_000
 /** If many workloads are affected, as when a namespace exceeds its quota, they usually share one reason. */
-const workloadsRead = 50
-const eventsRead = 20
+const maxWorkloads = 50
+const maxEvents = 20
 
 /** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
-export async function withRefusals(
+export async function withPodRejections(
   reader: Pick<RecordReader, 'lastVersions'>,
   cluster: ClusterRow,
   { epoch, revision, atMs }: { readonly epoch: number; readonly revision: bigint; readonly atMs: number },
   rows: readonly TrackedRow[],
 ): Promise<TrackedRow[]> {
   const found = new Map<number, StoredInsight>()
-  for (const row of rows.filter(lacksPods).slice(0, workloadsRead)) {
+  for (const row of rows.filter(lacksPods).slice(0, maxWorkloads)) {
     const keys = prefixRange(`${prefixOf(row) ?? ''}events/${row.namespace ?? ''}/${row.name ?? ''}.`)
-    const versions = await reader.lastVersions(cluster, epoch, keys, { from: 0n, to: revision, limit: eventsRead })
+    const versions = await reader.lastVersions(cluster, epoch, keys, { from: 0n, to: revision, limit: maxEvents })
     const [newest] = versions
       .flatMap((version) => eventOf(version, new Set([row.name ?? ''])))
       .filter(({ reason, regarding }) => regarding.kind === row.kind && /^(Failed|Successful)Create$/.test(reason))
@@ -35,13 +35,15 @@ export async function withRefusals(
     found.set(row.keyId, { kind: 'PodsRefused', detail: newest.message, ...about })
   }
   return rows.map((row) => {
-    const refusal = found.get(row.keyId)
-    return refusal === undefined ? row : { ...row, step: { ...row.step, insights: [refusal, ...row.step.insights] } }
+    const rejection = found.get(row.keyId)
+    return rejection === undefined
+      ? row
+      : { ...row, step: { ...row.step, insights: [rejection, ...row.step.insights] } }
   })
 }
 
 function lacksPods({ resource, step }: TrackedRow): boolean {
-  if (!silentResources.has(resource ?? '') || step.status === 'Failed' || step.status === 'Terminating') return false
+  if (!eventOnlyResources.has(resource ?? '') || step.status === 'Failed' || step.status === 'Terminating') return false
   // Completions of a Job no longer need a Pod.
   const done = resource === 'jobs' ? (step.available ?? 0) : 0
   return (step.current ?? 0) + done < (step.desired ?? 0)

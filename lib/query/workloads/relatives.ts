@@ -9,61 +9,61 @@ import type { KeyName, OwnedRow } from '../../store/workloadStore'
 import { timeOf, timeOrNull } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
-import { type Belongings, endedBy, textOfKey } from './belongings'
+import { type Descendants, endedBy, textOfKey } from './belongings'
 import { prefixOf } from './events'
-import { type ObjectsThen, objectsThen } from './objectsThen'
+import { createObjectCache, type ObjectCache } from './objectsThen'
 import { ownersOf } from './owners'
 import type { Span } from './span'
 
 /** Collects a workload's owners, owned objects and other related objects, including deleted ones. */
 
-const objectsRead = 300
-const autoscalersRead = 500
-const slicesRead = 100
+const maxObjects = 300
+const maxAutoscalers = 500
+const maxSlices = 100
 
-type Relatives = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volumes'>
+type RelatedObjects = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volumes'>
 
-export async function relativesOf(
+export async function relatedObjectsOf(
   scope: Scope,
   cluster: ClusterRow,
   span: Span,
   workload: KeyName & { kind: string },
-  belongings: Belongings,
+  descendants: Descendants,
   services: WorkloadResponse['services'],
-): Promise<Relatives> {
-  const objects = objectsThen(scope, cluster, span)
+): Promise<RelatedObjects> {
+  const objects = createObjectCache(scope, cluster, span)
   const prefix = prefixOf(workload) ?? ''
   const autoscaler = await autoscalerOf(scope, cluster, span, objects, workload, prefix)
-  const living = belongings.pods.filter((row) => !endedBy(row, span.to))
-  const volumes = await volumesOf(objects, living, belongings, prefix)
+  const currentPods = descendants.pods.filter((row) => !endedBy(row, span.to))
+  const volumes = await volumesOf(objects, currentPods, descendants, prefix)
   const own = textOfKey(workload)
   const related = async (how: OwnedObject['relation'], keys: readonly string[]) =>
     (await Promise.all(keys.map((key) => relation(objects, how, key, own, span)))).flat()
   const keysOf = (list: readonly { readonly key: string }[]) => list.map(({ key }) => key)
   const ownership = [
     ...(await ownersOf(scope, cluster, span, objects, workload)),
-    ...(await ownedItems(objects, span, belongings)),
+    ...(await ownedItems(objects, span, descendants)),
     ...(await related('autoscaler', autoscaler === null ? [] : [autoscaler.key])),
     ...(await related('service', keysOf(services))),
     ...(await endpointItems(scope, cluster, span, objects, services, prefix)),
     ...(await related('volume', keysOf(volumes))),
-    ...(await nodeItems(objects, living, belongings, prefix)),
+    ...(await nodeItems(objects, currentPods, descendants, prefix)),
   ]
   return { ownership, autoscaler, volumes }
 }
 
 async function ownedItems(
-  objects: ObjectsThen,
+  objects: ObjectCache,
   span: Span,
-  { between, pods, names }: Belongings,
+  { intermediates, pods, names }: Descendants,
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
-  const rows = [...between, ...pods].filter(({ ownerId, keyId }) => ownerId !== keyId)
+  const rows = [...intermediates, ...pods].filter(({ ownerId, keyId }) => ownerId !== keyId)
   for (const [at, row] of rows.entries()) {
     const key = textOfKey(names.get(row.keyId))
     const ended = endedBy(row, span.to)
     items.push({
-      ...(await described(at < objectsRead ? objects : null, key, names.get(row.keyId), !ended)),
+      ...(await describeObject(at < maxObjects ? objects : null, key, names.get(row.keyId), !ended)),
       relation: names.get(row.keyId)?.resource === 'endpointslices' ? 'endpoints' : 'owned',
       of: textOfKey(names.get(row.ownerId)),
       from: timeOf(row.fromMs),
@@ -73,17 +73,17 @@ async function ownedItems(
   return items
 }
 
-type Described = Omit<OwnedObject, 'relation' | 'of' | 'from' | 'to'>
+type ObjectDescription = Omit<OwnedObject, 'relation' | 'of' | 'from' | 'to'>
 
 /** Returns an object's identity and, if it still exists, its status. */
-async function described(
-  objects: ObjectsThen | null,
+async function describeObject(
+  objects: ObjectCache | null,
   key: string,
   name: KeyName | undefined,
-  isThere: boolean,
-): Promise<Described> {
+  exists: boolean,
+): Promise<ObjectDescription> {
   const found = objects === null ? null : await objects.read(key)
-  const status = found === null || !isThere ? null : statusOf(found.object, found.row.atMs)
+  const status = found === null || !exists ? null : statusOf(found.object, found.row.atMs)
   return {
     kind: (found && textAt(found.object, 'kind')) ?? name?.resource ?? found?.row.resource ?? '',
     group: found === null ? '' : groupOf(found.object.apiVersion),
@@ -97,7 +97,7 @@ async function described(
 }
 
 async function relation(
-  objects: ObjectsThen,
+  objects: ObjectCache,
   how: OwnedObject['relation'],
   key: string,
   of: string,
@@ -108,7 +108,7 @@ async function relation(
   const createdMs = factsOf(found.row.resource ?? '', found.object, found.row.atMs, null)?.createdMs
   return [
     {
-      ...(await described(objects, key, undefined, true)),
+      ...(await describeObject(objects, key, undefined, true)),
       relation: how,
       of,
       from: timeOf(createdMs ?? span.fromMs),
@@ -122,14 +122,14 @@ async function endpointItems(
   { reader }: Scope,
   cluster: ClusterRow,
   span: Span,
-  objects: ObjectsThen,
+  objects: ObjectCache,
   services: WorkloadResponse['services'],
   prefix: string,
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
   for (const service of services) {
     const range = prefixRange(`${prefix}endpointslices/${service.namespace ?? ''}/${service.name}`)
-    const keys = await reader.keysAt(cluster, span.epoch, span.to, range, { limit: slicesRead, afterKey: null })
+    const keys = await reader.keysAt(cluster, span.epoch, span.to, range, { limit: maxSlices, afterKey: null })
     for (const key of keys.map((row) => Buffer.from(row.key).toString('utf8'))) {
       const found = await objects.read(key)
       if (found === null || sliceFactsOf(found.object).service !== service.name) continue
@@ -140,15 +140,15 @@ async function endpointItems(
 }
 
 async function nodeItems(
-  objects: ObjectsThen,
-  living: readonly OwnedRow[],
-  { names }: Belongings,
+  objects: ObjectCache,
+  currentPods: readonly OwnedRow[],
+  { names }: Descendants,
   prefix: string,
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
-  for (const row of living) {
+  for (const row of currentPods) {
     if (row.node === null) continue
-    const own = await described(objects, `${prefix}minions/${row.node}`, undefined, true)
+    const own = await describeObject(objects, `${prefix}minions/${row.node}`, undefined, true)
     items.push({
       ...own,
       kind: 'Node',
@@ -166,12 +166,12 @@ async function autoscalerOf(
   { reader }: Scope,
   cluster: ClusterRow,
   { epoch, to }: Span,
-  objects: ObjectsThen,
+  objects: ObjectCache,
   workload: KeyName & { kind: string },
   prefix: string,
 ): Promise<WorkloadResponse['autoscaler']> {
   const range = prefixRange(`${prefix}horizontalpodautoscalers/${workload.namespace ?? ''}/`)
-  for (const { key } of await reader.keysAt(cluster, epoch, to, range, { limit: autoscalersRead, afterKey: null })) {
+  for (const { key } of await reader.keysAt(cluster, epoch, to, range, { limit: maxAutoscalers, afterKey: null })) {
     const text = Buffer.from(key).toString('utf8')
     const found = await objects.read(text)
     if (found === null) continue
@@ -194,13 +194,13 @@ async function autoscalerOf(
 }
 
 async function volumesOf(
-  objects: ObjectsThen,
-  living: readonly OwnedRow[],
-  { names }: Belongings,
+  objects: ObjectCache,
+  currentPods: readonly OwnedRow[],
+  { names }: Descendants,
   prefix: string,
 ): Promise<WorkloadResponse['volumes']> {
   const mounted = new Map<string, { claim: string; pods: string[] }>()
-  for (const row of living.slice(-objectsRead)) {
+  for (const row of currentPods.slice(-maxObjects)) {
     const name = names.get(row.keyId)
     const pod = await objects.read(textOfKey(name))
     for (const volume of pod === null ? [] : objectsAt(objectAt(pod.object, 'spec'), 'volumes')) {

@@ -1,7 +1,7 @@
 import type { ResponseOf } from '../../contract'
 import type { StatusLane } from '../../store/workloadStore'
 import type { Span } from './span'
-import { type Move, steppedPoints } from './steppedPoints'
+import { type Delta, steppedPoints } from './steppedPoints'
 
 /** Other kinds either run to completion or own one of these, whose replicas would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
@@ -11,7 +11,7 @@ export function replicaTotals(
   lanes: readonly StatusLane[],
   span: Pick<Span, 'fromMs' | 'toMs'>,
 ): ResponseOf<'workloadSummary'>['replicas'] {
-  const [desired, available]: [Move[], Move[]] = [[], []]
+  const [desired, available]: [Delta[], Delta[]] = [[], []]
   for (const { kind, replicas } of lanes) {
     if (!replicatedKinds.includes(kind)) continue
     let [wanted, ready] = [0, 0]

@@ -4,12 +4,12 @@ import type { RolloutRow } from '../../store/workloadStore'
 import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { isScaling, spanOfRollout, timesOf, usualOf } from './rolloutSpans'
+import { isScaling, spanOfRollout, timesOf, usualDuration } from './rolloutSpans'
 import type { Span } from './span'
 
 /** Lists the rollouts of one workload, newest first. Each is compared with similar ones that converged before it. */
 
-const rolloutsShown = 500
+const maxRollouts = 500
 
 /** `rows` are the rollouts as of the end of the range, oldest first. */
 export async function rolloutItems(
@@ -19,18 +19,18 @@ export async function rolloutItems(
   key: Uint8Array,
   rows: readonly RolloutRow[],
 ): Promise<Rollout[]> {
-  const touching = rows
+  const overlapping = rows
     .filter((row) => row.endedRevision === null || row.endedRevision >= span.from)
-    .slice(-rolloutsShown)
-  const names = await scope.reader.keyNames(touching.flatMap(({ failures }) => failures.map(({ keyId }) => keyId)))
+    .slice(-maxRollouts)
+  const names = await scope.reader.keyNames(overlapping.flatMap(({ failures }) => failures.map(({ keyId }) => keyId)))
   const { epoch } = span
   const byOf = await authorsOf(
     scope,
     cluster,
-    touching.map(({ fromRevision }) => ({ epoch, revision: fromRevision })),
+    overlapping.map(({ fromRevision }) => ({ epoch, revision: fromRevision })),
   )
   const items: Rollout[] = []
-  for (const row of touching) {
+  for (const row of overlapping) {
     const usualMs = usualBefore(rows, row)
     const tookMs = row.convergedMs ?? (row.endedMs ?? span.toMs) - row.startedMs
     items.push({
@@ -54,7 +54,7 @@ export async function rolloutItems(
 
 function usualBefore(rows: readonly RolloutRow[], row: RolloutRow): number | null {
   const alike = rows.filter((one) => isScaling(one) === isScaling(row))
-  return usualOf(timesOf(alike, row.fromRevision))
+  return usualDuration(timesOf(alike, row.fromRevision))
 }
 
 const causes: Readonly<Record<RolloutRow['cause'], string>> = {

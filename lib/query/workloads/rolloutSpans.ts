@@ -6,7 +6,7 @@ import { timeOf, timeOrNull } from '../common/instant'
 /** Reconstructs rollouts as of a revision. A rollout that ended later is still in progress. */
 
 /** Excludes Job runs, and the baseline templates that existed when recording began. */
-export function rolloutsBy(rows: readonly RolloutRow[], revision: bigint): RolloutRow[] {
+export function rolloutsAsOf(rows: readonly RolloutRow[], revision: bigint): RolloutRow[] {
   return rows.filter((row) => isRollout(row) && row.fromRevision <= revision).map((row) => asOf(row, revision))
 }
 
@@ -67,7 +67,7 @@ export function spanOfRollout(row: RolloutRow): RolloutSpan {
 }
 
 /** Returns the median duration, or null if there are no values. */
-export function usualOf(convergedMs: readonly number[]): number | null {
+export function usualDuration(convergedMs: readonly number[]): number | null {
   return median(convergedMs)
 }
 

@@ -13,7 +13,7 @@ import type { Span } from './span'
 
 type ServiceItem = WorkloadResponse['services'][number]
 
-const stepsShown = 5_000
+const maxSteps = 5_000
 
 export async function workloadServices(
   scope: Scope,
@@ -35,7 +35,7 @@ export async function workloadServices(
     if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(scope, cluster, span, service, labels))) {
       continue
     }
-    const steps = await reader.workloadSteps(cluster, span.epoch, service.keyId, { ...span, limit: stepsShown })
+    const steps = await reader.workloadSteps(cluster, span.epoch, service.keyId, { ...span, limit: maxSteps })
     items.push({
       namespace: service.namespace,
       name: service.name ?? '',
@@ -65,7 +65,7 @@ async function hasSelected(
   labels: Readonly<Record<string, string>>,
 ): Promise<boolean> {
   const filter = { key, epoch, fromRevision: from, toRevision: to, significances: ['spec'] as const }
-  for (const { revision } of await reader.changes(cluster, filter, { order: 'desc', limit: editsRead, after: null })) {
+  for (const { revision } of await reader.changes(cluster, filter, { order: 'desc', limit: maxEdits, after: null })) {
     const before = await specAt(reader, cluster, epoch, key, revision - 1n)
     if (before !== null && selects(labelsIn(before, 'selector'), labels)) return true
   }
@@ -77,7 +77,7 @@ async function emptiedOf(
   cluster: ClusterRow,
   span: Span,
   steps: readonly WorkloadStepRow[],
-  above: readonly KeyName[],
+  candidates: readonly KeyName[],
 ): Promise<ServiceItem['emptied']> {
   const found: ServiceItem['emptied'] = []
   for (const [at, step] of steps.entries()) {
@@ -91,7 +91,7 @@ async function emptiedOf(
       cause:
         slice === null
           ? null
-          : ((await changeAbove(scope, cluster, span, above, slice, step.revision)) ??
+          : ((await specChange(scope, cluster, span, candidates, slice, step.revision)) ??
             (await podChange(scope, cluster, span, slice, step.revision))),
     })
   }
@@ -110,31 +110,31 @@ async function sliceChanged({ reader }: Scope, cluster: ClusterRow, { epoch }: S
 type Cause = NonNullable<ServiceItem['emptied'][number]['cause']>
 
 /** Finds an edit that removed all endpoints: a changed Service selector, or a workload scaled to zero. */
-async function changeAbove(
+async function specChange(
   { reader }: Scope,
   cluster: ClusterRow,
   { epoch }: Span,
-  above: readonly KeyName[],
+  candidates: readonly KeyName[],
   slice: Uint8Array,
   revision: bigint,
 ): Promise<Cause | null> {
   const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
-  for (const { key } of above) {
+  for (const { key } of candidates) {
     const edits = { key, epoch, fromRevision: before?.revision ?? 0n, toRevision: revision }
-    const newest = { order: 'desc', limit: editsRead, after: null } as const
+    const newest = { order: 'desc', limit: maxEdits, after: null } as const
     for (const change of await reader.changes(cluster, { ...edits, significances: ['spec'] }, newest)) {
       const [old, now] = [
         await specAt(reader, cluster, epoch, key, change.revision - 1n),
         await specAt(reader, cluster, epoch, key, change.revision),
       ]
-      if (takesEndpoints(old, now)) return causeFrom(change)
+      if (removesEndpoints(old, now)) return causeFrom(change)
     }
   }
   return null
 }
 
 /** There are rarely more edits than this between two versions of an EndpointSlice. */
-const editsRead = 20
+const maxEdits = 20
 
 async function specAt(
   reader: Scope['reader'],
@@ -148,7 +148,7 @@ async function specAt(
   return object === null ? null : objectAt(object, 'spec')
 }
 
-function takesEndpoints(old: JsonObject | null, now: JsonObject | null): boolean {
+function removesEndpoints(old: JsonObject | null, now: JsonObject | null): boolean {
   if (old === null) return false
   if (now === null) return true
   if (now.replicas === 0 && old.replicas !== 0) return true

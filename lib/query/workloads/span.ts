@@ -3,31 +3,31 @@ import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ClusterRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseInstant } from '../common/instant'
-import { coveredMoment, findMoment, type Moment } from '../common/moment'
+import { type ResolvedPoint, resolveCoveredPoint, resolvePoint } from '../common/moment'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
 /** A point in history with its time. Workload state can depend on both the revision and the time. */
-export interface TimedMoment extends Moment {
+export interface TimedPoint extends ResolvedPoint {
   readonly atMs: number
 }
 
-export async function timedMoment(
+export async function resolveTimedPoint(
   scope: Scope,
   cluster: ClusterRow,
   at: string,
   options: { epoch?: number | undefined; parameter?: string; uncovered?: boolean },
-): Promise<TimedMoment> {
-  const find = options.uncovered === true ? findMoment : coveredMoment
-  const known = { ...cluster, gaps: cluster.gaps.filter(isOfWorkloads) }
-  const moment = await find(scope, known, at, options)
-  return { ...moment, atMs: await timeOfMoment(scope, known, at, moment) }
+): Promise<TimedPoint> {
+  const find = options.uncovered === true ? resolvePoint : resolveCoveredPoint
+  const known = { ...cluster, gaps: cluster.gaps.filter(affectsWorkloads) }
+  const point = await find(scope, known, at, options)
+  return { ...point, atMs: await timeOfPoint(scope, known, at, point) }
 }
 
 const prefixes = keyPrefixes([])
 
 /** A gap that affects only Events or one custom resource does not make the workload state unknown. */
-function isOfWorkloads(gap: Pick<ClusterRow['gaps'][number], 'keyPrefixes'>): boolean {
+function affectsWorkloads(gap: Pick<ClusterRow['gaps'][number], 'keyPrefixes'>): boolean {
   return (gap.keyPrefixes ?? ['']).some((prefix) => {
     const parsed = parseKeyText(`${prefix}x/x`, prefixes) ?? parseKeyText(`${prefix}x`, prefixes)
     const listing = parsed === null ? 'always' : listingOf(parsed.resource)
@@ -35,8 +35,8 @@ function isOfWorkloads(gap: Pick<ClusterRow['gaps'][number], 'keyPrefixes'>): bo
   })
 }
 
-async function timeOfMoment(scope: Scope, cluster: ClusterRow, at: string, moment: Moment): Promise<number> {
-  const storedMs = (await scope.reader.timeOf(cluster, moment.epoch, moment.revision)) ?? scope.nowMs
+async function timeOfPoint(scope: Scope, cluster: ClusterRow, at: string, point: ResolvedPoint): Promise<number> {
+  const storedMs = (await scope.reader.timeOf(cluster, point.epoch, point.revision)) ?? scope.nowMs
   if (/^\d{1,19}$/.test(at)) return storedMs
   // `now` is the latest time that the history is known to cover.
   if (at === 'now') return stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).at(-1)?.toMs ?? storedMs
@@ -60,7 +60,7 @@ export async function spanOf(
 ): Promise<Span> {
   // Convert to RFC 3339, so that epoch milliseconds are not mistaken for a revision.
   const to = range.to === 'now' ? 'now' : new Date(parseInstant(range.to, scope.nowMs, 'to')).toISOString()
-  const end = await timedMoment(scope, cluster, to, { epoch: range.epoch, parameter: 'to', uncovered: true })
+  const end = await resolveTimedPoint(scope, cluster, to, { epoch: range.epoch, parameter: 'to', uncovered: true })
   const epoch = cluster.epochs.find((one) => one.epoch === end.epoch)
   const firstMs = epoch?.firstMs ?? end.atMs
   const fromMs = range.from === undefined ? firstMs : parseInstant(range.from, scope.nowMs, 'from')

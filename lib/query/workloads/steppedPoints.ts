@@ -1,19 +1,19 @@
 import type { Span } from './span'
 
-export type Move = readonly [atMs: number, by: number]
+export type Delta = readonly [atMs: number, by: number]
 type Points = [number, number][]
 
 const maxPoints = 2_000
 
 /** A running total. If it has too many points, `extreme` chooses the value that represents each interval. */
 export function steppedPoints(
-  moves: readonly Move[],
+  deltas: readonly Delta[],
   { fromMs, toMs }: Pick<Span, 'fromMs' | 'toMs'>,
   extreme: (a: number, b: number) => number,
 ): Points {
   const points: Points = [[fromMs, 0]]
   let value = 0
-  for (const [atMs, by] of moves.toSorted((a, b) => a[0] - b[0])) {
+  for (const [atMs, by] of deltas.toSorted((a, b) => a[0] - b[0])) {
     value += by
     const last = points.at(-1)
     if (last !== undefined && last[0] === atMs) last[1] = value
@@ -24,11 +24,11 @@ export function steppedPoints(
   // Each interval gets its extreme and then its final value, which lasts until the next change.
   const widthMs = Math.ceil((2 * (toMs - fromMs + 1)) / maxPoints)
   const intervals = new Map<number, { extreme: number; last: [number, number] }>()
-  let held = points[0]?.[1] ?? 0
+  let previous = points[0]?.[1] ?? 0
   for (const point of points) {
     const startMs = point[0] - ((point[0] - fromMs) % widthMs)
-    intervals.set(startMs, { extreme: extreme(intervals.get(startMs)?.extreme ?? held, point[1]), last: point })
-    held = point[1]
+    intervals.set(startMs, { extreme: extreme(intervals.get(startMs)?.extreme ?? previous, point[1]), last: point })
+    previous = point[1]
   }
   return [...intervals].flatMap(
     ([startMs, { extreme: most, last }]): Points => (most === last[1] ? [[startMs, most]] : [[startMs, most], last]),

@@ -6,7 +6,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
 import { countsOf, healthCountsOf } from './list'
 import { replicaTotals } from './replicaTotals'
-import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
+import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { type Span, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
 
@@ -37,18 +37,18 @@ export async function workloadSummary(
     groups.set(label, tally)
     for (const into of [all, tally]) into.lanes.push(lane.steps)
   }
-  for (const row of rolloutsBy(rollouts, span.to)) {
+  for (const row of rolloutsAsOf(rollouts, span.to)) {
     const label = labelOf.get(row.keyId)
     if (label === undefined) continue
     all.rollouts.push(row)
     groups.get(label)?.rollouts.push(row)
   }
-  const { label: _, ...whole } = groupOf(all, span)
+  const { label: _, ...clusterTotals } = groupOf(all, span)
   return {
     revision: String(span.to),
     at: timeOf(span.toMs),
     derivedThrough: String((await reader.derivedThrough(cluster, span.epoch)) ?? 0n),
-    cluster: whole,
+    cluster: clusterTotals,
     replicas: replicaTotals(lanes, span),
     groups: [...groups.values()]
       .map((tally) => groupOf(tally, span))
@@ -66,13 +66,13 @@ function emptyTally(label: string | null): Tally {
 
 /** How many workloads match over time. Deleted and unrecorded ones do not count. */
 function countOverTime(lanes: Tally['lanes'], span: Span, matches: (step: StatusStepRow) => boolean) {
-  const moves = lanes.flatMap((steps) => {
+  const deltas = lanes.flatMap((steps) => {
     const states = steps.map((step) => exists(step) && matches(step))
     return steps.flatMap(({ atMs }, at): [number, 1 | -1][] =>
       states[at] === (states[at - 1] ?? false) ? [] : [[Math.max(span.fromMs, atMs), states[at] ? 1 : -1]],
     )
   })
-  return steppedPoints(moves, span, Math.max)
+  return steppedPoints(deltas, span, Math.max)
 }
 
 function groupOf({ label, lanes, rollouts }: Tally, span: Span): WorkloadGroup {

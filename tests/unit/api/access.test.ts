@@ -3,7 +3,7 @@ import type { z } from 'zod'
 import { createAccess } from '@/lib/access/access'
 import { type Endpoint, type EndpointName, endpoints, type Grant, keepAll } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openAccessStore, openAuditStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, scenario } from './recordedStore'
@@ -79,7 +79,7 @@ beforeAll(async () => {
       clusters: ['prod', 'other'].map((name) => ({ name, endpoints: [`http://${name}.example:2379`] })),
     },
   }
-  const withdrawOpen = provideServing({ ...served, access: { ...openToAll, store } })
+  const withdrawOpen = provideServerContext({ ...served, access: { ...openToAll, store } })
   for (const [name, grant] of Object.entries(grants)) await tokenFor(name, grant)
   await tokenFor('expired', grants.admin, '1h')
   const forged = (await tokenFor('forged', grants.admin)).replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'))
@@ -91,7 +91,7 @@ beforeAll(async () => {
   withdrawOpen()
 
   lateMs = 2 * 3_600_000
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     ...served,
     access: createAccess({ store, operator, clock, settings: accessSettings({ signIn: true }), log: () => {} }),
   })

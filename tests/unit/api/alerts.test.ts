@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { type Alert, type AlertRule, type BacktestResponse, type EndpointName, endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import {
   type AlertInput,
   type AlertStore,
@@ -84,7 +84,7 @@ beforeAll(async () => {
   await store.reportEngine(ownership, { evaluatedMs: nowMs, error: null })
   const { reader } = record
   undo.push(
-    provideServing({
+    provideServerContext({
       access: openToAll,
       notify: noChannels,
       reader,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import type { ChangeInput } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
@@ -100,7 +100,7 @@ beforeAll(async () => {
     }
     await store.writer.writeSnapshot(cluster, { state: 'live', document, atMs: Date.now() })
   }
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),

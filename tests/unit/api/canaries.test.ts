@@ -7,7 +7,7 @@ import { redactOf } from '@/lib/config/redactSettings'
 import type { EndpointName } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { KeyEvent } from '@/lib/etcd'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { testRecord } from '../store/recordFixture'
@@ -109,7 +109,7 @@ it('never leaks a secret to stored values, database files, responses or exports,
     { ...all, role: 'viewer', namespaces: ['shop'] },
   ]
   let caller: Caller = { ...all, role: 'admin' }
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: { ...openToAll, callerOf: async () => caller },
     notify: noChannels,
     operator,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { deletions } from '@/lib/query/changes/deletions'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import type { RecordReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
@@ -65,7 +65,7 @@ beforeAll(async () => {
     ),
   ]
   await store.writer.append({ cluster, epoch: 1, ownership, changes, through: 6n })
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
 import { createHostPolicy } from '@/lib/http/ownNames'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
 import { ask, askUnknown } from './routes'
@@ -11,7 +11,7 @@ let record: FakeRecord
 let withdraw: () => void
 
 function provide(externalUrls: string[] = []) {
-  return provideServing({
+  return provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
 import { restorableObject } from '@/lib/kubernetes/restore/restorableObject'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import type { ChangeInput, RecordReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
@@ -191,7 +191,7 @@ beforeAll(async () => {
       return store.reader.valueAt(...input)
     },
   }
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),

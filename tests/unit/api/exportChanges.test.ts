@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openAuditStore } from '@/lib/store'
 import { configMapRequest } from '../../support/auditEvents'
 import { runHere } from '../../support/commandLine'
@@ -47,7 +47,7 @@ beforeAll(async () => {
   chainHead = (await reader.verify(cluster)).chain.head
   const settings = { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] }
   const serving = { access: openToAll, notify: noChannels, operator: fakeOperator(), reader, settings }
-  undo.push(provideServing({ ...serving, version: '9.8.7', startedAtMs: 0 }), record.close)
+  undo.push(provideServerContext({ ...serving, version: '9.8.7', startedAtMs: 0 }), record.close)
 })
 afterAll(async () => {
   for (const step of undo) await step()

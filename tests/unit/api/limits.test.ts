@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { limits } from '@/lib/http/limits'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 import { ask } from './routes'
@@ -9,7 +9,7 @@ it("keeps an export's slot until it ends, and returns 429 with Retry-After above
   const record = emptyRecord()
   record.rows = [changeRow('a', 5)]
   record.clusters = [clusterRow({ epochs: [epochRow({ storedRevision: 5n, firstRevision: 5n })] })]
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),

@@ -3,7 +3,7 @@ import { wantedFamilies, wantedMetric } from '@/lib/collector/members/wantedMetr
 import { metricCatalogue } from '@/lib/contract/metricCatalogue'
 import { systemClock } from '@/lib/core/clock'
 import { exposedFamilies } from '@/lib/query/service/exposition'
-import { provideServing, serving } from '@/lib/query/service/serving'
+import { provideServerContext, serverContext } from '@/lib/query/service/serving'
 import { openWriter } from '@/lib/store'
 import { sampleLevels } from '@/lib/store/sql/samples/rollups'
 import { noChannels, openToAll } from '../../support/fakeOperator'
@@ -36,10 +36,18 @@ async function serveMetrics() {
   const version = '1.0.0'
   const settings = { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] }
   onTestFinished(
-    provideServing({ access: openToAll, notify: noChannels, reader, operator, version, startedAtMs: nowMs, settings }),
+    provideServerContext({
+      access: openToAll,
+      notify: noChannels,
+      reader,
+      operator,
+      version,
+      startedAtMs: nowMs,
+      settings,
+    }),
   )
   await ask('clusters')
-  return exposedFamilies({ reader, nowMs, version }, serving())
+  return exposedFamilies({ reader, nowMs, version }, serverContext())
 }
 
 it('every sample on /metrics has the documented type, labels and description', async () => {

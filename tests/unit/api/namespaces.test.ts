@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Caller } from '@/lib/access'
 import { type EndpointName, endpoints } from '@/lib/contract'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
@@ -30,7 +30,7 @@ beforeAll(async () => {
   const foreign = changes.find(({ namespace, resource }) => namespace === others && resource === 'configmaps')
   foreignKey = Buffer.from(foreign?.key ?? []).toString('utf8')
   foreignRevision = foreign?.revision ?? 0n
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: { ...openToAll, callerOf: async () => caller },
     notify: noChannels,
     operator: fakeOperator(),

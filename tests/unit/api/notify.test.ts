@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Channel, channelInput, type EndpointName, endpoints, type Problem, type Silence } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { type AlertInput, openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
 import { openForReading } from '@/lib/store/sql/engine/openDatabase'
 import { noChannels, openToAll } from '../../support/fakeOperator'
@@ -68,7 +68,7 @@ beforeAll(async () => {
   })
   const settings = { ...noChannels.settings, allowPrivateTargets: true, channels: [fixed] }
   undo.push(
-    provideServing({
+    provideServerContext({
       access: openToAll,
       notify: { ...noChannels, settings },
       reader,

@@ -3,7 +3,7 @@ import { createAccess } from '@/lib/access/access'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { type EndpointName, endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { createRequestMaker, type MadeRequest } from '../../support/openapiRequests'
@@ -33,7 +33,7 @@ beforeAll(async () => {
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const store = await openAccessStore({ databaseUrl })
   const access = createAccess({ store, operator, clock: systemClock, settings: accessSettings(), log: () => {} })
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access,
     notify: noChannels,
     operator,

@@ -6,7 +6,7 @@ import { endpoints, type RedactionRuleItem } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { KeyEvent } from '@/lib/etcd'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { testRecord } from '../store/recordFixture'
@@ -76,7 +76,7 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const clusters = [{ name: 'prod', endpoints: [], redact: settings, kubernetesPrefixes: ['/registry'] }]
   const served = { databaseUrl, clusters }
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator,

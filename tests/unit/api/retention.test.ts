@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { endpoints, keepAll, type ResponseOf, type RetentionPolicy } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
@@ -34,7 +34,7 @@ async function served(retention?: RetentionPolicy): Promise<TestRecord> {
   }
   const operator = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
   const clusters = [{ name: 'prod', endpoints: ['https://10.0.0.1:2379'], retention }]
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator,

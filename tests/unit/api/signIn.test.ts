@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createAccess } from '@/lib/access/access'
 import { createSignInLink, hasAdmin } from '@/lib/access/signInLink'
 import { systemClock } from '@/lib/core/clock'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import { type AccessStore, type OperatorWriter, openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { openTables } from '../../support/recordTables'
@@ -32,7 +32,7 @@ beforeEach(async () => {
     settings: accessSettings({ signIn: true, sessionIdleMs: 7 * dayMs, sessionMaxMs: 30 * dayMs }),
     log: () => {},
   })
-  const withdraw = provideServing({
+  const withdraw = provideServerContext({
     access,
     notify: noChannels,
     operator,

@@ -10,7 +10,7 @@ import { alertRuleInput } from '@/lib/contract'
 import { parseMetricsText } from '@/lib/etcd/metricsText'
 import { ndjsonLine, restorePart } from '@/lib/query/changes/exportLines'
 import { family, printFamilies } from '@/lib/query/service/prometheusText'
-import { provideServing } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serving'
 import type { ValueRow } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
@@ -113,7 +113,7 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
   })
 
   it('does not appear in a response header', async () => {
-    const withdraw = provideServing({
+    const withdraw = provideServerContext({
       access: openToAll,
       notify: noChannels,
       operator: fakeOperator(),

@@ -4,7 +4,7 @@ import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { blame } from '@/lib/query/values/blame'
 import { plainLines, printedLines } from '@/lib/query/values/blamePrinted'
 import { matchLines } from '@/lib/query/values/blameText'
-import { ascribeAll, type BlameNode, blameTree, showOlder } from '@/lib/query/values/blameTree'
+import { attributeRemaining, type BlameNode, blameTree, compareWithOlder } from '@/lib/query/values/blameTree'
 import { diff } from '@/lib/query/values/diff'
 import { value } from '@/lib/query/values/value'
 import type { ValueRow } from '@/lib/store/store'
@@ -47,20 +47,20 @@ function scopeOf(rows: ValueRow[]) {
   return { reader, nowMs: 1e6, version: '1' }
 }
 
-const ask = (rows: ValueRow[], at = 'now') => blame(scopeOf(rows), { cluster: 'prod', key, at })
+const blameAt = (rows: ValueRow[], at = 'now') => blame(scopeOf(rows), { cluster: 'prod', key, at })
 
 describe('blame of random histories', () => {
   it.each(Array.from({ length: 60 }, (_, seed) => seed))('matches a reference model (seed %i)', async (seed) => {
     const random = seededRandom(seed)
     const values = randomHistory(random)
     const expected = modelOf(values)
-    const answer = await ask(versionsOf(values))
-    const found = new Map(answer.items.map((item) => [item.path, item.revision]))
+    const result = await blameAt(versionsOf(values))
+    const found = new Map(result.items.map((item) => [item.path, item.revision]))
     expect(found).toEqual(expected)
-    expect(answer.truncated).toBe(false)
-    expect(answer.lines.every((line) => line.revision !== null && line.path !== null)).toBe(true)
-    for (const line of answer.lines.filter((one) => found.has(one.path ?? '') && !one.text.endsWith('|'))) {
-      const item = answer.items.find((one) => one.path === line.path)
+    expect(result.truncated).toBe(false)
+    expect(result.lines.every((line) => line.revision !== null && line.path !== null)).toBe(true)
+    for (const line of result.lines.filter((one) => found.has(one.path ?? '') && !one.text.endsWith('|'))) {
+      const item = result.items.find((one) => one.path === line.path)
       if (typeof item?.value === 'number') expect(line).toMatchObject({ revision: item.revision })
       if (typeof item?.value === 'number') expect(line.text).toContain(String(item.value))
     }
@@ -90,7 +90,7 @@ describe('printed lines', () => {
   })
   it('map each line of a plain text value', () => {
     const root = blameTree('a\nb\n')
-    expect(plainLines('a\nb\n', root).map(({ line }) => line?.place)).toEqual([0, 1])
+    expect(plainLines('a\nb\n', root).map(({ line }) => line?.index)).toEqual([0, 1])
     expect(plainLines('one', blameTree('one'))).toMatchObject([{ text: 'one', line: null }])
   })
 })
@@ -98,8 +98,10 @@ describe('printed lines', () => {
 describe('blame', () => {
   it('attributes a multi-line ConfigMap entry line by line', async () => {
     const map = (conf: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { conf } })
-    const answer = await ask(versionsOf([map('a=1\nb=1\nc=1\n'), map('a=1\nb=2\nc=1\n'), map('z=0\na=1\nb=2\nc=1\n')]))
-    const conf = answer.lines.filter(({ path }) => path === 'data.conf')
+    const result = await blameAt(
+      versionsOf([map('a=1\nb=1\nc=1\n'), map('a=1\nb=2\nc=1\n'), map('z=0\na=1\nb=2\nc=1\n')]),
+    )
+    const conf = result.lines.filter(({ path }) => path === 'data.conf')
     expect(conf.map(({ text, revision }) => [text.trim(), revision])).toEqual([
       ['conf: |', '30'],
       ['z=0', '30'],
@@ -110,9 +112,9 @@ describe('blame', () => {
     expect(conf[3]).toMatchObject({ manager: 'writer-20', at: '1970-01-01T00:00:20.000Z', afterGap: false })
   })
   it('attributes a plain text value line by line', async () => {
-    const answer = await ask(versionsOf(['one\ntwo\n', 'one\n2\n', 'zero\none\n2\n']))
-    expect(answer.language).toBe('text')
-    expect(answer.lines.map(({ text, revision }) => [text, revision])).toEqual([
+    const result = await blameAt(versionsOf(['one\ntwo\n', 'one\n2\n', 'zero\none\n2\n']))
+    expect(result.language).toBe('text')
+    expect(result.lines.map(({ text, revision }) => [text, revision])).toEqual([
       ['zero', '30'],
       ['one', '10'],
       ['2', '20'],
@@ -120,8 +122,8 @@ describe('blame', () => {
   })
   it('ignores reordering in a list with merge keys', async () => {
     const pod = (...names: string[]) => ({ spec: { containers: names.map((name) => ({ name, image: `i-${name}` })) } })
-    const answer = await ask(versionsOf([pod('a', 'b'), pod('b', 'a'), pod('c', 'b', 'a')]))
-    expect(answer.items.map(({ path, revision }) => [path, revision])).toEqual([
+    const result = await blameAt(versionsOf([pod('a', 'b'), pod('b', 'a'), pod('c', 'b', 'a')]))
+    expect(result.items.map(({ path, revision }) => [path, revision])).toEqual([
       ['spec.containers[name=c].name', '30'],
       ['spec.containers[name=c].image', '30'],
       ['spec.containers[name=b].name', '10'],
@@ -131,8 +133,8 @@ describe('blame', () => {
     ])
   })
   it('attributes fields to the re-creation of a deleted key', async () => {
-    const answer = await ask(versionsOf([{ a: 1, b: 1 }, null, { a: 1, b: 1 }, { a: 2, b: 1 }]))
-    expect(answer.items.map(({ revision }) => revision)).toEqual(['40', '30'])
+    const result = await blameAt(versionsOf([{ a: 1, b: 1 }, null, { a: 1, b: 1 }, { a: 2, b: 1 }]))
+    expect(result.items.map(({ revision }) => revision)).toEqual(['40', '30'])
   })
   it('ignores changes after the requested revision', async () => {
     const rows = versionsOf([
@@ -140,8 +142,8 @@ describe('blame', () => {
       { a: 2, b: 1 },
       { a: 3, b: 3 },
     ])
-    expect((await ask(rows, '20')).items.map(({ revision }) => revision)).toEqual(['20', '10'])
-    await expect(ask(versionsOf([{ a: 1 }, null]))).rejects.toMatchObject({ code: 'NOT_FOUND' })
+    expect((await blameAt(rows, '20')).items.map(({ revision }) => revision)).toEqual(['20', '10'])
+    await expect(blameAt(versionsOf([{ a: 1 }, null]))).rejects.toMatchObject({ code: 'NOT_FOUND' })
   })
   it('attributes a change in a gap to the next version and sets afterGap', async () => {
     const rows = versionsOf([
@@ -150,22 +152,22 @@ describe('blame', () => {
       { a: 2, b: 1 },
       { a: 2, b: 1, c: 1 },
     ])
-    const answer = await ask(rows.filter((_, i) => i !== 1))
-    expect(answer.items.map(({ revision, afterGap }) => [revision, afterGap])).toEqual([
+    const result = await blameAt(rows.filter((_, i) => i !== 1))
+    expect(result.items.map(({ revision, afterGap }) => [revision, afterGap])).toEqual([
       ['30', true],
       ['10', false],
       ['40', false],
     ])
   })
   it('uses the first recorded version if the key predates the history', async () => {
-    const answer = await ask(
+    const result = await blameAt(
       versionsOf([
         { a: 1, b: 1 },
         { a: 1, b: 1 },
         { a: 2, b: 1 },
       ]).slice(1),
     )
-    expect(answer.items.map(({ revision, afterGap }) => [revision, afterGap])).toEqual([
+    expect(result.items.map(({ revision, afterGap }) => [revision, afterGap])).toEqual([
       ['30', false],
       ['20', true],
     ])
@@ -176,8 +178,8 @@ describe('blame', () => {
       epochRow({ epoch, storedRevision: 20n, firstRevision: 1n, firstMs: 0, lastMs: 20_000 }),
     )
     const reader = fakeReader({ ...emptyRecord(), clusters: [clusterRow({ epochs })], rows })
-    const answer = await blame({ reader, nowMs: 1e6, version: '1' }, { cluster: 'prod', key, at: 'now' })
-    expect(answer.items).toMatchObject([{ revision: '20', afterGap: true }])
+    const result = await blame({ reader, nowMs: 1e6, version: '1' }, { cluster: 'prod', key, at: 'now' })
+    expect(result.items).toMatchObject([{ revision: '20', afterGap: true }])
   })
 })
 
@@ -197,9 +199,9 @@ describe('the entries of a redacted Secret', () => {
       stored(b, { x: 'eQ==', y: 'eA==' }),
       stored(c, { w: '', x: 'eQ==', y: 'eA==' }),
     ]
-    const answer = await ask(rows)
-    expect(answer.language).toBe('redacted')
-    expect(answer.lines.map(({ text, revision }) => [text.split(/[,:]/)[0], revision])).toEqual([
+    const result = await blameAt(rows)
+    expect(result.language).toBe('redacted')
+    expect(result.lines.map(({ text, revision }) => [text.split(/[,:]/)[0], revision])).toEqual([
       ['redacted', '30'],
       ['w', '30'],
       ['x', '20'],
@@ -207,13 +209,13 @@ describe('the entries of a redacted Secret', () => {
     ])
   })
   it('blame sets afterGap if an older version has no recorded entries', async () => {
-    const answer = await ask([stored(a, { x: 'eA==' }, true), stored(b, { x: 'eA==' }), stored(c, { x: 'eA==' })])
-    expect(answer.lines).toMatchObject(Array(2).fill({ revision: '20', afterGap: true }))
+    const result = await blameAt([stored(a, { x: 'eA==' }, true), stored(b, { x: 'eA==' }), stored(c, { x: 'eA==' })])
+    expect(result.lines).toMatchObject(Array(2).fill({ revision: '20', afterGap: true }))
   })
   it('diff compares the entries by name', async () => {
     const rows = [stored(a, { x: 'eA==', y: 'eA==' }), stored(b, { x: 'eQ==', y: 'eA==' })]
-    const answer = await diff(scopeOf(rows), { cluster: 'prod', key, from: '10', to: '20' })
-    expect(answer).toMatchObject({ language: 'redacted', changes: [{ path: 'data.x', op: 'replace' }] })
+    const result = await diff(scopeOf(rows), { cluster: 'prod', key, from: '10', to: '20' })
+    expect(result).toMatchObject({ language: 'redacted', changes: [{ path: 'data.x', op: 'replace' }] })
     expect(await value(scopeOf(rows), { cluster: 'prod', key, at: '10' })).toMatchObject({
       redacted: {
         fingerprint: expect.stringMatching(/^[0-9a-f]{32}$/),
@@ -225,10 +227,10 @@ describe('the entries of a redacted Secret', () => {
 
 describe('blame limits', () => {
   it('stops at 500 versions and reports the oldest one examined', async () => {
-    const answer = await ask(versionsOf(Array.from({ length: 700 }, (_, i) => ({ fixed: 1, count: i }))))
-    expect(answer).toMatchObject({ truncated: true, versions: 500 })
-    expect(answer.note).toContain('back to revision 2010 at ')
-    expect(answer.items).toMatchObject([
+    const result = await blameAt(versionsOf(Array.from({ length: 700 }, (_, i) => ({ fixed: 1, count: i }))))
+    expect(result).toMatchObject({ truncated: true, versions: 500 })
+    expect(result.note).toContain('back to revision 2010 at ')
+    expect(result.items).toMatchObject([
       { path: 'fixed', revision: null, at: null },
       { path: 'count', revision: '7000' },
     ])
@@ -248,7 +250,7 @@ describe('blame limits', () => {
       },
     })
     const rows = versionsOf(Array.from({ length: 200 }, (_, i) => object(i)))
-    expect(await ask(rows)).toMatchObject({ versions: 200, truncated: false })
+    expect(await blameAt(rows)).toMatchObject({ versions: 200, truncated: false })
   })
 })
 
@@ -258,23 +260,23 @@ describe('matchLines', () => {
     for (let round = 0; round < 200; round++) {
       const text = () => Array.from({ length: Math.floor(random() * 12) }, () => String(Math.floor(random() * 5)))
       const [older, newer] = [text(), text()]
-      const places = [...matchLines(older, newer)]
-      const matched = places.filter((place) => place !== -1)
+      const indexes = [...matchLines(older, newer)]
+      const matched = indexes.filter((index) => index !== -1)
       expect(matched).toEqual([...new Set(matched)].sort((a, b) => a - b))
-      for (const [i, place] of places.entries()) if (place !== -1) expect(older[place]).toBe(newer[i])
+      for (const [i, index] of indexes.entries()) if (index !== -1) expect(older[index]).toBe(newer[i])
     }
   })
   it('finishes in bounded time for texts with no common line', () => {
     const many = (word: string) => Array.from({ length: 20_000 }, (_, i) => `${word} ${i}`)
-    expect([...matchLines(many('a'), many('b'))].every((place) => place === -1)).toBe(true)
+    expect([...matchLines(many('a'), many('b'))].every((index) => index === -1)).toBe(true)
   })
 })
 
 it('keeps an attribution when older versions are compared', () => {
   const root = blameTree<number>({ a: 1, b: 2 })
-  showOlder(root, { a: 1, b: 2 }, { a: 0, b: 2 }, 3)
-  showOlder(root, { a: 0, b: 2 }, { a: 9, b: 9 }, 2)
-  ascribeAll(root, 1)
+  compareWithOlder(root, { a: 1, b: 2 }, { a: 0, b: 2 }, 3)
+  compareWithOlder(root, { a: 0, b: 2 }, { a: 9, b: 9 }, 2)
+  attributeRemaining(root, 1)
   expect(leavesOf(root).map((leaf) => leaf.origin)).toEqual([3, 2])
 })
 

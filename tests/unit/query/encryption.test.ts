@@ -3,7 +3,7 @@ import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { encryption } from '@/lib/query/values/encryption'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
-const sealed = (key: string) => Buffer.concat([Buffer.from(`k8s:enc:aescbc:v1:${key}:`), Buffer.alloc(64, 7)])
+const encrypted = (key: string) => Buffer.concat([Buffer.from(`k8s:enc:aescbc:v1:${key}:`), Buffer.alloc(64, 7)])
 const secretKey = new Uint8Array(32)
 
 function redacted(name: string, revision: number, value: Uint8Array, object: object | null = null) {
@@ -11,7 +11,7 @@ function redacted(name: string, revision: number, value: Uint8Array, object: obj
   return changeRow(`/registry/secrets/shop/${name}`, revision, { resource: 'secrets', value: null, fingerprint })
 }
 
-async function asked(rows: ReturnType<typeof changeRow>[]) {
+async function encryptionOf(rows: ReturnType<typeof changeRow>[]) {
   const record = emptyRecord()
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 900n, firstMs: 0, lastMs: 900_000 })] }))
   record.rows.push(...rows.sort((a, b) => Number(a.revision - b.revision)))
@@ -21,12 +21,12 @@ async function asked(rows: ReturnType<typeof changeRow>[]) {
 
 it('lists the objects that still use an old key, and unencrypted ones', async () => {
   const secret = { apiVersion: 'v1', kind: 'Secret', data: { a: 'eA==' } }
-  const { items, complete } = await asked([
-    redacted('old', 10, sealed('key1')),
-    redacted('other', 11, sealed('key1')),
+  const { items, complete } = await encryptionOf([
+    redacted('old', 10, encrypted('key1')),
+    redacted('other', 11, encrypted('key1')),
     redacted('plain', 9, Buffer.from(JSON.stringify(secret)), secret),
-    redacted('new', 30, sealed('key2')),
-    { ...redacted('before', 8, sealed('key1')), fingerprint: new Uint8Array(16) },
+    redacted('new', 30, encrypted('key2')),
+    { ...redacted('before', 8, encrypted('key1')), fingerprint: new Uint8Array(16) },
     changeRow('/registry/configmaps/shop/a', 20, { resource: 'configmaps' }),
   ])
   expect(complete).toBe(true)
@@ -43,11 +43,11 @@ it('scans an entire resource if one of its first objects is encrypted', async ()
   const many = Array.from({ length: 60 }, (_, i) =>
     changeRow(`/registry/example.com/tokens/shop/t${100 + i}`, 100 + i, {
       resource: 'tokens.example.com',
-      ...(i % 10 === 5 ? { value: sealed('key1') } : {}),
+      ...(i % 10 === 5 ? { value: encrypted('key1') } : {}),
     }),
   )
   const others = Array.from({ length: 60 }, (_, i) => changeRow(`/registry/pods/shop/p${100 + i}`, 300 + i))
-  const { items } = await asked([...many, ...others, redacted('last', 500, sealed('key2'))])
+  const { items } = await encryptionOf([...many, ...others, redacted('last', 500, encrypted('key2'))])
   expect(items.map(({ resource, state, objects }) => [resource, state, objects])).toEqual([
     ['tokens.example.com', 'plain', 54],
     ['tokens.example.com', 'encrypted', 6],
@@ -56,7 +56,7 @@ it('scans an entire resource if one of its first objects is encrypted', async ()
 })
 
 it('returns no items if nothing is encrypted', async () => {
-  expect(await asked([changeRow('/registry/pods/shop/a', 3), changeRow('plain', 4)])).toEqual({
+  expect(await encryptionOf([changeRow('/registry/pods/shop/a', 3), changeRow('plain', 4)])).toEqual({
     items: [],
     complete: true,
   })
@@ -64,6 +64,6 @@ it('returns no items if nothing is encrypted', async () => {
 
 it('finds encrypted objects after many keys that belong to no resource', async () => {
   const plain = Array.from({ length: 250 }, (_, i) => changeRow(`/app-${i}`, 100 + i, {}))
-  const { items } = await asked([...plain, redacted('old', 10, sealed('key1'))])
+  const { items } = await encryptionOf([...plain, redacted('old', 10, encrypted('key1'))])
   expect(items).toMatchObject([{ resource: 'secrets', key: 'key1', objects: 1 }])
 })

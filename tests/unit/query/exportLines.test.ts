@@ -20,13 +20,13 @@ function stored(apiVersion: string, kind: string): ValueRow {
   return { key: Buffer.from('/registry/x/a'), value, revision: 7n, fingerprint: null } as unknown as ValueRow
 }
 
-const there = { isThere: true, object: null }
+const existing = { isThere: true, object: null }
 
 it.each([
   ['an unknown kind', stored('policy/v1beta1', 'PodSecurityPolicy')],
   ['a known kind with a newer field', stored('v1', 'ConfigMap')],
 ])('comments out %s, because applying it would drop fields', (_, row) => {
-  const { kind, text } = restorePart(row, there, true)
+  const { kind, text } = restorePart(row, existing, true)
   expect(kind).toBe('withheld')
   expect(text).toMatch(/# NOT APPLIED: name or remove the undecoded fields? .*#127/)
   expect(text.split('\n').filter((line) => /^[^#]/.test(line))).toEqual([])

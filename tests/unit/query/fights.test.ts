@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { fights } from '@/lib/query/changes/fights'
+import { listManagerConflicts } from '@/lib/query/changes/fights'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const encoder = new TextEncoder()
@@ -10,10 +10,10 @@ async function responseFor(writes: readonly (readonly [manager: string, spec: ob
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 90n, firstMs: 0, lastMs: 90_000 })] }))
   for (const [at, [manager, spec]] of writes.entries()) {
     const value = encoder.encode(JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec }))
-    const place = { resource: 'deployments', namespace: 'shop', name: 'web' }
+    const identity = { resource: 'deployments', namespace: 'shop', name: 'web' }
     record.rows.push(
       changeRow('/registry/deployments/shop/web', at + 1, {
-        ...place,
+        ...identity,
         value,
         manager,
         op: at === 0 ? 'create' : 'update',
@@ -21,11 +21,11 @@ async function responseFor(writes: readonly (readonly [manager: string, spec: ob
     )
   }
   const scope = { reader: fakeReader(record), nowMs: Math.max(90, writes.length) * 1_000, version: 'test' }
-  return fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })
+  return listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })
 }
-const fightsOver = async (writes: Parameters<typeof responseFor>[0]) => (await responseFor(writes)).items
+const conflictsOf = async (writes: Parameters<typeof responseFor>[0]) => (await responseFor(writes)).items
 
-const inTurn = [3, 1, 3, 1, 3, 1, 3].map(
+const alternating = [3, 1, 3, 1, 3, 1, 3].map(
   (replicas) => [replicas === 1 ? 'argocd-controller' : 'kube-controller-manager', { replicas }] as const,
 )
 
@@ -40,17 +40,17 @@ it.each<[string, (readonly [string, object])[]]>([
     ],
   ],
 ])('detects two managers that overwrite a field, with %s', async (_others, last) => {
-  expect(await fightsOver([...inTurn, ...last])).toMatchObject([
+  expect(await conflictsOf([...alternating, ...last])).toMatchObject([
     { field: 'spec.replicas', managers: ['argocd-controller', 'kube-controller-manager'], turns: 4 },
   ])
 })
 
 it('reports no conflict if each manager writes its own field', async () => {
-  const apart = inTurn.map(([manager], at) => {
+  const separateFields = alternating.map(([manager], at) => {
     const mine = Math.ceil(at / 2)
     return [manager, { replicas: mine, minReadySeconds: at - mine }] as const
   })
-  expect(await fightsOver(apart)).toEqual([])
+  expect(await conflictsOf(separateFields)).toEqual([])
 })
 
 it.each([
@@ -63,11 +63,11 @@ it.each([
   ],
   ['an autoscaler alone', false, (n: number) => ['kube-controller-manager', { replicas: 1 + (n % 2) }]],
 ])('%s is a conflict: %s', async (_name, isConflict, write) => {
-  expect(await fightsOver(Array.from({ length: 16 }, (_, n) => write(n)))).toHaveLength(Number(isConflict))
+  expect(await conflictsOf(Array.from({ length: 16 }, (_, n) => write(n)))).toHaveLength(Number(isConflict))
 })
 
 it('sets truncated if only the newest changes of an object were examined', async () => {
-  expect((await responseFor(inTurn)).truncated).toBe(false)
+  expect((await responseFor(alternating)).truncated).toBe(false)
   const busy = Array.from({ length: 2_100 }, (_, n) => ['robot', { n: n % 2 }] as const)
   expect(await responseFor(busy)).toMatchObject({ items: [{ field: 'spec.n' }], truncated: true })
 })

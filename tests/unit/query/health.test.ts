@@ -7,15 +7,15 @@ import { clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
 import { temporaryFolder } from '../store/recordFixture'
 
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
-const sentence = 'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume.'
+const message = 'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume.'
 
 describe('an unwritable database', () => {
   it('appears as the error in health and in a cluster without a snapshot', async () => {
-    expect(full).toMatchObject({ code: 'STORE_UNWRITABLE', message: sentence })
-    const record = { ...emptyRecord(), clusters: [clusterRow()], writeTrouble: sentence }
+    expect(full).toMatchObject({ code: 'STORE_UNWRITABLE', message })
+    const record = { ...emptyRecord(), clusters: [clusterRow()], writeTrouble: message }
     const scope = { reader: fakeReader(record), nowMs: 1_000_000, version: 'test' }
-    expect(await health(scope)).toMatchObject({ status: 'degraded', store: { error: sentence } })
-    expect((await listClusters(scope)).items).toMatchObject([{ state: 'stopped', error: sentence }])
+    expect(await health(scope)).toMatchObject({ status: 'degraded', store: { error: message } })
+    expect((await listClusters(scope)).items).toMatchObject([{ state: 'stopped', error: message }])
   })
 
   it('is detected by a test write in its directory', async () => {

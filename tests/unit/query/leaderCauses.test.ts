@@ -3,7 +3,7 @@ import { classificationOf, type LeaderTransition } from '@/lib/contract/leaderTr
 import { rankCauses } from '@/lib/query/leaderCauses/rankCauses'
 import type {
   MemberSignals,
-  ProcessLife,
+  ProcessLifetime,
   Reading,
   SignalName,
   Signals,
@@ -15,23 +15,23 @@ import type {
 const atMs = Date.UTC(2026, 0, 5, 12)
 const at = (seconds: number) => atMs + seconds * 1000
 const span = (from: number, to: number) => ({ fromMs: at(from), toMs: at(to) })
-const life = (start: number, from = start, to = 900): ProcessLife => ({
+const lifetime = (start: number, from = start, to = 900): ProcessLifetime => ({
   startMs: at(start),
   firstSeenMs: at(from),
   lastSeenMs: at(to),
 })
-const oldLife = life(-86_400, -900)
+const oldLifetime = lifetime(-86_400, -900)
 
-function member(name: string, own: Partial<MemberSignals> = {}): MemberSignals {
+function member(name: string, overrides: Partial<MemberSignals> = {}): MemberSignals {
   return {
     memberId: `id-${name}`,
     name,
     down: [],
     leaderless: [],
-    respondedMs: own.down?.[0]?.toMs ?? atMs,
+    respondedMs: overrides.down?.[0]?.toMs ?? atMs,
     wasRemoved: false,
-    lives: [oldLife],
-    ...own,
+    lifetimes: [oldLifetime],
+    ...overrides,
   }
 }
 
@@ -66,7 +66,7 @@ function signalsOf({ transition, elections = 1, m1, m2, m3, readings = {}, write
       elections,
       revision: 100n,
     },
-    heldMs: at(-2),
+    lastLedMs: at(-2),
     members: [member('m1', m1), member('m2', m2), member('m3', m3)],
     readings: new Map(Object.entries(readings) as [SignalName, readonly Reading[]][]),
     writes: writes ?? null,
@@ -74,7 +74,9 @@ function signalsOf({ transition, elections = 1, m1, m2, m3, readings = {}, write
 }
 
 const quiet = { walFsync: [reading('m1', 0.004, 0.003), reading('m2', 0.004, 0.003)], cpu: [reading('m1', 0.05, 0.05)] }
-const restarted = (start: number): Partial<MemberSignals> => ({ lives: [life(-86_400, -900, start - 1), life(start)] })
+const restarted = (start: number): Partial<MemberSignals> => ({
+  lifetimes: [lifetime(-86_400, -900, start - 1), lifetime(start)],
+})
 
 const incidents: { name: string; incident: Incident; kinds: string[]; evidence: RegExp }[] = [
   {
@@ -145,7 +147,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
   {
     name: 'a leader that dies after its turn in a rolling restart',
     incident: {
-      m1: { down: [span(-1, 6)], lives: [life(-86_400, -900, -61), life(-60, -50, -2), life(5)] },
+      m1: { down: [span(-1, 6)], lifetimes: [lifetime(-86_400, -900, -61), lifetime(-60, -50, -2), lifetime(5)] },
       m2: restarted(-40),
       m3: restarted(-20),
     },
@@ -178,19 +180,19 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
   },
   {
     name: 'a frozen leader that had been restarted some minutes before',
-    incident: { m1: { down: [span(-1, 5)], lives: [life(-86_400, -900, -400), life(-390)] } },
+    incident: { m1: { down: [span(-1, 5)], lifetimes: [lifetime(-86_400, -900, -400), lifetime(-390)] } },
     kinds: ['freeze'],
     evidence: /without a restart/,
   },
   {
     name: 'a leader that is down and has not recovered',
-    incident: { m1: { down: [span(-1, 60)], respondedMs: null, lives: [life(-86_400, -900, -5)] } },
+    incident: { m1: { down: [span(-1, 60)], respondedMs: null, lifetimes: [lifetime(-86_400, -900, -5)] } },
     kinds: ['member-down'],
     evidence: /No recovery was observed$/,
   },
   {
     name: 'a freeze and a restart are indistinguishable without scrapes',
-    incident: { m1: { down: [span(-1, 5)], lives: [] } },
+    incident: { m1: { down: [span(-1, 5)], lifetimes: [] } },
     kinds: ['member-down'],
     evidence: /next seen 5 s after the change$/,
   },
@@ -309,6 +311,6 @@ it.each<[LeaderTransition, string]>([
   ['shutdown', 'graceful-stop'],
 ])('a leader that left the member list after a transition of type %s has the cause %s', (transition, kind) => {
   expect(
-    rankCauses(signalsOf({ transition, m1: { wasRemoved: true, lives: [life(-86_400, -900, -5)] } }))[0].kind,
+    rankCauses(signalsOf({ transition, m1: { wasRemoved: true, lifetimes: [lifetime(-86_400, -900, -5)] } }))[0].kind,
   ).toBe(kind)
 })

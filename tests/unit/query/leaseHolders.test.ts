@@ -5,7 +5,7 @@ import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../
 import { eventsOf, recordPlain } from '../../support/plainHistory'
 
 const encoder = new TextEncoder()
-const ofLease = (namespace: string, name: string, revision: number, spec: object, summary: string | null = null) =>
+const leaseRow = (namespace: string, name: string, revision: number, spec: object, summary: string | null = null) =>
   changeRow(`/registry/leases/${namespace}/${name}`, revision, {
     resource: 'leases',
     namespace,
@@ -23,15 +23,15 @@ function scopeOf(rows: ReturnType<typeof changeRow>[]) {
 
 describe('leaseHolders', () => {
   const scheduler = { holderIdentity: 'b_1', leaseTransitions: 1, acquireTime: '2026-03-01T12:00:00.000000Z' }
-  const asked = (rows: ReturnType<typeof changeRow>[]) =>
+  const queryHolders = (rows: ReturnType<typeof changeRow>[]) =>
     leaseHolders(scopeOf(rows), { cluster: 'prod', from: '-90s', to: 'now' })
 
   it('lists leader election Leases and their holder changes', async () => {
-    const { items, changes } = await asked([
-      ofLease('kube-system', 'kube-scheduler', 20, { ...scheduler, holderIdentity: 'a_1' }, 'renewed by a_1'),
-      ofLease('kube-system', 'kube-scheduler', 30, scheduler, 'holder a_1 → b_1'),
-      ofLease('kube-system', 'apiserver-x', 31, { holderIdentity: 'apiserver-x_9' }, 'renewed by apiserver-x_9'),
-      ofLease('kube-node-lease', 'node-1', 32, { holderIdentity: 'node-1', acquireTime: scheduler.acquireTime }),
+    const { items, changes } = await queryHolders([
+      leaseRow('kube-system', 'kube-scheduler', 20, { ...scheduler, holderIdentity: 'a_1' }, 'renewed by a_1'),
+      leaseRow('kube-system', 'kube-scheduler', 30, scheduler, 'holder a_1 → b_1'),
+      leaseRow('kube-system', 'apiserver-x', 31, { holderIdentity: 'apiserver-x_9' }, 'renewed by apiserver-x_9'),
+      leaseRow('kube-node-lease', 'node-1', 32, { holderIdentity: 'node-1', acquireTime: scheduler.acquireTime }),
     ])
     expect(items).toEqual([
       {
@@ -47,8 +47,8 @@ describe('leaseHolders', () => {
   })
 
   it('reports no holder for a released Lease', async () => {
-    const { items, changes } = await asked([
-      ofLease('kube-system', 'kube-scheduler', 30, { ...scheduler, holderIdentity: '' }, 'holder a_1 → nobody'),
+    const { items, changes } = await queryHolders([
+      leaseRow('kube-system', 'kube-scheduler', 30, { ...scheduler, holderIdentity: '' }, 'holder a_1 → nobody'),
     ])
     expect(items[0]?.holder).toBeNull()
     expect(changes).toMatchObject([{ from: 'a_1', to: null }])
@@ -71,8 +71,8 @@ describe('live etcd queries', () => {
     const { scope, dispose } = await recordPlain(eventsOf(writes))
     onTestFinished(dispose)
     const items = cases.map(([, ...keys]) => ({ keys: keys.length, firstKeys: keys.map(([key]) => ({ key })) }))
-    const answer = await leases({ ...scope, etcd: { leases: async () => ({ items }) } }, { cluster: 'plain' })
-    expect(answer.items.map(({ holder }) => holder)).toEqual(cases.map(([holder]) => holder))
+    const response = await leases({ ...scope, etcd: { leases: async () => ({ items }) } }, { cluster: 'plain' })
+    expect(response.items.map(({ holder }) => holder)).toEqual(cases.map(([holder]) => holder))
   })
 
   it('reject with UNREACHABLE in a process without etcd connections', async () => {

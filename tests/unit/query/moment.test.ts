@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { prefixRange } from '@/lib/query/common/keyBytes'
-import { coveredMoment, findMoment } from '@/lib/query/common/moment'
+import { resolveCoveredPoint, resolvePoint } from '@/lib/query/common/moment'
 import type { Scope } from '@/lib/query/common/scope'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
@@ -57,7 +57,7 @@ describe('resolving a point in history', () => {
     ['a time in the next epoch', iso(107), undefined, 2, 7n],
   ])('resolves %s', async (_what, at, epoch, expectedEpoch, revision) => {
     const { scope, row } = scenario()
-    expect(await coveredMoment(scope, row, at, { epoch })).toMatchObject({ epoch: expectedEpoch, revision })
+    expect(await resolveCoveredPoint(scope, row, at, { epoch })).toMatchObject({ epoch: expectedEpoch, revision })
   })
 
   it.each([
@@ -71,7 +71,7 @@ describe('resolving a point in history', () => {
     ['a time after recording stopped', iso(190), undefined, { epoch: 2, toRevision: '8' }],
   ])('rejects %s and returns the nearest range', async (_what, at, epoch, nearest) => {
     const { scope, row } = scenario()
-    await expect(coveredMoment(scope, row, at, { epoch })).rejects.toMatchObject({
+    await expect(resolveCoveredPoint(scope, row, at, { epoch })).rejects.toMatchObject({
       code: 'NOT_COVERED',
       subject: 'at',
       detail: { nearest },
@@ -86,21 +86,21 @@ describe('resolving a point in history', () => {
   ])('applies a gap only to its keys: %s', async (_what, prefix, isKnown) => {
     const { scope, row } = scenario()
     const some = { ...row, gaps: row.gaps.map((gap) => ({ ...gap, keyPrefixes: ['/registry/events/'] })) }
-    const moment = await findMoment(scope, some, '21', { epoch: 1, range: prefixRange(prefix) })
-    expect(moment.uncovered === null).toBe(isKnown)
-    expect((await findMoment(scope, some, '21', { epoch: 1 })).uncovered).not.toBeNull()
+    const point = await resolvePoint(scope, some, '21', { epoch: 1, range: prefixRange(prefix) })
+    expect(point.uncovered === null).toBe(isKnown)
+    expect((await resolvePoint(scope, some, '21', { epoch: 1 })).uncovered).not.toBeNull()
   })
 
   it('names the gap and its reason', async () => {
     const { scope, row } = scenario()
-    await expect(coveredMoment(scope, row, '25', { epoch: 1 })).rejects.toThrow(
+    await expect(resolveCoveredPoint(scope, row, '25', { epoch: 1 })).rejects.toThrow(
       '(revisions 20 to 29): compacted while disconnected',
     )
   })
 
   it('returns the revision of an uncovered point, for single-key reads', async () => {
     const { scope, row } = scenario()
-    expect(await findMoment(scope, row, '25', { epoch: 1 })).toMatchObject({
+    expect(await resolvePoint(scope, row, '25', { epoch: 1 })).toMatchObject({
       revision: 25n,
       uncovered: { code: 'NOT_COVERED' },
     })
@@ -109,25 +109,25 @@ describe('resolving a point in history', () => {
   it("covers the time up to a live collector's last snapshot, minus its lag", async () => {
     const { scope, row } = scenario()
     const live = { ...row, snapshot: { document: liveSnapshot('8'), atMs: 199_000 } }
-    expect(await coveredMoment(scope, live, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
-    const behind = { ...row, snapshot: { document: liveSnapshot('9'), atMs: 199_000 } }
-    await expect(coveredMoment(scope, behind, iso(190))).rejects.toMatchObject({ code: 'NOT_COVERED' })
+    expect(await resolveCoveredPoint(scope, live, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
+    const lagging = { ...row, snapshot: { document: liveSnapshot('9'), atMs: 199_000 } }
+    await expect(resolveCoveredPoint(scope, lagging, iso(190))).rejects.toMatchObject({ code: 'NOT_COVERED' })
     const catchingUp = { ...row, snapshot: { document: { ...liveSnapshot('9'), lagMs: 2_000 }, atMs: 199_000 } }
-    expect(await coveredMoment(scope, catchingUp, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
+    expect(await resolveCoveredPoint(scope, catchingUp, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
   })
 
   it('rejects with no nearest range if the history is empty', async () => {
     const { scope } = scenario()
-    await expect(coveredMoment(scope, clusterRow(), 'now')).rejects.toMatchObject({
+    await expect(resolveCoveredPoint(scope, clusterRow(), 'now')).rejects.toMatchObject({
       code: 'NOT_COVERED',
       detail: { nearest: null },
     })
-    await expect(coveredMoment(scope, clusterRow(), '1')).rejects.toMatchObject({ detail: { nearest: null } })
+    await expect(resolveCoveredPoint(scope, clusterRow(), '1')).rejects.toMatchObject({ detail: { nearest: null } })
   })
 
   it('rejects an epoch that does not exist', async () => {
     const { scope, row } = scenario()
-    await expect(coveredMoment(scope, row, '1', { epoch: 7 })).rejects.toMatchObject({ subject: 'epoch' })
+    await expect(resolveCoveredPoint(scope, row, '1', { epoch: 7 })).rejects.toMatchObject({ subject: 'epoch' })
   })
 })
 

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { activity } from '@/lib/query/changes/activity'
 import type { Scope } from '@/lib/query/common/scope'
 import { pointLimit, timeGrid } from '@/lib/query/common/timeGrid'
-import { fullAt, growthOf, sinceLastFall } from '@/lib/query/members/quota'
+import { fullAt, growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import { onGrid, series } from '@/lib/query/members/series'
 import { upSeries } from '@/lib/query/members/upSeries'
-import { ledger } from '@/lib/query/record/ledger'
+import { topWriters } from '@/lib/query/record/ledger'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const hour = 3_600_000
@@ -66,7 +66,7 @@ describe('onGrid', () => {
 
 describe('upSeries', () => {
   const grid = { fromMs: 0, toMs: 50_000, stepMs: 10_000 }
-  const stretch = (state: 'leader' | 'down', fromMs: number, toMs: number) => ({
+  const interval = (state: 'leader' | 'down', fromMs: number, toMs: number) => ({
     memberId: 'a1',
     name: 'm1',
     state,
@@ -74,10 +74,14 @@ describe('upSeries', () => {
     fromMs,
     toMs,
   })
-  const stretches = [stretch('leader', 0, 12_000), stretch('down', 12_000, 15_000), stretch('leader', 15_000, 29_000)]
+  const intervals = [
+    interval('leader', 0, 12_000),
+    interval('down', 12_000, 15_000),
+    interval('leader', 15_000, 29_000),
+  ]
 
   it('keeps a short outage visible, and returns null while the member was not observed', () => {
-    expect(upSeries(stretches, grid, 'min')).toEqual([
+    expect(upSeries(intervals, grid, 'min')).toEqual([
       {
         labels: { member: 'm1', member_id: 'a1' },
         points: [
@@ -91,7 +95,7 @@ describe('upSeries', () => {
     ])
   })
   it('returns the fraction of observed time for avg', () => {
-    expect(upSeries(stretches, grid, 'avg')[0]?.points[1]).toEqual([10_000, 0.7])
+    expect(upSeries(intervals, grid, 'avg')[0]?.points[1]).toEqual([10_000, 0.7])
   })
 })
 
@@ -103,16 +107,16 @@ describe('series', () => {
     record.series = [{ labels: { member: 'm1' }, points: [] }]
     return { reader: fakeReader(record), nowMs: 10 * hour, version: 'test' }
   }
-  const ask = { cluster: 'prod', from: '-1h', to: 'now', step: undefined }
+  const query = { cluster: 'prod', from: '-1h', to: 'now', step: undefined }
 
   it('never returns more points than the limit', async () => {
-    const answer = await series(scopeWith('gauge'), {
-      ...ask,
+    const response = await series(scopeWith('gauge'), {
+      ...query,
       from: '-9h',
       step: '1s',
       metric: 'etcd_server_proposals_pending',
     })
-    expect(answer.series[0]?.points.length).toBeLessThanOrEqual(pointLimit)
+    expect(response.series[0]?.points.length).toBeLessThanOrEqual(pointLimit)
   })
   it.each([
     ['gauge', 'rate'],
@@ -120,13 +124,15 @@ describe('series', () => {
     ['histogram', 'last'],
   ] as const)('rejects a %s with the aggregation %s', async (kind, agg) => {
     await expect(
-      series(scopeWith(kind), { ...ask, metric: 'etcd_server_proposals_pending', agg }),
+      series(scopeWith(kind), { ...query, metric: 'etcd_server_proposals_pending', agg }),
     ).rejects.toMatchObject({ code: 'BAD_REQUEST', subject: 'agg' })
   })
   it('returns no series for a catalogued metric without samples, and rejects an unknown metric', async () => {
-    const known = await series(scopeWith('gauge'), { ...ask, metric: 'etcd_mvcc_put_total' })
+    const known = await series(scopeWith('gauge'), { ...query, metric: 'etcd_mvcc_put_total' })
     expect(known).toMatchObject({ series: [], unit: '1/s' })
-    await expect(series(scopeWith('gauge'), { ...ask, metric: 'made_up' })).rejects.toMatchObject({ subject: 'metric' })
+    await expect(series(scopeWith('gauge'), { ...query, metric: 'made_up' })).rejects.toMatchObject({
+      subject: 'metric',
+    })
   })
 })
 
@@ -149,7 +155,7 @@ describe('activity', () => {
       ],
     }
     const scope: Scope = { reader: fakeReader(record), nowMs: 100_000, version: 'test' }
-    const answer = await activity(scope, {
+    const response = await activity(scope, {
       cluster: 'prod',
       metric: 'changes',
       by: 'resource',
@@ -158,9 +164,12 @@ describe('activity', () => {
       to: 'now',
       step: '10s',
     })
-    expect(answer.total).toBe(12)
-    expect(answer.series.map((one) => one.labels)).toEqual([{ resource: 'pods' }, { resource: 'other', other: 'true' }])
-    const values = answer.series.map((one) => one.points.map(([, value]) => value))
+    expect(response.total).toBe(12)
+    expect(response.series.map((one) => one.labels)).toEqual([
+      { resource: 'pods' },
+      { resource: 'other', other: 'true' },
+    ])
+    const values = response.series.map((one) => one.points.map(([, value]) => value))
     expect(values[0]).toEqual([null, 4, 0, null, null, 0, 0, 0, null, null])
     expect(values[1]).toEqual([null, 0, 0, null, null, 0, 2, 0, null, null])
   })
@@ -175,8 +184,8 @@ describe('topWriters', () => {
     record.ledger = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
     record.activity = { labels: 1, series: [{ label: 'update', points: [[0, 1000]] }] }
     const scope: Scope = { reader: fakeReader(record), nowMs: 24 * hour, version: 'test' }
-    const answer = await ledger(scope, { cluster: 'prod', by: 'resource', from: '-12h', to: 'now', limit: 1 })
-    expect(answer.items).toEqual([
+    const response = await topWriters(scope, { cluster: 'prod', by: 'resource', from: '-12h', to: 'now', limit: 1 })
+    expect(response.items).toEqual([
       { label: 'pods', changes: 10, bytes: 250, bytesPerDay: 500, share: 0.25, meaningless: 3 },
     ])
   })
@@ -194,8 +203,8 @@ describe('the quota forecast', () => {
   it('ignores the samples before the file last shrank', () => {
     const before = line(5_000, 10, 60)
     const after = line(1_000, 10, 60).map(([t, bytes]): [number, number] => [t + 3_900_000, bytes])
-    expect(sinceLastFall([...before, ...after])).toEqual(after)
-    expect(sinceLastFall(before)).toEqual(before)
+    expect(sinceLastShrink([...before, ...after])).toEqual(after)
+    expect(sinceLastShrink(before)).toEqual(before)
   })
   it.each([
     ['with too little history', line(1_000, 10, 15)],

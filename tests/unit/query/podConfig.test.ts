@@ -27,7 +27,7 @@ const pod = (startedAtRevision: number) =>
 type Step = ['config', Buffer] | ['pod', Buffer] | ['delete']
 
 /** Records the steps as revisions 1, 2 and so on, one per second, and returns the podConfig response. */
-async function answerAfter(steps: readonly Step[]) {
+async function responseAfter(steps: readonly Step[]) {
   const record = await testRecord()
   let version = 0n
   await record.append(
@@ -97,12 +97,12 @@ describe('podConfig', () => {
     ],
     ['returns null if the ConfigMap was never recorded', [['pod', pod(1)]], { revisionAtStart: null, stale: null }],
   ])('%s', async (_, steps, expected) => {
-    const { items, pods, truncated } = await answerAfter(steps)
+    const { items, pods, truncated } = await responseAfter(steps)
     expect([items.length, pods, truncated]).toEqual([1, 1, false])
     expect(items[0]).toMatchObject({ pod: 'web-1', container: 'web', name: 'settings', way: 'envFrom', ...expected })
   })
 
   it('returns no items for a cluster without Pods', async () => {
-    expect(await answerAfter([['config', configMap('slow')]])).toMatchObject({ items: [], pods: 0 })
+    expect(await responseAfter([['config', configMap('slow')]])).toMatchObject({ items: [], pods: 0 })
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { provenRange } from '@/lib/query/record/provenRange'
+import { checkRangeCoverage } from '@/lib/query/record/provenRange'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const at = (seconds: number) => seconds * 1000
@@ -18,7 +18,7 @@ const epoch = epochRow({ storedRevision: 100n, firstRevision: 10n, firstMs: at(1
 /** Returns the missing intervals between two times in seconds. The current time is second 1000. */
 const missing = async (cluster: Parameters<typeof clusterRow>[0], from: number, to = 1000) => {
   const scope = { reader: fakeReader(emptyRecord()), nowMs: at(1000), version: 'test' }
-  const range = await provenRange(scope, clusterRow(cluster), { from: iso(from), to: iso(to) })
+  const range = await checkRangeCoverage(scope, clusterRow(cluster), { from: iso(from), to: iso(to) })
   return range.missing.map((one) => [Date.parse(one.from) / 1000, Date.parse(one.to) / 1000, one.reason])
 }
 
@@ -71,7 +71,7 @@ describe('checkRangeCoverage', () => {
     const first = epochRow({ storedRevision: 50n, firstRevision: 1n, firstMs: at(100), lastMs: at(300) })
     const cluster = clusterRow({ epochs: [first, { ...epoch, epoch: 2, firstMs: at(350), reason: 'restored' }] })
     const scope = { reader: fakeReader(emptyRecord()), nowMs: at(1000), version: 'test' }
-    const range = await provenRange(scope, cluster, { from: 'start', to: 'now' })
+    const range = await checkRangeCoverage(scope, cluster, { from: 'start', to: 'now' })
     expect(range).toMatchObject({ from: iso(100), missing: [{ from: iso(300), to: iso(350), reason: 'restored' }] })
   })
 })

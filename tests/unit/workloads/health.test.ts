@@ -5,7 +5,7 @@ import { workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workl
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { factsOf } from '@/lib/kubernetes/kinds/facts'
-import { fights } from '@/lib/query/changes/fights'
+import { listManagerConflicts } from '@/lib/query/changes/fights'
 import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import { releases } from '@/lib/query/delivery/releases'
@@ -383,7 +383,7 @@ it.each([
       at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, made, { op: 'create' }),
     ),
   )
-  expect((await fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
+  expect((await listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
 })
 
 describe('GitOps', () => {

@@ -16,7 +16,7 @@ export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('stream', async (ser
     isVisible: (name) => canAccessCluster(serving.caller, name),
     lastEventId,
   })
-  return new Response(eventStream(subscription, { signal: request.signal, isAuthorized: serving.isStillTheirs }), {
+  return new Response(eventStream(subscription, { signal: request.signal, isAuthorized: serving.isStillAuthorized }), {
     headers: {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-cache, no-transform',

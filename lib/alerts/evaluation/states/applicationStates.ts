@@ -1,8 +1,8 @@
 import type { HolderChange } from '@/lib/contract'
-import type { Place } from '@/lib/query/applications/applicationKeys'
+import type { EpochSource } from '@/lib/query/applications/applicationKeys'
 import { checksAt, hasChecks } from '@/lib/query/applications/checks'
 import { contentsOf } from '@/lib/query/applications/contents'
-import { discover, type Found } from '@/lib/query/applications/discover'
+import { type DiscoveredApplication, discover } from '@/lib/query/applications/discover'
 import { readLeadership, type Span } from '@/lib/query/applications/leadership'
 import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
@@ -70,7 +70,7 @@ async function readApplicationHistories(
   for (const [root, { name, changes }] of kubernetes ? (await readLeaseChanges(reader, cluster, within)).leases : []) {
     histories.push({ labels: { application: name, root }, changes, results: [], untilMs: range.toMs })
   }
-  for (const { place, span } of applications ? await spansWithin(reader, cluster, within, range.toMs) : []) {
+  for (const { source: place, span } of applications ? await spansWithin(reader, cluster, within, range.toMs) : []) {
     const revisionRange = { epoch: place.epoch, fromRevision: span.from.revision + 1n, toRevision: span.toRevision }
     const { found } = await discover(
       reader,
@@ -100,8 +100,8 @@ async function readApplicationHistories(
 
 /** Walks back through the changes of an application until it finds a converged state before the range. */
 async function checkResultsOf(
-  place: Place,
-  found: Found,
+  place: EpochSource,
+  found: DiscoveredApplication,
   span: Span,
   { fromMs, isNow }: StateRange,
 ): Promise<CheckResult[]> {

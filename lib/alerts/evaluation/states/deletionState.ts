@@ -1,4 +1,4 @@
-import { askedDeletions } from '@/lib/query/changes/deletions'
+import { deletionRequests } from '@/lib/query/changes/deletions'
 import type { RecordedState } from './state'
 
 /** For each object that still exists, the seconds since its deletion was requested. */
@@ -6,7 +6,7 @@ export const deletionHangsSeconds: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { toMs }) {
-    const deletions = await askedDeletions(reader, cluster, toMs)
+    const deletions = await deletionRequests(reader, cluster, toMs)
     return ({ nowMs }) =>
       deletions
         .filter(({ row, goneMs }) => row.atMs <= nowMs && (goneMs === null || nowMs < goneMs))

@@ -1,8 +1,8 @@
-import { contestsWithin, turnsOf } from '@/lib/query/changes/fights'
+import { contestedFieldsWithin, summarizeReversions } from '@/lib/query/changes/fights'
 import type { RecordedState } from './state'
 
 const cacheTtlMs = 60_000
-type Conflicts = Awaited<ReturnType<typeof contestsWithin>>['contests']
+type Conflicts = Awaited<ReturnType<typeof contestedFieldsWithin>>['contests']
 const cache = new WeakMap<object, Map<string, { readonly atMs: number; readonly contests: Conflicts }>>()
 
 /** Counts how often a field returned to an earlier value within the window. */
@@ -18,11 +18,11 @@ export const managerConflictState: RecordedState = {
     const isFresh = isNow && cached !== undefined && toMs >= cached.atMs && toMs - cached.atMs < cacheTtlMs
     const contests = isFresh
       ? cached.contests
-      : (await contestsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })).contests
+      : (await contestedFieldsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })).contests
     if (!isFresh) readerCache.set(id, { atMs: toMs, contests })
     return ({ nowMs }) =>
       contests.flatMap(({ resource, namespace, name, field, writes }) => {
-        const found = turnsOf(writes, { fromMs: nowMs - windowMs, toMs: nowMs })
+        const found = summarizeReversions(writes, { fromMs: nowMs - windowMs, toMs: nowMs })
         if (found === null) return []
         const labels = { resource, ...(namespace === null ? {} : { namespace }), name }
         return [

@@ -1,4 +1,4 @@
-import { growthOf, sinceLastFall } from '@/lib/query/members/quota'
+import { growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import type { ClusterRef, RecordReader } from '@/lib/store'
 import { lookbackMs } from '../needs'
 import { newestWithin } from './sampledStates'
@@ -45,7 +45,7 @@ function hoursLeft(view: StateView): number | null {
       const last = points.at(-1)
       if (last === undefined || row.atMs - last[0] >= fitStepMs) points.push([row.atMs, row.value])
     }
-    const growth = growthOf(sinceLastFall(points))
+    const growth = growthOf(sinceLastShrink(points))
     if (growth === null) continue
     const left = (quota - growth.lastBytes) / growth.bytesPerMs
     const hours = growth.lastBytes >= quota ? 0 : (growth.lastMs + left - view.nowMs) / hourMs

@@ -1,7 +1,7 @@
 import { ScopeError } from '@/lib/core/errors'
 import { needsAttention } from '@/lib/core/healthRule'
-import { insightsAt, sentenceOf } from '@/lib/query/workloads/insightItems'
-import { withRefusals } from '@/lib/query/workloads/refusals'
+import { insightMessage, insightsAt } from '@/lib/query/workloads/insightItems'
+import { withPodRejections } from '@/lib/query/workloads/refusals'
 import type {
   ClusterRef,
   RecordReader,
@@ -104,7 +104,7 @@ async function readEpochStatuses(
     const tracked = isNow && unhealthyIds.length > 0 ? await reader.trackedAt(cluster, epoch, to, role) : []
     const unhealthy = tracked.filter(({ keyId }) => unhealthyIds.includes(keyId))
     const explained =
-      row === null ? [] : await withRefusals(reader, row, { epoch, revision: to, atMs: toMs }, unhealthy)
+      row === null ? [] : await withPodRejections(reader, row, { epoch, revision: to, atMs: toMs }, unhealthy)
     const insights = new Map(explained.map(({ keyId, step }) => [keyId, step.insights]))
     found.push({ fromMs: firstMs, lanes, rollouts, insights, isRebuilding: await reader.isRebuilding(cluster, epoch) })
   }
@@ -155,7 +155,7 @@ function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string>
 function rootCauseOf(insights: readonly StoredInsight[], nowMs: number): string | null {
   const known = insightsAt(insights, nowMs).filter(({ kind }) => kind !== 'Flapping' && kind !== 'StaleConfig')
   const first = known.find(({ kind }) => kind === 'PodsRefused') ?? known[0]
-  return first === undefined ? null : sentenceOf(first)
+  return first === undefined ? null : insightMessage(first)
 }
 
 const formatStatus = (state: string, reason: string | null) =>

@@ -1,8 +1,8 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { withEitherSlash } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/eitherSlash'
 import { blame } from '@/lib/query/values/blame'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routeOf('blame', (scope, input) =>
-  withEitherSlash(scope, input, blame),
+  withSlashFallback(scope, input, blame),
 )

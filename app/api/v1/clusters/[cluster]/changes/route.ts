@@ -1,8 +1,8 @@
 import { routeOf } from '@/app/api/_http/routeOf'
 import { changes } from '@/lib/query/changes/changes'
-import { withEitherSlash } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/eitherSlash'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routeOf('changes', (scope, input) =>
-  withEitherSlash(scope, input, changes),
+  withSlashFallback(scope, input, changes),
 )

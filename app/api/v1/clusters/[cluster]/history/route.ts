@@ -1,8 +1,8 @@
 import { routeOf } from '@/app/api/_http/routeOf'
 import { history } from '@/lib/query/changes/history'
-import { withEitherSlash } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/eitherSlash'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routeOf('history', (scope, input) =>
-  withEitherSlash(scope, input, history),
+  withSlashFallback(scope, input, history),
 )

@@ -1,6 +1,8 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { withEitherSlash } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/eitherSlash'
 import { keys } from '@/lib/query/values/keys'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = routeOf('keys', (scope, input) => withEitherSlash(scope, input, keys))
+export const { GET, POST, PUT, PATCH, DELETE } = routeOf('keys', (scope, input) =>
+  withSlashFallback(scope, input, keys),
+)

@@ -1,8 +1,8 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { withEitherSlash } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/eitherSlash'
 import { value } from '@/lib/query/values/value'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routeOf('value', (scope, input) =>
-  withEitherSlash(scope, input, value),
+  withSlashFallback(scope, input, value),
 )
