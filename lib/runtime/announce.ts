@@ -5,11 +5,11 @@ import type { ClusterSettings, Settings } from '../config/settings'
 export function clusterLine(cluster: ClusterSettings): string {
   const secured = cluster.tls === null ? '' : cluster.tls.cert === null ? ', TLS' : ', mutual TLS'
   const user = cluster.auth === null ? '' : `, as ${cluster.auth.user}`
-  const from = [...cluster.endpoints, ...apiserverWords(cluster)].join(', ')
+  const from = [...cluster.endpoints, ...describeApiserver(cluster)].join(', ')
   return `  watching  ${cluster.name}: ${from}${secured}${user}`
 }
 
-function apiserverWords({ kubernetes }: ClusterSettings): readonly string[] {
+function describeApiserver({ kubernetes }: ClusterSettings): readonly string[] {
   if (!kubernetes) return []
   if (kubernetes.kubeconfig === null) return ['the in-cluster API server']
   const context = kubernetes.context === null ? '' : `, context ${kubernetes.context}`
@@ -41,7 +41,9 @@ export function addressOf({ host, port, tls }: Listener): string {
 }
 
 /** All clients of an untrusted proxy share one IP address. Without sign-in, they also all have full access. */
-export function unnamedProxyWarning(address: string, signIn: boolean): string {
-  const then = signIn ? 'so that clients are identified by their own IP addresses' : 'so that its clients must sign in'
-  return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES ${then}.`
+export function untrustedProxyWarning(address: string, signIn: boolean): string {
+  const purpose = signIn
+    ? 'so that clients are identified by their own IP addresses'
+    : 'so that its clients must sign in'
+  return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES ${purpose}.`
 }

@@ -22,6 +22,6 @@ export function checkSettingsRules({
   }
 }
 
-function badRule(at: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_SETTING', sentence, { subject: at })
+function badRule(at: string, message: string): ScopeError {
+  return new ScopeError('BAD_SETTING', message, { subject: at })
 }

@@ -11,7 +11,7 @@ import { openCollectorStores, type RecordWriter } from '../store'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
-import { keepAddressesBy } from './keptAddresses'
+import { withAddressMasking } from './keptAddresses'
 import { startTracing } from './startTracing'
 
 /** If the collector shares a machine with etcd, etcd gets the CPU first. */
@@ -41,7 +41,7 @@ runChild(async (child) => {
   const fingerprintKey = loadFingerprintKey(settings)
   await checkFingerprintKey(writer, fingerprintKey)
   const collector = startCollector({
-    audit: (watched) => ({ store: keepAddressesBy(watched, stores.audit), reader }),
+    audit: (watched) => ({ store: withAddressMasking(watched, stores.audit), reader }),
     managesLifecycle: true,
     clusters,
     writer,

@@ -39,7 +39,7 @@ export function existingFingerprintKey(
   if (fingerprintKey !== null) return Buffer.from(fingerprintKey)
   const path = join(dataDir, 'fingerprint.key')
   try {
-    return checked(readFileSync(path), path)
+    return checkKeyLength(readFileSync(path), path)
   } catch (error) {
     if (!isRequired) return randomBytes(keyBytes)
     const advice = "Use the collector's data directory, or set ETCDSCOPE_FINGERPRINT_KEY to its key."
@@ -53,31 +53,31 @@ export function existingFingerprintKey(
  */
 export function loadSecretKeys({ dataDir, secretKeys }: Pick<Settings, 'dataDir' | 'secretKeys'>): SecretKeys {
   const [first, ...others] = secretKeys
-  if (first === undefined) return [loadKey(dataDir, ownKey)]
-  const own = readIfThere(join(dataDir, ownKey), dataDir)
-  return [first, ...others, ...(own === null ? [] : [checked(own, join(dataDir, ownKey))])]
+  if (first === undefined) return [loadKey(dataDir, generatedKeyFile)]
+  const own = readIfExists(join(dataDir, generatedKeyFile), dataDir)
+  return [first, ...others, ...(own === null ? [] : [checkKeyLength(own, join(dataDir, generatedKeyFile))])]
 }
 
-const ownKey = 'channels.key'
+const generatedKeyFile = 'channels.key'
 
 function loadKey(dataDir: string, name: string): Buffer {
   const path = join(dataDir, name)
-  const existing = readIfThere(path, dataDir)
-  if (existing !== null) return checked(existing, path)
-  const draft = `${path}.${process.pid}`
+  const existing = readIfExists(path, dataDir)
+  if (existing !== null) return checkKeyLength(existing, path)
+  const temporaryPath = `${path}.${process.pid}`
   try {
-    writeFileSync(draft, randomBytes(keyBytes), { mode: 0o600, flag: 'wx' })
+    writeFileSync(temporaryPath, randomBytes(keyBytes), { mode: 0o600, flag: 'wx' })
     // Linking is atomic and fails if the file exists, so the first of two concurrent processes wins.
-    linkSync(draft, path)
+    linkSync(temporaryPath, path)
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw unwritable(dataDir, error)
   } finally {
-    rmSync(draft, { force: true })
+    rmSync(temporaryPath, { force: true })
   }
-  return checked(readFileSync(path), path)
+  return checkKeyLength(readFileSync(path), path)
 }
 
-function readIfThere(path: string, dataDir: string): Buffer | null {
+function readIfExists(path: string, dataDir: string): Buffer | null {
   try {
     return readFileSync(path)
   } catch (error) {
@@ -86,7 +86,7 @@ function readIfThere(path: string, dataDir: string): Buffer | null {
   }
 }
 
-function checked(key: Buffer, path: string): Buffer {
+function checkKeyLength(key: Buffer, path: string): Buffer {
   if (key.length === keyBytes) return key
   throw new ScopeError(
     'STORE_UNWRITABLE',

@@ -26,12 +26,12 @@ const firstKeys = 3
 const deadlineMs = 3_000
 
 /** Every member would reject the same user, so these errors are not retried on other endpoints. */
-const ofTheUser: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
+const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
 
 type Access = Awaited<ReturnType<typeof surveyAccess>>
 
 /** Queries etcd directly. `clusters` is a function because reloads and the demo's startup change the list. */
-export function createEtcdNow(
+export function createLiveEtcd(
   clusters: () => readonly ClusterSettings[],
   clock: Clock,
   reader?: Pick<RecordReader, 'cluster'>,
@@ -39,7 +39,7 @@ export function createEtcdNow(
   const settingsOf = (name: string) => clusters().find((cluster) => cluster.name === name)
 
   /** Returns the result from the first endpoint that succeeds, or the reason why all failed. */
-  async function ask<T>(
+  async function queryAnyEndpoint<T>(
     name: string,
     work: (connection: MemberConnection) => Promise<T>,
   ): Promise<{ readonly found: T; readonly problem: null } | { readonly found: null; readonly problem: string }> {
@@ -64,7 +64,7 @@ export function createEtcdNow(
         const code = error instanceof ScopeError ? error.code : 'INTERNAL'
         // UNSUPPORTED means a learner or an old version, which is less informative than another member's error.
         if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
-        if (ofTheUser.has(code)) break
+        if (authErrorCodes.has(code)) break
       } finally {
         connection.close()
       }
@@ -76,7 +76,7 @@ export function createEtcdNow(
   return {
     async leases(name, signal) {
       const call = { deadlineMs, limit: leasesLimit, ...(signal && { signal }) }
-      const { found, problem } = await ask(name, (connection) => surveyLeases(connection, call))
+      const { found, problem } = await queryAnyEndpoint(name, (connection) => surveyLeases(connection, call))
       const items = (found?.leases ?? []).map((lease): EtcdLeasesResponse['items'][number] => ({
         leaseId: String(BigInt.asUintN(64, lease.id)),
         ttlSeconds: lease.ttlSeconds,
@@ -95,14 +95,14 @@ export function createEtcdNow(
     },
     async users(name, signal) {
       const call = { deadlineMs, ...(signal && { signal }) }
-      const { found, problem } = await ask(name, (connection) => surveyAccess(connection, call))
+      const { found, problem } = await queryAnyEndpoint(name, (connection) => surveyAccess(connection, call))
       return { at: now(), problem, ...accessOf(found) }
     },
     async check(input) {
-      const settings = input.cluster === undefined ? typedCluster(input) : settingsOf(input.cluster)
+      const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)
       if (settings === undefined || settings.endpoints.length === 0) {
-        const sentence = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
-        throw new ScopeError('BAD_REQUEST', sentence, { subject: 'cluster' })
+        const message = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
+        throw new ScopeError('BAD_REQUEST', message, { subject: 'cluster' })
       }
       const endpoints = await checkEndpoints(settings, clock)
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
@@ -164,7 +164,7 @@ const variables = {
   keyFile: 'ETCDCTL_KEY',
 } as const satisfies Partial<Record<keyof ConnectionInput, string>>
 
-function typedCluster(input: ConnectionInput): ClusterSettings | undefined {
+function clusterFromInput(input: ConnectionInput): ClusterSettings | undefined {
   // Without an endpoint, `etcdctlCluster` would default to localhost.
   if (!input.endpoints?.trim()) {
     throw new ScopeError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })

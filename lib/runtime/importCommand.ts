@@ -12,48 +12,54 @@ import { logLine as log } from '../core/log'
 import { parseInstant } from '../query/common/instant'
 import { openAuditStore, openReader, openWriter, type RecordReader, type RecordWriter } from '../store'
 import { loadFingerprintKey, prepareDataFolder } from './dataFolder'
-import { keepAddressesBy } from './keptAddresses'
-import { readSettings, tellEnvFile } from './readSettings'
+import { withAddressMasking } from './keptAddresses'
+import { logEnvFile, readSettings } from './readSettings'
 import { onStopSignals } from './stopSignals'
 
-interface Wanted {
+interface ImportRequest {
   readonly file: string
   readonly cluster: string
 }
 
 /** Implements `etcdscope import-snapshot`. Imports can run while a server is running, and can be resumed. */
-export async function importSnapshotFile(wanted: Wanted): Promise<void> {
-  const { settings, env } = readSettings(process.env, tellEnvFile)
-  await beside(wanted, settings, async (parts) => {
+export async function importSnapshotFile(request: ImportRequest): Promise<void> {
+  const { settings, env } = readSettings(process.env, logEnvFile)
+  await runImport(request, settings, async (context) => {
     const result = await importSnapshot({
-      ...parts,
-      file: resolve(wanted.file),
-      settings: archiveSettings(wanted.cluster, settings),
+      ...context,
+      file: resolve(request.file),
+      settings: archiveSettings(request.cluster, settings),
       fingerprintKey: loadFingerprintKey(settings),
       env,
       log,
     })
-    const nothing = result.fromRevision > result.throughRevision
+    const isUpToDate = result.fromRevision > result.throughRevision
     log(
-      nothing
-        ? `${wanted.cluster} already contains everything in ${wanted.file}, up to revision ${result.throughRevision}.`
-        : `${wanted.cluster} is recorded up to revision ${result.throughRevision}.`,
+      isUpToDate
+        ? `${request.cluster} already contains everything in ${request.file}, up to revision ${result.throughRevision}.`
+        : `${request.cluster} is recorded up to revision ${result.throughRevision}.`,
     )
   })
 }
 
 /** Implements `etcdscope import-metrics`, which imports Prometheus samples. */
-export async function importMetricsFile(wanted: Wanted & WantedReading): Promise<void> {
-  const { settings } = readSettings(process.env, tellEnvFile)
-  const reading = readingOf(wanted)
-  await beside(wanted, settings, async (parts) => {
-    const result = await importMetrics({ ...parts, file: resolve(wanted.file), cluster: wanted.cluster, reading, log })
+export async function importMetricsFile(request: ImportRequest & MetricsFlags): Promise<void> {
+  const { settings } = readSettings(process.env, logEnvFile)
+  const reading = parseMetricsFlags(request)
+  await runImport(request, settings, async (context) => {
+    const result = await importMetrics({
+      ...context,
+      file: resolve(request.file),
+      cluster: request.cluster,
+      reading,
+      log,
+    })
     const range = [result.fromMs, result.toMs].map((ms) => new Date(ms).toISOString())
     log(
-      `${wanted.cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
+      `${request.cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
         `(${samplesText(result.samples)}).`,
     )
-    const others = wanted.match === undefined ? '' : 'other clusters or '
+    const others = request.match === undefined ? '' : 'other clusters or '
     if (result.leftOut > 0) {
       log(`Skipped ${samplesText(result.leftOut)} from ${others}metrics that etcdscope does not collect.`)
     }
@@ -64,12 +70,17 @@ export async function importMetricsFile(wanted: Wanted & WantedReading): Promise
 }
 
 /** Implements `etcdscope import-audit`, which imports an API server audit log. */
-export async function importAuditFile(wanted: Wanted & { readonly sourceCluster?: string | undefined }): Promise<void> {
-  const { settings } = readSettings(process.env, tellEnvFile)
-  await beside(wanted, settings, async ({ reader, clock, signal }) => {
-    const store = keepAddressesBy(settings.clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock }))
+export async function importAuditFile(
+  request: ImportRequest & { readonly sourceCluster?: string | undefined },
+): Promise<void> {
+  const { settings } = readSettings(process.env, logEnvFile)
+  await runImport(request, settings, async ({ reader, clock, signal }) => {
+    const store = withAddressMasking(
+      settings.clusters,
+      await openAuditStore({ databaseUrl: settings.databaseUrl, clock }),
+    )
     try {
-      const { file, cluster, sourceCluster } = wanted
+      const { file, cluster, sourceCluster } = request
       const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
       const { stored, doubles, leftOut, isJoined } = result
       log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
@@ -83,13 +94,13 @@ export async function importAuditFile(wanted: Wanted & { readonly sourceCluster?
 
 const samplesText = (count: number) => `${count} ${count === 1 ? 'sample' : 'samples'}`
 
-interface WantedReading {
+interface MetricsFlags {
   readonly match: string | undefined
   readonly instance: string | undefined
   readonly time: string | undefined
 }
 
-function readingOf({ match = '', instance, time }: WantedReading): MetricReadOptions {
+function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): MetricReadOptions {
   const pairs = match.split(',').filter((pair) => pair.trim() !== '')
   const labels = pairs.map((pair) => {
     const [name = '', ...value] = pair.split('=')
@@ -108,14 +119,18 @@ function readingOf({ match = '', instance, time }: WantedReading): MetricReadOpt
   return { match: Object.fromEntries(labels), instance: instance ?? null, atMs }
 }
 
-interface Parts {
+interface ImportContext {
   readonly writer: RecordWriter
   readonly reader: RecordReader
   readonly clock: Clock
   readonly signal: AbortSignal
 }
 
-async function beside({ cluster }: Wanted, settings: Settings, work: (parts: Parts) => Promise<void>) {
+async function runImport(
+  { cluster }: ImportRequest,
+  settings: Settings,
+  work: (context: ImportContext) => Promise<void>,
+) {
   if (!clusterNamePattern.test(cluster)) {
     throw new ScopeError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
       subject: 'cluster',

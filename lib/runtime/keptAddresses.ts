@@ -3,7 +3,7 @@ import type { AddressRule, ClusterSettings } from '../config/settings'
 import type { AuditRequest, AuditStore, ClusterRef } from '../store'
 
 /** Wraps an audit store so that it truncates or drops client IP addresses according to each cluster's settings. */
-export function keepAddressesBy<T extends Pick<AuditStore, 'append'>>(
+export function withAddressMasking<T extends Pick<AuditStore, 'append'>>(
   clusters: readonly ClusterSettings[],
   store: T,
 ): T {
@@ -17,13 +17,16 @@ export function keepAddressesBy<T extends Pick<AuditStore, 'append'>>(
       if (rule === 'whole') return store.append(cluster, requests)
       return store.append(
         cluster,
-        requests.map((request) => ({ ...request, from: request.from.flatMap((address) => kept(address, rule)) })),
+        requests.map((request) => ({
+          ...request,
+          from: request.from.flatMap((address) => maskAddress(address, rule)),
+        })),
       )
     },
   }
 }
 
-function kept(address: string, rule: AddressRule): string[] {
+function maskAddress(address: string, rule: AddressRule): string[] {
   const network = rule === 'network' ? networkOf(address) : null
   return network === null ? [] : [network]
 }

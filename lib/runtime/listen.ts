@@ -22,7 +22,7 @@ export async function listen(
       if (codeOf(error) !== 'EADDRINUSE') break
     }
   }
-  throw refusal(address, attempts, codeOf(failure))
+  throw listenError(address, attempts, codeOf(failure))
 }
 
 function listenOn(server: Server, host: string, port: number): Promise<number> {
@@ -37,9 +37,9 @@ function listenOn(server: Server, host: string, port: number): Promise<number> {
   })
 }
 
-function refusal(address: { host: string; port: number }, attempts: number, code: string): ScopeError {
+function listenError(address: { host: string; port: number }, attempts: number, code: string): ScopeError {
   const { host, port } = address
-  const sentences: Readonly<Record<string, string>> = {
+  const messages: Readonly<Record<string, string>> = {
     EADDRINUSE:
       attempts === 1
         ? `PORT ${port} on ${host} is already in use. Choose another port.`
@@ -48,7 +48,7 @@ function refusal(address: { host: string; port: number }, attempts: number, code
     EADDRNOTAVAIL: `HOST ${host} is not an address of this machine.`,
     ENOTFOUND: `HOST ${host} cannot be resolved.`,
   }
-  return new ScopeError('BAD_SETTING', sentences[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
+  return new ScopeError('BAD_SETTING', messages[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
     subject: 'PORT',
   })
 }

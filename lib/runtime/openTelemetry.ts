@@ -20,11 +20,11 @@ const headerGetter = {
  * Starts exporting spans. The OpenTelemetry packages read their settings from the standard variables. The provider is
  * not registered globally, because Next.js would then send its own spans, whose URLs contain keys.
  */
-export async function sendSpans(process: LoggingProcess, protocol: Protocol): Promise<() => Promise<void>> {
+export async function startSpanExport(process: LoggingProcess, protocol: Protocol): Promise<() => Promise<void>> {
   const own = resourceFromAttributes({ 'service.name': 'etcdscope', 'etcdscope.process': process })
   const provider = new BasicTracerProvider({
     resource: own.merge(detectResources({ detectors: [envDetector] })),
-    spanProcessors: [new BatchSpanProcessor(toldOf(await exporterFor(protocol)))],
+    spanProcessors: [new BatchSpanProcessor(withFailureLogging(await exporterFor(protocol)))],
   })
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable())
   const propagator = new W3CTraceContextPropagator()
@@ -35,7 +35,7 @@ export async function sendSpans(process: LoggingProcess, protocol: Protocol): Pr
       const parent = headers === undefined ? context.active() : propagator.extract(ROOT_CONTEXT, headers, headerGetter)
       const options = { attributes: facts, kind: kind === undefined ? SpanKind.INTERNAL : kinds[kind] }
       const span = tracer.startSpan(name, options, parent)
-      return endedWith(span, () =>
+      return runAndEndSpan(span, () =>
         context.with(trace.setSpan(parent, span), () => work({ add: (more) => void span.setAttributes(more) })),
       )
     },
@@ -56,14 +56,18 @@ async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
 }
 
 /** Logs export failures, which an exporter would otherwise ignore. */
-function toldOf(exporter: SpanExporter): SpanExporter {
-  const troubles = new FailureLog(logLine)
-  const part = 'trace export failed'
+function withFailureLogging(exporter: SpanExporter): SpanExporter {
+  const failures = new FailureLog(logLine)
+  const operation = 'trace export failed'
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
-        if (result.code === ExportResultCode.SUCCESS) troubles.succeeded(part)
-        else troubles.failed(part, new ScopeError('UNREACHABLE', `${part}: ${result.error?.message ?? 'no response'}`))
+        if (result.code === ExportResultCode.SUCCESS) failures.succeeded(operation)
+        else
+          failures.failed(
+            operation,
+            new ScopeError('UNREACHABLE', `${operation}: ${result.error?.message ?? 'no response'}`),
+          )
         done(result)
       }),
     shutdown: () => exporter.shutdown(),
@@ -71,7 +75,7 @@ function toldOf(exporter: SpanExporter): SpanExporter {
   }
 }
 
-function endedWith<T>(span: Span, work: () => T): T {
+function runAndEndSpan<T>(span: Span, work: () => T): T {
   const fail = (error: unknown) => {
     // Error messages may quote stored or transmitted data. The type is enough to find the log line.
     const type = error instanceof ScopeError ? error.code : error instanceof Error ? error.name : typeof error

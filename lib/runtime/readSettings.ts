@@ -14,8 +14,8 @@ export function readEnvironment(env: NodeJS.ProcessEnv, onEnvFile: (names: reado
   const cwd = process.cwd()
   const file = readEnvFile(env, cwd)
   if (file.used.length > 0) onEnvFile(file.used)
-  const place = { cwd, env, platform: process.platform, home: homedir(), isCheckout, exists: existsSync }
-  const context = { variables: { ...file.others, ...file.env }, cwd, defaultDatabase: defaultDatabasePath(place) }
+  const host = { cwd, env, platform: process.platform, home: homedir(), isCheckout, exists: existsSync }
+  const context = { variables: { ...file.others, ...file.env }, cwd, defaultDatabase: defaultDatabasePath(host) }
   return { context, env: { ...env, ...file.env } }
 }
 
@@ -29,7 +29,7 @@ export function readSettings(given: NodeJS.ProcessEnv, onEnvFile?: (names: reado
 }
 
 /** Logs the variables that the `.env` file sets, so that it cannot change the behaviour unnoticed. */
-export function tellEnvFile(names: readonly string[]): void {
+export function logEnvFile(names: readonly string[]): void {
   logLine(`.env sets ${names.join(', ')}`)
 }
 

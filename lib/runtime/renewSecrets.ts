@@ -6,7 +6,7 @@ import type { ServerStores } from '../store'
  * Re-encrypts stored secrets with the first key at startup, so that old keys can be removed. A secret that no key
  * decrypts is left unchanged, so restoring its key recovers it.
  */
-export async function renewSecrets(stores: ServerStores, keys: SecretKeys, log: Log): Promise<void> {
+export async function reencryptSecrets(stores: ServerStores, keys: SecretKeys, log: Log): Promise<void> {
   const [first, ...others] = keys
   const channels = await stores.reader.channels()
   const old = channels.filter(({ id, sealed }) => openSecrets([first], id, sealed) === null)

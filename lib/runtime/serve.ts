@@ -18,13 +18,13 @@ import { openServerStores, type RecordReader, type ServerStores } from '../store
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
 import type { Configuration } from './configuration'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
-import { createEtcdNow } from './etcdNow'
-import { keepAddressesBy } from './keptAddresses'
+import { createLiveEtcd } from './etcdNow'
+import { withAddressMasking } from './keptAddresses'
 import type { ConfigureMessage } from './messages'
 import { prepareDatabase } from './prepareDatabase'
-import { renewSecrets } from './renewSecrets'
+import { reencryptSecrets } from './renewSecrets'
 import { type SupervisedChild, superviseChild } from './supervisedChild'
-import { tellRedaction } from './tellRedaction'
+import { logRedactionWarnings } from './tellRedaction'
 import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
 
@@ -71,7 +71,7 @@ export async function serve(options: ServeOptions): Promise<Service> {
     await prepareDatabase(settings, clock, log)
     const stores = await openServerStores({ databaseUrl: settings.databaseUrl })
     closers.push(stores.close)
-    await renewSecrets(stores, loadSecretKeys(settings), log)
+    await reencryptSecrets(stores, loadSecretKeys(settings), log)
     // An instance that started without clusters gives its first ones the recommended retention too.
     configuration.onReload(async (next, before) => {
       if (before.clusters.length === 0 && next.clusters.length > 0) await prepareDatabase(next, clock, log)
@@ -103,7 +103,7 @@ function checkRedaction({ configuration, clock, log }: ServeOptions, reader: Rec
       if (!clusters.includes(cluster) && stops.delete(cluster)) void stop()
     }
     for (const cluster of clusters) {
-      if (!stops.has(cluster)) stops.set(cluster, tellRedaction({ clusters: [cluster], reader, clock, log }))
+      if (!stops.has(cluster)) stops.set(cluster, logRedactionWarnings({ clusters: [cluster], reader, clock, log }))
     }
   }
   check(configuration.settings)
@@ -175,9 +175,10 @@ function startCollection(options: ServeOptions, running: Demo): (() => Promise<v
         else log(`demo: ${report.message}`, 'error')
       } else if (report.endpoints !== undefined) {
         // A restarted demo may have different ports, which requires a restart of the collector.
-        const moved = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
+        const haveEndpointsChanged = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
         running.endpoints = report.endpoints
-        if (moved) void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))
+        if (haveEndpointsChanged)
+          void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))
         else if (collector === null) startCollector([demoCluster(report.endpoints)])
       }
     },
@@ -200,7 +201,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   // Queries cache by reader, so a new reader also drops results from before a new redaction rule.
   const reloadable = ({ clusters, alerts }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),
-    audit: keepAddressesBy(clusters, auditStore),
+    audit: withAddressMasking(clusters, auditStore),
     notify: { keys, settings: alerts.notify },
     settings: {
       databaseUrl,
@@ -219,7 +220,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     cancellable: stores.cancellable,
     operator,
     access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log }),
-    etcd: createEtcdNow(watched, clock, reader),
+    etcd: createLiveEtcd(watched, clock, reader),
     version: options.version,
     startedAtMs: clock.nowMs(),
     names,

@@ -4,12 +4,12 @@ import { ScopeError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/steadyClock'
 import { openConfiguration } from './configuration'
-import { readEnvironment, tellEnvFile } from './readSettings'
+import { logEnvFile, readEnvironment } from './readSettings'
 import { type Service, serve } from './serve'
 import { startTracing } from './startTracing'
 import { onStopSignals } from './stopSignals'
 
-export interface ServiceStart {
+export interface ServiceOptions {
   /** The directory that contains `.next` and `dist`. */
   readonly projectDir: string
   readonly version: string
@@ -20,15 +20,15 @@ export interface ServiceStart {
 }
 
 /** Runs the service until a stop signal (exit code 0) or a fatal error (exit code 1). */
-export async function runService(start: ServiceStart): Promise<void> {
+export async function runService(start: ServiceOptions): Promise<void> {
   try {
     await runUntilStopped(start)
   } catch (error) {
-    endWith(error)
+    exitWithError(error)
   }
 }
 
-async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart): Promise<void> {
+async function runUntilStopped({ projectDir, version, role, dev }: ServiceOptions): Promise<void> {
   const given: NodeJS.ProcessEnv = {
     ...process.env,
     NODE_ENV: dev ? 'development' : 'production',
@@ -38,19 +38,19 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
   openLog('web', logFormat(readEnvFile(given, process.cwd()).env))
   // Without a handler, a SIGHUP during startup would end the process. The file watch detects the change later anyway.
   process.on('SIGHUP', () => {})
-  const { context, env } = readEnvironment(given, tellEnvFile)
+  const { context, env } = readEnvironment(given, logEnvFile)
   const configuration = await openConfiguration(context, steadyClock, logLine)
   Object.assign(process.env, { NODE_ENV: env.NODE_ENV, NEXT_TELEMETRY_DISABLED: '1' })
 
   const endTracing = await startTracing('web', process.env)
-  const endOf = (running: Service) => running.stop().then(endTracing)
+  const shutDown = (running: Service) => running.stop().then(endTracing)
   let service: Service | null = null
-  let stopAsked: number | null = null
+  let requestedExitCode: number | null = null
   const stop = (exitCode: number) => {
-    if (stopAsked !== null) return
-    stopAsked = exitCode
+    if (requestedExitCode !== null) return
+    requestedExitCode = exitCode
     // If startup is still in progress, the service is stopped below, when `serve` returns.
-    if (service !== null) void endOf(service).then(() => process.exit(exitCode))
+    if (service !== null) void shutDown(service).then(() => process.exit(exitCode))
   }
   onStopSignals({
     onStop: () => {
@@ -74,16 +74,16 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
       stop(1)
     },
   })
-  if (stopAsked !== null) {
-    await endOf(service)
-    process.exit(stopAsked)
+  if (requestedExitCode !== null) {
+    await shutDown(service)
+    process.exit(requestedExitCode)
   }
 }
 
 /**
  * Prints the message of an expected error, or the stack of a bug. Exiting also stops anything that has already started.
  */
-function endWith(error: unknown): never {
+function exitWithError(error: unknown): never {
   if (error instanceof ScopeError) logFailure(error.message)
   else console.error(error)
   process.exit(1)

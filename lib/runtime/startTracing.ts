@@ -17,9 +17,9 @@ export async function startTracing(process: LoggingProcess, env: Environment): P
     readChoice(env, 'OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', protocols) ??
     readChoice(env, 'OTEL_EXPORTER_OTLP_PROTOCOL', protocols) ??
     'http/protobuf'
-  const end = await (await import('./openTelemetry')).sendSpans(process, protocol)
+  const end = await (await import('./openTelemetry')).startSpanExport(process, protocol)
   // An unresponsive OpenTelemetry collector must not block shutdown.
-  return () => Promise.race([end().catch(() => {}), systemClock.sleep(lastSpansWithinMs)])
+  return () => Promise.race([end().catch(() => {}), systemClock.sleep(flushTimeoutMs)])
 }
 
-const lastSpansWithinMs = 1_000
+const flushTimeoutMs = 1_000

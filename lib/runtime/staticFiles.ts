@@ -25,7 +25,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
   const folder = join(projectDir, '.next/static')
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => extname(name) in types)
   const files = new Map(names.map((name) => [`/_next/static/${name.split(sep).join('/')}`, join(folder, name)]))
-  const made = new Map<string, Promise<Buffer>>()
+  const compressed = new Map<string, Promise<Buffer>>()
 
   return (request, response) => {
     const { method, url = '', headers } = request
@@ -33,8 +33,8 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
     const encoding = encodingOf(headers['accept-encoding'])
     if (file === undefined || encoding === null || method !== 'GET' || headers.range !== undefined) return false
     const key = `${encoding} ${file}`
-    const body = made.get(key) ?? readFile(file).then(compress[encoding])
-    made.set(key, body)
+    const body = compressed.get(key) ?? readFile(file).then(compress[encoding])
+    compressed.set(key, body)
     body.then(
       (bytes) => {
         response.writeHead(200, {
@@ -48,7 +48,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
         response.end(bytes)
       },
       () => {
-        made.delete(key)
+        compressed.delete(key)
         response.writeHead(404).end()
       },
     )
@@ -58,7 +58,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
 
 /** Returns the best encoding that the client accepts, or null. */
 function encodingOf(accepted: string | string[] | undefined): Encoding | null {
-  const taken = String(accepted ?? '')
+  const acceptedNames = String(accepted ?? '')
     .split(',')
     .map((one) =>
       one
@@ -68,5 +68,5 @@ function encodingOf(accepted: string | string[] | undefined): Encoding | null {
     )
     .filter(([, weight]) => weight === undefined || Number(weight) > 0)
     .map(([name]) => name)
-  return (['br', 'gzip'] as const).find((encoding) => taken.includes(encoding)) ?? null
+  return (['br', 'gzip'] as const).find((encoding) => acceptedNames.includes(encoding)) ?? null
 }

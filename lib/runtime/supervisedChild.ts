@@ -26,7 +26,7 @@ export interface SupervisedChild {
 }
 
 /** The restart backoff is reset if the child ran for this long. */
-const wellAfterMs = 60_000
+const stableAfterMs = 60_000
 const groupStopMs = 2_000
 
 /** Keeps a child process running until `stop` is called. It restarts the child with exponential backoff. */
@@ -40,16 +40,16 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
     while (!abort.signal.aborted) {
       const startedMs = clock.nowMs()
       child = startChild(options)
-      const ending = await endOf(child)
+      const exitReason = await waitForExit(child)
       child = null
       // A signal to the whole process group can end the child before this process has begun to stop it.
-      if (ending === 'exit code 0' || ending === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
+      if (exitReason === 'exit code 0' || exitReason === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
       // SIGHUP ends a child that is still loading its code and has no handler yet.
-      if (ending === 'SIGHUP') continue
-      if (clock.nowMs() - startedMs > wellAfterMs) backoff.reset()
+      if (exitReason === 'SIGHUP') continue
+      if (clock.nowMs() - startedMs > stableAfterMs) backoff.reset()
       const delayMs = backoff.next()
-      log(`The ${name} exited unexpectedly (${ending}). Restarting in ${(delayMs / 1000).toFixed(1)} s.`, 'error')
+      log(`The ${name} exited unexpectedly (${exitReason}). Restarting in ${(delayMs / 1000).toFixed(1)} s.`, 'error')
       await clock.sleep(delayMs, abort.signal)
     }
   })()
@@ -94,7 +94,7 @@ function send(child: ChildProcess | null, { message }: ChildOptions): void {
   if (message !== undefined) child?.send(message(), () => {})
 }
 
-function endOf(child: ChildProcess): Promise<string> {
+function waitForExit(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}`))
     child.once('error', (error) => resolve(error.message))

@@ -6,7 +6,7 @@ import { snapshotOf } from '../query/common/recordedSnapshot'
 import { redactionOf } from '../query/redaction/redaction'
 import type { ClusterRow, RecordReader } from '../store'
 
-const lookEveryMs = 1_000
+const pollIntervalMs = 1_000
 
 interface Options {
   readonly reader: RecordReader
@@ -19,28 +19,28 @@ interface Options {
  * Once the collector has caught up, logs redaction rules that match nothing or were added after matching data was
  * stored. Otherwise, a mistyped rule would go unnoticed. Returns a function that stops the check.
  */
-export function tellRedaction({ reader, clusters, clock, log }: Options): () => Promise<void> {
-  const ruled = clusters.filter(({ redact }) => (redact?.rules.length ?? 0) > 0)
-  if (ruled.length === 0) return async () => undefined
+export function logRedactionWarnings({ reader, clusters, clock, log }: Options): () => Promise<void> {
+  const clustersWithRules = clusters.filter(({ redact }) => (redact?.rules.length ?? 0) > 0)
+  if (clustersWithRules.length === 0) return async () => undefined
   const abort = new AbortController()
-  const told = Promise.all(
-    ruled.map((cluster) => tellOne(cluster, reader, { clock, log, signal: abort.signal })),
+  const finished = Promise.all(
+    clustersWithRules.map((cluster) => logClusterWarnings(cluster, reader, { clock, log, signal: abort.signal })),
   ).catch((error: unknown) => {
     // The failure is not fatal, because the UI shows the same check.
     if (!abort.signal.aborted) log(`  note      the redaction rules could not be checked: ${errorMessage(error)}`)
   })
   return async () => {
     abort.abort()
-    await told
+    await finished
   }
 }
 
-async function tellOne(
+async function logClusterWarnings(
   cluster: ClusterSettings,
   reader: RecordReader,
   { clock, log, signal }: Pick<Options, 'clock' | 'log'> & { readonly signal: AbortSignal },
 ): Promise<void> {
-  const row = await recordedWhole(cluster.name, reader, clock, signal)
+  const row = await waitUntilLive(cluster.name, reader, clock, signal)
   if (row === null) return
   const scope = { reader, nowMs: clock.nowMs(), version: '', signal, redacted: { [cluster.name]: cluster } }
   const { rules } = await redactionOf(scope, row)
@@ -55,12 +55,12 @@ async function tellOne(
 }
 
 /** Returns the cluster when its collector has caught up, or null if the signal aborts first. */
-async function recordedWhole(name: string, reader: RecordReader, clock: Clock, signal: AbortSignal) {
+async function waitUntilLive(name: string, reader: RecordReader, clock: Clock, signal: AbortSignal) {
   while (!signal.aborted) {
     const row: ClusterRow | null = await reader.cluster(name)
     const snapshot = row === null ? null : snapshotOf(row, clock.nowMs())
     if (snapshot?.fresh && snapshot.document.state === 'live') return row
-    await clock.sleep(lookEveryMs, signal)
+    await clock.sleep(pollIntervalMs, signal)
   }
   return null
 }

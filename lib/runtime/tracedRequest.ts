@@ -2,11 +2,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { endpoints } from '../contract'
 import { isTracing, traced } from '../core/tracing'
 
-type Answer = () => Promise<void>
+type Handler = () => Promise<void>
 
 /** Handles a request in a span that ends when the response has been sent or the client has disconnected. */
-export function tracedRequest(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
-  if (!isTracing() || request.url?.startsWith('/_next/') === true) return answer()
+export function tracedRequest(request: IncomingMessage, response: ServerResponse, handle: Handler): Promise<void> {
+  if (!isTracing() || request.url?.startsWith('/_next/') === true) return handle()
   const method = request.method ?? 'GET'
   const route = routeOf(request.url ?? '/')
   const options = {
@@ -14,15 +14,15 @@ export function tracedRequest(request: IncomingMessage, response: ServerResponse
     headers: request.headers,
     attributes: { 'http.request.method': method, ...(route !== null && { 'http.route': route }) },
   } as const
-  let answered = Promise.resolve()
+  let handled = Promise.resolve()
   void traced(route === null ? method : `${method} ${route}`, options, async (span) => {
-    const left = new Promise((resolve) => response.once('close', resolve))
+    const closed = new Promise((resolve) => response.once('close', resolve))
     // The promise is returned to the server, which handles its failure.
-    answered = answer()
-    await left
+    handled = handle()
+    await closed
     span.add({ 'http.response.status_code': response.statusCode })
   })
-  return answered
+  return handled
 }
 
 const routes = [...new Set(Object.values(endpoints).map(({ path }) => path))].map((path) => ({

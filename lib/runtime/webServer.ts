@@ -8,7 +8,7 @@ import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
 import type { HostPolicy } from '../http/ownNames'
 import type { RejectedBatches } from '../http/rejectedBatches'
 import { removePrefix, restorePrefix } from '../http/requestPrefix'
-import { unnamedProxyWarning } from './announce'
+import { untrustedProxyWarning } from './announce'
 import { listen } from './listen'
 import { createStaticFiles } from './staticFiles'
 import { tracedRequest } from './tracedRequest'
@@ -53,23 +53,23 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
     identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => typeof name === 'string'),
-    onUntrustedProxy: (address) => options.log(unnamedProxyWarning(address, options.access.signIn), 'warn'),
+    onUntrustedProxy: (address) => options.log(untrustedProxyWarning(address, options.access.signIn), 'warn'),
   })
-  const answerStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
+  const serveStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
   let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
-    if (answerStatic(request, response)) return
+    if (serveStatic(request, response)) return
     await tracedRequest(request, response, async () => {
-      const answer = await handle
+      const nextHandler = await handle
       const state = request.headers['next-router-state-tree']
-      if (state !== undefined && !isList(String(state))) delete request.headers['next-router-state-tree']
+      if (state !== undefined && !isEncodedJsonArray(String(state))) delete request.headers['next-router-state-tree']
       delete request.headers[streamPositionHeader]
       if (request.headers.accept?.includes('text/html')) {
         request.headers[streamPositionHeader] = await options.streamPosition().catch(() => '')
       }
       restorePrefix(request, basePath)
-      await answer(request, response)
+      await nextHandler(request, response)
     })
   })
   server.prependListener('request', (request, response) => {
@@ -85,11 +85,11 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   handle.catch(() => {})
   const port = await opened
   await handle
-  return { port, stop: onceStopped(server) }
+  return { port, stop: createStop(server) }
 }
 
 /** Next.js returns a bare 500 for an invalid router state header, but the full page if the header is absent. */
-function isList(escapedJson: string): boolean {
+function isEncodedJsonArray(escapedJson: string): boolean {
   try {
     return Array.isArray(JSON.parse(decodeURIComponent(escapedJson)))
   } catch {
@@ -106,7 +106,7 @@ async function prepareNext(options: WebServerOptions, httpServer: Server, port: 
   return app.getRequestHandler()
 }
 
-function onceStopped(server: Server): () => Promise<void> {
+function createStop(server: Server): () => Promise<void> {
   let stopped: Promise<void> | null = null
   return () => {
     stopped ??= new Promise((resolve) => {

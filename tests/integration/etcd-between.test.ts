@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { etcdTransport } from '@/lib/collector/members/etcdTransport'
 import { systemClock } from '@/lib/core/clock'
 import { connectMember, scrapeMetrics } from '@/lib/etcd'
-import { createEtcdNow } from '@/lib/runtime/etcdNow'
+import { createLiveEtcd } from '@/lib/runtime/etcdNow'
 import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
 import { EtcdMember } from '../support/etcdMember'
@@ -120,7 +120,7 @@ describe('endpoints that serve only some requests', () => {
     await cluster.etcdctl('lease', 'grant', '300')
     await cluster.etcdctl('role', 'add', 'reader')
     const settings = { ...clusterSettings([learner, ...cluster.endpoints]), name: 'prod' }
-    const etcd = createEtcdNow(() => [settings], systemClock)
+    const etcd = createLiveEtcd(() => [settings], systemClock)
     expect(await etcd.leases('prod')).toMatchObject({ problem: null, total: 1 })
     expect(await etcd.users('prod')).toMatchObject({ problem: null, roles: [{ name: 'reader' }] })
   })

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
-import { createEtcdNow } from '../../lib/runtime/etcdNow'
+import { createLiveEtcd } from '../../lib/runtime/etcdNow'
 import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
@@ -11,7 +11,7 @@ import { freePorts } from '../support/freePorts'
 
 /** Tests the queries that go directly to etcd: leases, users and the connection check. */
 
-const now = (settings: ClusterSettings) => createEtcdNow(() => [{ ...settings, name: 'prod' }], systemClock)
+const now = (settings: ClusterSettings) => createLiveEtcd(() => [{ ...settings, name: 'prod' }], systemClock)
 
 describeEachEtcd('etcd %s with users', (version) => {
   let cluster: EtcdCluster

@@ -10,7 +10,7 @@ import { Membership } from '../../lib/collector/etcd/membership'
 import { clusterSnapshot } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
 import { checkEndpoints, scrapeMetrics, surveyAccess, surveyLeases, withMember } from '../../lib/etcd'
-import { createEtcdNow } from '../../lib/runtime/etcdNow'
+import { createLiveEtcd } from '../../lib/runtime/etcdNow'
 import { readSettings } from '../../lib/runtime/readSettings'
 import { clusterSettings, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { etcdBinary } from '../support/etcdBinaries'
@@ -97,7 +97,7 @@ it('keeps recording after every configured member is replaced, also across a res
   await eventually(epochs).toEqual([3n])
   const what = `The configured endpoints are out of date: no member is left at ${first.endpoint}. Update them to ${next.endpoint}`
   await eventually(snapshot).toMatchObject({ state: 'live', error: null, restrictions: [{ what }] })
-  const web = createEtcdNow(() => [clusterSettings(etcd.endpoints)], systemClock, await harness.reader())
+  const web = createLiveEtcd(() => [clusterSettings(etcd.endpoints)], systemClock, await harness.reader())
   expect(await web.leases(testClusterName)).toMatchObject({ problem: null, total: 0 })
 })
 

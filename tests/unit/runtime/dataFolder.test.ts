@@ -11,7 +11,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-function refusal(run: () => unknown): string {
+function captureMessage(run: () => unknown): string {
   try {
     run()
   } catch (error) {
@@ -32,7 +32,7 @@ describe('the data directory', () => {
   it('names the directory if it cannot be created', () => {
     writeFileSync(join(folder, 'file'), '')
     const path = join(folder, 'file/data')
-    expect(refusal(() => prepareDataFolder(path))).toBe(
+    expect(captureMessage(() => prepareDataFolder(path))).toBe(
       `The data directory ${path} is not writable (ENOTDIR). Make it writable or set DATABASE_URL to another location.`,
     )
   })
@@ -50,7 +50,7 @@ describe('the fingerprint key', () => {
 
   it('rejects a key of the wrong length and does not replace it', () => {
     writeFileSync(join(folder, 'fingerprint.key'), 'short')
-    expect(refusal(() => loadFingerprintKey({ dataDir: folder, fingerprintKey: null }))).toContain(
+    expect(captureMessage(() => loadFingerprintKey({ dataDir: folder, fingerprintKey: null }))).toContain(
       'contains 5 bytes, but a key must have 32',
     )
     expect(readFileSync(join(folder, 'fingerprint.key'), 'utf8')).toBe('short')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { keepAddressesBy, networkOf } from '@/lib/runtime/keptAddresses'
+import { networkOf, withAddressMasking } from '@/lib/runtime/keptAddresses'
 import type { AuditRequest, AuditStore } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { readAuditRequests } from '../../support/recordedAudit'
@@ -34,9 +34,9 @@ describe('audit address masking', () => {
       },
     }
     const audit = { logFile: null, keepMs: 1, addresses }
-    const kept = keepAddressesBy([clusterSettings([], { name: 'prod', audit })], store)
+    const maskingStore = withAddressMasking([clusterSettings([], { name: 'prod', audit })], store)
     for (const name of ['prod', 'renamed'])
-      await kept.append({ id: 1, name }, [{ ...request, from: ['127.0.0.1', 'unreadable'] }])
+      await maskingStore.append({ id: 1, name }, [{ ...request, from: ['127.0.0.1', 'unreadable'] }])
     expect(stored).toEqual(Array(2).fill({ ...request, from: expected }))
   })
 })

@@ -5,10 +5,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { openSecrets, sealSecrets } from '@/lib/alerts/notify/sealedSecrets'
 import { systemClock as clock } from '@/lib/core/clock'
 import { loadSecretKeys } from '@/lib/runtime/dataFolder'
-import { renewSecrets } from '@/lib/runtime/renewSecrets'
+import { reencryptSecrets } from '@/lib/runtime/renewSecrets'
 import { openOperatorWriter, openReader, openServerStores, openWriter } from '@/lib/store'
 
-const [old, young] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
+const [old, next] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
 
 it('re-encrypts secrets with the first key at startup and keeps those that no key decrypts', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'etcdscope-secrets-'))
@@ -18,17 +18,17 @@ it('re-encrypts secrets with the first key at startup and keeps those that no ke
 
   /** Simulates a startup with these keys. Returns its log, and a check of which keys decrypt the secret afterwards. */
   async function start(...secretKeys: Uint8Array[]) {
-    const told: string[] = []
+    const logged: string[] = []
     const keys = loadSecretKeys({ dataDir, secretKeys })
     const stores = await openServerStores({ databaseUrl })
-    await renewSecrets(stores, keys, (line) => told.push(line)).finally(stores.close)
+    await reencryptSecrets(stores, keys, (line) => logged.push(line)).finally(stores.close)
     const reader = await openReader({ databaseUrl })
     const [row] = await reader.channels()
     const entries = await reader.operatorLog({ limit: 10, beforeSeq: null })
     await reader.close()
-    const opens = (key: Uint8Array | undefined) =>
+    const decrypts = (key: Uint8Array | undefined) =>
       key !== undefined && row !== undefined && openSecrets([key], 'c1', row.sealed)?.url === 'sesame'
-    return { told: told.join(), own: keys.at(-1), entries: entries.length, opens }
+    return { told: logged.join(), own: keys.at(-1), entries: entries.length, opens: decrypts }
   }
 
   // Without a configured key, secrets are encrypted with the key that is generated in the data directory.
@@ -45,12 +45,12 @@ it('re-encrypts secrets with the first key at startup and keeps those that no ke
   expect([first.opens(old), first.opens(own), first.entries]).toEqual([true, false, 2])
   rmSync(join(dataDir, 'channels.key'))
 
-  const lost = await start(young)
+  const lost = await start(next)
   expect(lost.told).toContain('The secrets of "office" were encrypted with a different key')
   expect([lost.opens(old), lost.entries]).toEqual([true, 2])
   expect(existsSync(join(dataDir, 'channels.key'))).toBe(false)
 
-  const rotated = await start(young, old)
-  expect([rotated.opens(young), rotated.opens(old)]).toEqual([true, false])
-  expect((await start(young)).told).toBe('')
+  const rotated = await start(next, old)
+  expect([rotated.opens(next), rotated.opens(old)]).toEqual([true, false])
+  expect((await start(next)).told).toBe('')
 })

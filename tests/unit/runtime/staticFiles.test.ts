@@ -17,9 +17,9 @@ beforeAll(async () => {
   writeFileSync(join(dir, '.next/static/chunks/a.js'), script)
   writeFileSync(join(dir, '.next/static/chunks/a.woff2'), 'a font')
   writeFileSync(join(dir, '.next/secret.js'), 'not for browsers')
-  const answer = createStaticFiles(dir)
+  const serveStatic = createStaticFiles(dir)
   server = createServer((request, response) => {
-    if (!answer(request, response)) response.writeHead(200).end("Next's")
+    if (!serveStatic(request, response)) response.writeHead(200).end("Next's")
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
