@@ -3,7 +3,7 @@ import type { Clock } from '../core/clock'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 import { Leases } from './leases'
-import { type Applied, type Entry, Member, type MemberPlace, type MemberState, type Outcome } from './member'
+import { type Applied, type Entry, Member, type MemberConfig, type MemberState, type Outcome } from './member'
 
 /**
  * A simulated Raft cluster with one leader per term. It commits entries while it has a quorum, and holds an election
@@ -11,7 +11,7 @@ import { type Applied, type Entry, Member, type MemberPlace, type MemberState, t
  */
 
 export interface ClusterOptions {
-  readonly members: readonly MemberPlace[]
+  readonly members: readonly MemberConfig[]
   readonly clock: Clock
   /** Returns a number from 0 to 1. It determines the timing of elections. */
   readonly random: () => number
@@ -19,11 +19,11 @@ export interface ClusterOptions {
   readonly token?: string
   readonly electionTimeoutMs?: number
   /** The members' state when the cluster was last shut down. */
-  readonly past?: Past | null
+  readonly savedState?: SavedState | null
 }
 
 /** The state from which a cluster resumes. */
-export interface Past {
+export interface SavedState {
   readonly keyspace: Keyspace
   readonly index: bigint
   readonly term: bigint
@@ -35,7 +35,7 @@ export interface Election {
   readonly term: bigint
   readonly leaderId: bigint
   /** True if the previous leader handed over, and false if it was lost. */
-  readonly wasAsked: boolean
+  readonly wasTransfer: boolean
 }
 
 /** etcd's timeout for a proposal or a read: 5 s plus two election timeouts. */
@@ -62,7 +62,7 @@ export class Cluster {
   #entries: Entry[] = []
   #lastIndex = 0n
   #electing = false
-  #changed: (() => void)[] = []
+  #waiters: (() => void)[] = []
 
   constructor(options: ClusterOptions) {
     this.#options = options
@@ -71,7 +71,7 @@ export class Cluster {
     const token = options.token ?? 'etcd-cluster'
     this.id = clusterIdOf(options.members, token)
     this.members = options.members.map(
-      (place) => new Member(place, memberIdOf(place, token), this.clock, this.#ending.signal),
+      (config) => new Member(config, memberIdOf(config, token), this.clock, this.#ending.signal),
     )
     const leading = {
       keyspace: () => this.#leader?.state.keyspace ?? null,
@@ -81,9 +81,9 @@ export class Cluster {
       },
     }
     this.leases = new Leases(leading, this.clock, this.#ending.signal)
-    if (options.past) this.#resume(options.past)
-    const first = this.members.find((member) => !member.place.isLearner)
-    if (first !== undefined) this.#lead(first, false)
+    if (options.savedState) this.#resume(options.savedState)
+    const first = this.members.find((member) => !member.config.isLearner)
+    if (first !== undefined) this.#setLeader(first, false)
   }
 
   get leader(): Member | null {
@@ -97,8 +97,8 @@ export class Cluster {
 
   /** Commits an entry and waits until `member` has applied it. Rejects with any error that `run` threw there. */
   async propose<T>(member: Member, run: (state: MemberState) => Applied<T>): Promise<T> {
-    await this.#reachesLeader(member)
-    const outcome = await new Promise<Outcome>((answer) => this.#decide(run, { member, answer }))
+    await this.#waitForLeader(member)
+    const outcome = await new Promise<Outcome>((resolve) => this.#commit(run, { member, resolve }))
     if ('error' in outcome) throw outcome.error
     // The response was returned by `run`, so it is a T.
     return outcome.response as T
@@ -106,16 +106,16 @@ export class Cluster {
 
   /** Resolves when the member has applied everything committed before the call, so that a read is not stale. */
   async readIndex(member: Member): Promise<void> {
-    await this.#reachesLeader(member)
+    await this.#waitForLeader(member)
     await member.applied(this.#lastIndex)
   }
 
   /** Stops the member's process. In a graceful stop, a leader first transfers leadership. */
   stop(member: Member, how: 'asked' | 'killed' = 'asked'): void {
-    const heir = this.#reachable().find((other) => other !== member && !other.place.isLearner)
-    if (how === 'asked' && this.#leader === member && heir !== undefined) this.moveLeader(heir)
+    const successor = this.#reachable().find((other) => other !== member && !other.config.isLearner)
+    if (how === 'asked' && this.#leader === member && successor !== undefined) this.moveLeader(successor)
     member.isRunning = false
-    this.#review()
+    this.#checkLeadership()
   }
 
   start(member: Member): void {
@@ -127,7 +127,7 @@ export class Cluster {
   /** Partitions the member from its peers. Clients can still reach it. */
   isolate(member: Member): void {
     member.isConnected = false
-    this.#review()
+    this.#checkLeadership()
   }
 
   reconnect(member: Member): void {
@@ -136,32 +136,32 @@ export class Cluster {
   }
 
   moveLeader(to: Member): void {
-    if (!this.#reachable().includes(to) || to.place.isLearner) throw etcdError('badTransferee')
+    if (!this.#reachable().includes(to) || to.config.isLearner) throw etcdError('badTransferee')
     if (to === this.#leader) return
     this.#term++
-    this.#lead(to, true)
+    this.#setLeader(to, true)
   }
 
   /** Restarts all members from the backup. With the same token, all IDs stay the same. */
   restore(backup: Keyspace, token: string): void {
-    const places = this.members.map(({ place }) => place)
-    this.id = clusterIdOf(places, token)
+    const configs = this.members.map(({ config }) => config)
+    this.id = clusterIdOf(configs, token)
     this.#entries = []
-    this.#lastIndex = BigInt(places.length)
+    this.#lastIndex = BigInt(configs.length)
     this.#term = 2n
     for (const member of this.members) {
-      member.id = memberIdOf(member.place, token)
+      member.id = memberIdOf(member.config, token)
       member.isConnected = true
       member.isRunning = true
       member.replaceState({ keyspace: backup, alarms: new Map() }, this.#lastIndex)
       member.term = this.#term
     }
     this.leases.extendAll()
-    const first = this.members.find((member) => !member.place.isLearner)
-    if (first !== undefined) this.#lead(first, false)
+    const first = this.members.find((member) => !member.config.isLearner)
+    if (first !== undefined) this.#setLeader(first, false)
   }
 
-  #resume({ keyspace, index, term }: Past): void {
+  #resume({ keyspace, index, term }: SavedState): void {
     this.#lastIndex = index
     this.#term = term + 1n
     for (const member of this.members) {
@@ -170,28 +170,28 @@ export class Cluster {
     }
   }
 
-  #decide(run: Entry['run'], asked: Entry['asked']): void {
+  #commit(run: Entry['run'], proposer: Entry['proposer']): void {
     this.#lastIndex++
-    const entry: Entry = { index: this.#lastIndex, term: this.#term, decidedMs: this.clock.nowMs(), run, asked }
+    const entry: Entry = { index: this.#lastIndex, term: this.#term, committedMs: this.clock.nowMs(), run, proposer }
     this.#entries.push(entry)
     if (this.#entries.length > 2 * keptEntries) this.#entries = this.#entries.slice(-keptEntries)
-    for (const member of this.#reachable()) member.take(entry)
+    for (const member of this.#reachable()) member.enqueue(entry)
   }
 
-  async #reachesLeader(member: Member): Promise<void> {
+  async #waitForLeader(member: Member): Promise<void> {
     const untilMs = this.clock.nowMs() + requestTimeoutMs
     while (this.#leader === null || !member.isConnected || !member.isRunning) {
       const leftMs = untilMs - this.clock.nowMs()
       if (leftMs <= 0 || this.#ending.signal.aborted || !member.isRunning) throw etcdError('timeout')
-      const nap = new AbortController()
-      this.#changed.push(() => nap.abort())
-      await this.clock.sleep(leftMs, nap.signal)
+      const sleepAbort = new AbortController()
+      this.#waiters.push(() => sleepAbort.abort())
+      await this.clock.sleep(leftMs, sleepAbort.signal)
     }
   }
 
   #wake(): void {
-    const waiting = this.#changed
-    this.#changed = []
+    const waiting = this.#waiters
+    this.#waiters = []
     for (const wake of waiting) wake()
   }
 
@@ -200,11 +200,11 @@ export class Cluster {
   }
 
   get #hasQuorum(): boolean {
-    const voters = this.members.filter(({ place }) => !place.isLearner)
-    return this.#reachable().filter(({ place }) => !place.isLearner).length * 2 > voters.length
+    const voters = this.members.filter(({ config }) => !config.isLearner)
+    return this.#reachable().filter(({ config }) => !config.isLearner).length * 2 > voters.length
   }
 
-  #review(): void {
+  #checkLeadership(): void {
     const leads = this.#leader?.isRunning && this.#leader.isConnected && this.#hasQuorum
     if (!leads && !this.#electing) void this.#elect()
     for (const member of this.members) if (!member.isConnected) void this.#forgetLeader(member)
@@ -225,31 +225,31 @@ export class Cluster {
     await this.clock.sleep(this.#electionTimeoutMs * (1 + random()), signal)
     for (const member of this.members) if (member.isRunning) member.leaderId = 0n
     while (!this.#hasQuorum && !signal.aborted) {
-      const nap = new AbortController()
-      this.#changed.push(() => nap.abort())
-      await this.clock.sleep(this.#electionTimeoutMs, nap.signal)
+      const sleepAbort = new AbortController()
+      this.#waiters.push(() => sleepAbort.abort())
+      await this.clock.sleep(this.#electionTimeoutMs, sleepAbort.signal)
     }
     await this.clock.sleep(5 + random() * 45, signal)
     this.#electing = false
     if (signal.aborted) return
-    const candidates = this.#reachable().filter(({ place }) => !place.isLearner)
+    const candidates = this.#reachable().filter(({ config }) => !config.isLearner)
     const elected = candidates[Math.floor(random() * candidates.length)]
     if (elected === undefined || !this.#hasQuorum) return void this.#elect()
     // A split vote adds a term without a leader.
     this.#term += random() < 0.1 ? 2n : 1n
-    this.#lead(elected, false)
+    this.#setLeader(elected, false)
   }
 
-  #lead(leader: Member, wasAsked: boolean): void {
+  #setLeader(leader: Member, wasTransfer: boolean): void {
     this.#leader = leader
-    this.elections.push({ atMs: this.clock.nowMs(), term: this.#term, leaderId: leader.id, wasAsked })
+    this.elections.push({ atMs: this.clock.nowMs(), term: this.#term, leaderId: leader.id, wasTransfer })
     if (this.elections.length > keptElections) this.elections.shift()
     for (const member of this.#reachable()) member.leaderId = leader.id
     this.leases.extendAll()
     const term = this.#term
     void this.clock.sleep(firstEntryMs, this.#ending.signal).then(() => {
       // The first entry of a term is empty. Members report the previous term until they apply it.
-      if (this.#term === term && this.#leader === leader) this.#decide(() => ({ commit: null, response: null }), null)
+      if (this.#term === term && this.#leader === leader) this.#commit(() => ({ commit: null, response: null }), null)
     })
     this.#wake()
   }
@@ -260,11 +260,11 @@ export class Cluster {
     const missed = this.#entries.filter((entry) => entry.index > member.committedIndex)
     const source = this.#leader ?? this.#reachable().find((other) => other !== member)
     if (BigInt(missed.length) === this.#lastIndex - member.committedIndex)
-      for (const entry of missed) member.take(entry)
+      for (const entry of missed) member.enqueue(entry)
     else if (source !== undefined) member.replaceState(source.state, source.appliedIndex)
     if (this.#leader !== null) member.leaderId = this.#leader.id
     this.#wake()
-    this.#review()
+    this.#checkLeadership()
   }
 }
 
@@ -272,10 +272,10 @@ function idOf(...parts: readonly string[]): bigint {
   return createHash('sha1').update(parts.join('\n')).digest().readBigUInt64BE(0)
 }
 
-function memberIdOf(place: MemberPlace, token: string): bigint {
-  return idOf(place.peerUrl, token)
+function memberIdOf(config: MemberConfig, token: string): bigint {
+  return idOf(config.peerUrl, token)
 }
 
-function clusterIdOf(places: readonly MemberPlace[], token: string): bigint {
-  return idOf(...places.map((place) => String(memberIdOf(place, token))).sort())
+function clusterIdOf(configs: readonly MemberConfig[], token: string): bigint {
+  return idOf(...configs.map((config) => String(memberIdOf(config, token))).sort())
 }

@@ -48,6 +48,6 @@ const table = {
 } as const satisfies Record<string, readonly [status, string]>
 
 export function etcdError(name: keyof typeof table): EtcdError {
-  const [code, words] = table[name]
-  return new EtcdError(code, `etcdserver: ${words}`)
+  const [code, message] = table[name]
+  return new EtcdError(code, `etcdserver: ${message}`)
 }

@@ -5,34 +5,34 @@ export interface Faults {
   /** Awaited before a call is handled. An error that it throws becomes the response. */
   beforeCall(path: string): Promise<void>
   /** Awaited before the response is sent. */
-  beforeAnswer(path: string): Promise<void>
+  beforeResponse(path: string): Promise<void>
   /** Transforms an error before it reaches the client. */
-  disguise(refusal: Refusal): Refusal
+  mapError(error: GrpcError): GrpcError
   /** `etcd grpc-proxy` assigns its own watch IDs, and does not forward progress requests. */
-  readonly numbersWatches: boolean
+  readonly assignsWatchIds: boolean
   readonly ignoresProgress: boolean
   /** Called for each watch response. If true, its events are sent twice, as etcd did before 3.4.24 and 3.5.8. */
   repeatsEvents(): boolean
 }
 
-interface Refusal {
+interface GrpcError {
   readonly code: status
   readonly details: string
 }
 
 export const noFaults: Faults = {
   beforeCall: async () => undefined,
-  beforeAnswer: async () => undefined,
-  disguise: (refusal) => refusal,
-  numbersWatches: false,
+  beforeResponse: async () => undefined,
+  mapError: (error) => error,
+  assignsWatchIds: false,
   ignoresProgress: false,
   repeatsEvents: () => false,
 }
 
 /** Behaves like `etcd grpc-proxy`. Errors keep their message and lose their code. */
-export const grpcProxyHabits: Faults = {
+export const grpcProxyFaults: Faults = {
   ...noFaults,
-  disguise: ({ details }) => ({ code: status.UNKNOWN, details }),
-  numbersWatches: true,
+  mapError: ({ details }) => ({ code: status.UNKNOWN, details }),
+  assignsWatchIds: true,
   ignoresProgress: true,
 }

@@ -4,21 +4,26 @@ import type { Node } from './services/node'
 
 /** The HTTP endpoints on etcd's client port: `/health`, `/version` and `/metrics`. */
 
-export interface ProcessLife {
+export interface ProcessInfo {
   readonly startedMs: number
 }
 
-export function answerHttp(node: Node, life: ProcessLife, request: IncomingMessage, response: ServerResponse): void {
-  const { status, type, body } = answerTo(request.url?.split('?')[0] ?? '', node, life)
+export function handleHttp(
+  node: Node,
+  processInfo: ProcessInfo,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
+  const { status, type, body } = responseFor(request.url?.split('?')[0] ?? '', node, processInfo)
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) })
   response.end(body)
 }
 
-function answerTo(path: string, node: Node, life: ProcessLife) {
+function responseFor(path: string, node: Node, processInfo: ProcessInfo) {
   const { version, member } = node
   const json = 'application/json'
   if (path === '/metrics') {
-    return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: metricsText(node, life) }
+    return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: metricsText(node, processInfo) }
   }
   if (path === '/version') {
     const etcdcluster = `${version.split('.').slice(0, 2).join('.')}.0`
@@ -34,7 +39,7 @@ function answerTo(path: string, node: Node, life: ProcessLife) {
 
 function metricsText(
   { cluster, member, watchers, version, disk, quotaBytes }: Node,
-  { startedMs }: ProcessLife,
+  { startedMs }: ProcessInfo,
 ): string {
   const { keyspace } = member.state
   const alive = [...keyspace.range(new Uint8Array(1), new Uint8Array(1))].length
@@ -48,7 +53,7 @@ function metricsText(
   family('etcd_server_version', 'gauge', [[`{server_version="${version}"}`, 1]])
   gauge('etcd_server_has_leader', member.leaderId === 0n ? 0 : 1)
   gauge('etcd_server_is_leader', cluster.leader === member ? 1 : 0)
-  gauge('etcd_server_is_learner', member.place.isLearner ? 1 : 0)
+  gauge('etcd_server_is_learner', member.config.isLearner ? 1 : 0)
   counter('etcd_server_leader_changes_seen_total', cluster.elections.filter(({ atMs }) => atMs >= startedMs).length)
   gauge('etcd_server_proposals_committed_total', member.committedIndex)
   gauge('etcd_server_proposals_applied_total', member.appliedIndex)

@@ -16,10 +16,10 @@ import { Watchers } from './watchers'
 
 export type { Election } from './cluster'
 export { etcdError } from './etcdError'
-export { type Faults, grpcProxyHabits, noFaults } from './faults'
+export { type Faults, grpcProxyFaults, noFaults } from './faults'
 export type { Commit, Keyspace } from './keyspace'
 export type { Member } from './member'
-export { readPast } from './memberDisk'
+export { readSavedState } from './memberDisk'
 
 export interface SimulationOptions extends Omit<ClusterOptions, 'members'> {
   /** The member names. The first member is the initial leader. */
@@ -46,7 +46,7 @@ export interface SimulatedEtcd {
   readonly auth: Auth
   readonly endpoints: readonly string[]
   /** Resets the connections of one member's clients. */
-  cut(member: Member): void
+  resetConnections(member: Member): void
   /** If false, clients cannot reach the member, but it stays connected to its peers. */
   setReachable(member: Member, isReachable: boolean): void
   stop(member: Member, how?: 'asked' | 'killed'): void
@@ -74,7 +74,7 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
   const disks = new Map<Member, MemberDisk>()
   if (folder !== undefined) {
     for (const member of cluster.members) {
-      const { name } = member.place
+      const { name } = member.config
       disks.set(member, new MemberDisk(join(folder, name), member, (error) => onDiskFailure?.(name, error)))
     }
   }
@@ -84,35 +84,35 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
     if (member === undefined) return
     const watchers = new Watchers(member, clock, ended.signal)
     const limits = { fragmentBytes, quotaBytes }
-    const faults = faultsOf(member.place.name)
+    const faults = faultsOf(member.config.name)
     const node = { cluster, member, watchers, auth, faults, version, disk: disks.get(member) ?? null, ...limits }
     servers.set(member, serve(listener, node, random))
   })
   const unreachable = new Set<Member>()
-  const review = (member: Member) => servers.get(member)?.setDown(!member.isRunning || unreachable.has(member))
+  const updateServer = (member: Member) => servers.get(member)?.setDown(!member.isRunning || unreachable.has(member))
   return {
     cluster,
     auth,
     endpoints,
-    cut: (member) => servers.get(member)?.cut(),
+    resetConnections: (member) => servers.get(member)?.resetConnections(),
     setReachable(member, isReachable) {
       if (isReachable) unreachable.delete(member)
       else unreachable.add(member)
-      review(member)
+      updateServer(member)
     },
     stop(member, how) {
       cluster.stop(member, how)
-      review(member)
+      updateServer(member)
     },
     start(member) {
-      disks.get(member)?.forgetTimes()
+      disks.get(member)?.resetHistograms()
       cluster.start(member)
-      review(member)
+      updateServer(member)
     },
     restore(backup, token) {
       for (const server of servers.values()) server.setDown(true)
       cluster.restore(backup, token)
-      for (const member of cluster.members) review(member)
+      for (const member of cluster.members) updateServer(member)
     },
     async close() {
       ended.abort()

@@ -139,12 +139,12 @@ function signOf(difference: bigint): number {
 }
 
 /** The commit and the response of one request. */
-export interface Done<Response> {
+export interface WriteResult<Response> {
   readonly commit: Commit | null
   readonly response: Response
 }
 
-export function writeTxn(keyspace: Keyspace, txn: TxnRequest): Done<TxnResponse> {
+export function writeTxn(keyspace: Keyspace, txn: TxnRequest): WriteResult<TxnResponse> {
   const plan = planTxn(keyspace, txn)
   let response: TxnResponse = {}
   const commit = keyspace.write((transaction) => {
@@ -153,7 +153,7 @@ export function writeTxn(keyspace: Keyspace, txn: TxnRequest): Done<TxnResponse>
   return { commit, response: { ...response, header: { revision: keyspace.revision } } }
 }
 
-export function writePut(keyspace: Keyspace, put: PutRequest): Done<Init<typeof putResponse>> {
+export function writePut(keyspace: Keyspace, put: PutRequest): WriteResult<Init<typeof putResponse>> {
   checkPutApplicable(keyspace, put)
   let response: Init<typeof putResponse> = {}
   const commit = keyspace.write((transaction) => {
@@ -162,7 +162,7 @@ export function writePut(keyspace: Keyspace, put: PutRequest): Done<Init<typeof 
   return { commit, response: { ...response, header: { revision: keyspace.revision } } }
 }
 
-export function writeDelete(keyspace: Keyspace, request: DeleteRequest): Done<Init<typeof deleteResponse>> {
+export function writeDelete(keyspace: Keyspace, request: DeleteRequest): WriteResult<Init<typeof deleteResponse>> {
   let response: Init<typeof deleteResponse> = {}
   const commit = keyspace.write((transaction) => {
     response = runDelete(keyspace, transaction, request)
@@ -178,7 +178,7 @@ interface Plan {
 
 /** Checks everything that can fail in advance, so that the transaction is atomic. */
 function planTxn(keyspace: Keyspace, txn: TxnRequest): Plan {
-  const succeeded = txn.compare.every((one) => holds(keyspace, one))
+  const succeeded = txn.compare.every((one) => isSatisfied(keyspace, one))
   const steps = (succeeded ? txn.success : txn.failure).map((op) => {
     if (op.range !== null) keyspace.checkReadable(op.range.revision)
     else if (op.put !== null) checkPutApplicable(keyspace, op.put)
@@ -197,7 +197,7 @@ function checkPutApplicable(keyspace: Keyspace, put: PutRequest): void {
 function runPlan(keyspace: Keyspace, transaction: Transaction, { succeeded, steps }: Plan): TxnResponse {
   const responses = steps.map(({ op, inner }): Init<typeof responseOp> => {
     if (op.range !== null) {
-      return { range: { ...readRange(keyspace, op.range), header: { revision: transaction.reached } } }
+      return { range: { ...readRange(keyspace, op.range), header: { revision: transaction.headerRevision } } }
     }
     if (op.put !== null) return { put: runPut(keyspace, transaction, op.put) }
     if (op.deleteRange !== null) return { deleteRange: runDelete(keyspace, transaction, op.deleteRange) }
@@ -207,9 +207,9 @@ function runPlan(keyspace: Keyspace, transaction: Transaction, { succeeded, step
 }
 
 function runPut(keyspace: Keyspace, transaction: Transaction, put: PutRequest): Init<typeof putResponse> {
-  const present = keyspace.newest(textOfKey(put.key))
-  const value = put.ignoreValue ? (present?.value ?? noBytes) : put.value
-  const leaseId = put.ignoreLease ? (present?.leaseId ?? 0n) : put.leaseId
+  const current = keyspace.newest(textOfKey(put.key))
+  const value = put.ignoreValue ? (current?.value ?? noBytes) : put.value
+  const leaseId = put.ignoreLease ? (current?.leaseId ?? 0n) : put.leaseId
   const before = transaction.put(put.key, value, leaseId)
   return { header: { revision: transaction.revision }, prevKv: put.prevKv ? before : null }
 }
@@ -221,10 +221,10 @@ function runDelete(
 ): Init<typeof deleteResponse> {
   const gone = [...keyspace.range(key, rangeEnd)]
   for (const version of gone) transaction.delete(textOfKey(version.key))
-  return { header: { revision: transaction.reached }, deleted: BigInt(gone.length), prevKvs: prevKv ? gone : [] }
+  return { header: { revision: transaction.headerRevision }, deleted: BigInt(gone.length), prevKvs: prevKv ? gone : [] }
 }
 
-function holds(keyspace: Keyspace, comparison: Compare): boolean {
+function isSatisfied(keyspace: Keyspace, comparison: Compare): boolean {
   const found = [...keyspace.range(comparison.key, comparison.rangeEnd)]
   // A missing key has revisions and a version of 0, but a comparison of its value always fails.
   if (found.length === 0) return comparison.target !== comparedBy.value && matches(comparison, null)

@@ -126,7 +126,7 @@ export class Keyspace {
   }
 
   /** Returns all retained history, oldest first, including older versions that were live at the compaction. */
-  kept(): readonly Commit[] {
+  retainedCommits(): readonly Commit[] {
     const first = this.#commits[0]?.revision ?? this.revision + 1n
     const older = new Map<bigint, Version[]>()
     for (const { versions } of this.#keys.values()) {
@@ -149,9 +149,9 @@ export class Keyspace {
       const { versions } = history
       let keep = versions.findIndex((version) => version.modRevision > revision)
       if (keep === -1) keep = versions.length
-      const inForce = versions[keep - 1]
+      const current = versions[keep - 1]
       // The version that is current at the compact revision stays readable.
-      if (inForce?.type === 'put') keep--
+      if (current?.type === 'put') keep--
       if (keep === 0) continue
       for (const version of versions.slice(0, keep)) this.#valueBytes -= sizeOf(version)
       history.versions = versions.slice(keep)
@@ -171,8 +171,8 @@ export class Keyspace {
     for (const text of this.#order) {
       for (const version of this.#keys.get(text)?.versions ?? []) {
         if (version.modRevision > pinned) break
-        const place = `${version.type} ${version.modRevision} ${version.createRevision} ${version.leaseId}`
-        hash = crc32(version.value, crc32(place, crc32(version.key, hash)))
+        const metadata = `${version.type} ${version.modRevision} ${version.createRevision} ${version.leaseId}`
+        hash = crc32(version.value, crc32(metadata, crc32(version.key, hash)))
       }
     }
     return hash
@@ -252,7 +252,7 @@ export class Transaction {
   }
 
   /** The revision for a response within the transaction. It is the transaction's own once it has written anything. */
-  get reached(): bigint {
+  get headerRevision(): bigint {
     return this.events.length > 0 ? this.revision : this.revision - 1n
   }
 

@@ -3,7 +3,7 @@ import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 
 /** Access to the current leader. */
-interface Leading {
+interface LeaderAccess {
   /** Null while there is no leader. */
   keyspace(): Keyspace | null
   revoke(id: bigint): Promise<void>
@@ -11,15 +11,15 @@ interface Leading {
 
 /** Tracks lease expiry. As in etcd, only the leader does this, and a new leader restarts every lease's TTL. */
 export class Leases {
-  readonly #leading: Leading
+  readonly #leader: LeaderAccess
   readonly #clock: Clock
   readonly #ended: AbortSignal
   readonly #expiresMs = new Map<bigint, number>()
-  #nap = new AbortController()
-  #counting = false
+  #sleepAbort = new AbortController()
+  #isExpiring = false
 
-  constructor(leading: Leading, clock: Clock, ended: AbortSignal) {
-    this.#leading = leading
+  constructor(leader: LeaderAccess, clock: Clock, ended: AbortSignal) {
+    this.#leader = leader
     this.#clock = clock
     this.#ended = ended
   }
@@ -31,11 +31,11 @@ export class Leases {
 
   /** Restarts the lease's TTL, and returns it in seconds. */
   renew(id: bigint): number {
-    const lease = this.#leading.keyspace()?.lease(id) ?? null
+    const lease = this.#leader.keyspace()?.lease(id) ?? null
     if (lease === null) throw etcdError('leaseNotFound')
     this.#expiresMs.set(id, this.#clock.nowMs() + lease.ttlSeconds * 1_000)
-    this.#nap.abort()
-    void this.#count()
+    this.#sleepAbort.abort()
+    void this.#expireLeases()
     return lease.ttlSeconds
   }
 
@@ -46,24 +46,24 @@ export class Leases {
 
   extendAll(): void {
     this.#expiresMs.clear()
-    for (const { id } of this.#leading.keyspace()?.leases() ?? []) this.renew(id)
+    for (const { id } of this.#leader.keyspace()?.leases() ?? []) this.renew(id)
   }
 
-  async #count(): Promise<void> {
-    if (this.#counting) return
-    this.#counting = true
+  async #expireLeases(): Promise<void> {
+    if (this.#isExpiring) return
+    this.#isExpiring = true
     while (this.#expiresMs.size > 0 && !this.#ended.aborted) {
       const [id, expiresMs] = [...this.#expiresMs].reduce((a, b) => (b[1] < a[1] ? b : a))
       const waitMs = expiresMs - this.#clock.nowMs()
       if (waitMs > 0) {
-        this.#nap = new AbortController()
-        await this.#clock.sleep(waitMs, AbortSignal.any([this.#nap.signal, this.#ended]))
+        this.#sleepAbort = new AbortController()
+        await this.#clock.sleep(waitMs, AbortSignal.any([this.#sleepAbort.signal, this.#ended]))
         continue
       }
       this.#expiresMs.delete(id)
       // This fails if a client has just revoked the lease, or the leader was lost. A new leader restarts the TTL.
-      await this.#leading.revoke(id).catch(() => undefined)
+      await this.#leader.revoke(id).catch(() => undefined)
     }
-    this.#counting = false
+    this.#isExpiring = false
   }
 }

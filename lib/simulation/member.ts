@@ -5,11 +5,11 @@ import { type Commit, Keyspace } from './keyspace'
 export interface Entry {
   readonly index: bigint
   readonly term: bigint
-  readonly decidedMs: number
+  readonly committedMs: number
   /** It must be deterministic. An error that it throws is returned to the proposer. */
   readonly run: (state: MemberState) => Applied<unknown>
   /** The member that received the request, and the callback for the result. */
-  readonly asked: { readonly member: Member; readonly answer: (result: Outcome) => void } | null
+  readonly proposer: { readonly member: Member; readonly resolve: (result: Outcome) => void } | null
 }
 
 export interface Applied<T> {
@@ -25,7 +25,7 @@ export interface MemberState {
   readonly alarms: Map<string, { readonly memberId: bigint; readonly type: number }>
 }
 
-export interface MemberPlace {
+export interface MemberConfig {
   readonly name: string
   readonly clientUrl: string
   readonly peerUrl: string
@@ -37,7 +37,7 @@ export interface MemberPlace {
  * stopped. `Cluster` decides how that affects the other members.
  */
 export class Member {
-  readonly place: MemberPlace
+  readonly config: MemberConfig
   id: bigint
   state: MemberState = { keyspace: new Keyspace(), alarms: new Map() }
   /** 0n while it has no leader. */
@@ -62,18 +62,18 @@ export class Member {
   readonly #ended: AbortSignal
   #queue: Entry[] = []
   #applying = false
-  #nap = new AbortController()
+  #sleepAbort = new AbortController()
   #waiting: { readonly index: bigint; readonly done: () => void }[] = []
 
-  constructor(place: MemberPlace, id: bigint, clock: Clock, ended: AbortSignal) {
-    this.place = place
+  constructor(config: MemberConfig, id: bigint, clock: Clock, ended: AbortSignal) {
+    this.config = config
     this.id = id
     this.#clock = clock
     this.#ended = ended
   }
 
   /** Queues a committed entry, which is applied after `lagMs`. Entries must arrive in order. */
-  take(entry: Entry): void {
+  enqueue(entry: Entry): void {
     this.#queue.push(entry)
     this.committedIndex = entry.index
     void this.#apply()
@@ -81,7 +81,7 @@ export class Member {
 
   setLag(lagMs: number): void {
     this.lagMs = lagMs
-    this.#nap.abort()
+    this.#sleepAbort.abort()
   }
 
   /** Resolves once this member has applied the entry at `index`. */
@@ -92,11 +92,12 @@ export class Member {
 
   /** Replaces the state with a snapshot. As in etcd, the term is unchanged until the next entry. */
   replaceState(state: MemberState, index: bigint): void {
-    for (const { asked } of this.#queue) asked?.answer({ error: new Error('the entry was superseded by a snapshot') })
+    for (const { proposer } of this.#queue)
+      proposer?.resolve({ error: new Error('the entry was superseded by a snapshot') })
     this.#queue = []
     this.state = { keyspace: state.keyspace.clone(), alarms: new Map(state.alarms) }
     this.committedIndex = index
-    this.#reached(index)
+    this.#setApplied(index)
     this.onReplaced()
   }
 
@@ -104,10 +105,10 @@ export class Member {
     if (this.#applying) return
     this.#applying = true
     for (let next = this.#queue[0]; next !== undefined && !this.#ended.aborted; next = this.#queue[0]) {
-      const waitMs = next.decidedMs + this.lagMs - this.#clock.nowMs()
+      const waitMs = next.committedMs + this.lagMs - this.#clock.nowMs()
       if (waitMs > 0) {
-        this.#nap = new AbortController()
-        await this.#clock.sleep(waitMs, AbortSignal.any([this.#nap.signal, this.#ended]))
+        this.#sleepAbort = new AbortController()
+        await this.#clock.sleep(waitMs, AbortSignal.any([this.#sleepAbort.signal, this.#ended]))
       } else {
         this.#queue.shift()
         this.#run(next)
@@ -117,7 +118,7 @@ export class Member {
   }
 
   #run(entry: Entry): void {
-    const { run, asked, term, index } = entry
+    const { run, proposer, term, index } = entry
     let outcome: Outcome
     let commit: Commit | null = null
     try {
@@ -128,13 +129,13 @@ export class Member {
       outcome = { error }
     }
     this.term = term
-    this.#reached(index)
+    this.#setApplied(index)
     this.onApplied(entry, commit)
     if (commit !== null) this.onCommit(commit)
-    if (asked?.member === this) asked.answer(outcome)
+    if (proposer?.member === this) proposer.resolve(outcome)
   }
 
-  #reached(index: bigint): void {
+  #setApplied(index: bigint): void {
     this.appliedIndex = index
     const ready = this.#waiting.filter((one) => one.index <= index)
     this.#waiting = this.#waiting.filter((one) => one.index > index)

@@ -3,7 +3,7 @@ import { type FileHandle, open, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
-import type { Past } from './cluster'
+import type { SavedState } from './cluster'
 import { Histogram } from './histogram'
 import { type Commit, Keyspace, type Version } from './keyspace'
 import type { Entry, Member } from './member'
@@ -34,9 +34,9 @@ const commitEveryMs = 100
 /** Above this size, entries that are also in the state file are dropped from the log. */
 const logBytesKept = 1024 * 1024
 /** The number of commits per write when the state file is rewritten. */
-const commitsAtOnce = 200
+const commitsPerWrite = 200
 /** Each entry starts with its length and checksum, which detect a torn write. */
-const headBytes = 8
+const headerBytes = 8
 
 export class MemberDisk {
   readonly fsync = new Histogram()
@@ -77,7 +77,7 @@ export class MemberDisk {
   }
 
   /** Simulates a process restart. */
-  forgetTimes(): void {
+  resetHistograms(): void {
     this.fsync.reset()
     this.commit.reset()
   }
@@ -137,22 +137,22 @@ export class MemberDisk {
     const { compactRevision } = keyspace
     this.#written = { keyspace, compactRevision }
     this.#uncommitted = []
-    const head = framed({ index, term, compactRevision, leases: keyspace.leases().map(leaseOf) })
-    const commits = keyspace.kept()
+    const header = framed({ index, term, compactRevision, leases: keyspace.leases().map(leaseOf) })
+    const commits = keyspace.retainedCommits()
     const path = join(this.#folder, stateName)
-    const draft = await open(`${path}.draft`, 'w')
+    const temporary = await open(`${path}.draft`, 'w')
     try {
-      await draft.write(head)
-      for (let at = 0; at < commits.length; at += commitsAtOnce) {
-        const some = commits.slice(at, at + commitsAtOnce)
+      await temporary.write(header)
+      for (let at = 0; at < commits.length; at += commitsPerWrite) {
+        const some = commits.slice(at, at + commitsPerWrite)
         const frames = some.map(({ revision, events }) =>
           framed({ index, term, revision, events: events.map(eventOf) }),
         )
-        await draft.write(Buffer.concat(frames))
+        await temporary.write(Buffer.concat(frames))
       }
-      await draft.sync()
+      await temporary.sync()
     } finally {
-      await draft.close()
+      await temporary.close()
     }
     await this.#state?.close()
     this.#state = null
@@ -198,12 +198,12 @@ const stateName = 'state'
 const logName = 'log'
 
 /** Loads the state of the most advanced member. Returns null if no member has saved any. */
-export async function readPast(folders: readonly string[]): Promise<Past | null> {
-  const pasts = await Promise.all(folders.map(readMember))
-  return pasts.reduce((best, past) => ((past?.index ?? -1n) > (best?.index ?? -1n) ? past : best), null)
+export async function readSavedState(folders: readonly string[]): Promise<SavedState | null> {
+  const states = await Promise.all(folders.map(readMember))
+  return states.reduce((best, state) => ((state?.index ?? -1n) > (best?.index ?? -1n) ? state : best), null)
 }
 
-async function readMember(folder: string): Promise<Past | null> {
+async function readMember(folder: string): Promise<SavedState | null> {
   // Without a state file, the member never started. Without a log, it was killed between writing the two.
   const state = await readFile(join(folder, stateName)).catch(() => Buffer.alloc(0))
   const log = await readFile(join(folder, logName)).catch(() => Buffer.alloc(0))
@@ -226,9 +226,9 @@ async function readMember(folder: string): Promise<Past | null> {
 }
 
 function* entriesOf(file: Buffer) {
-  for (let at = 0; at + headBytes <= file.length; ) {
-    const end = at + headBytes + file.readUInt32LE(at)
-    const payload = file.subarray(at + headBytes, end)
+  for (let at = 0; at + headerBytes <= file.length; ) {
+    const end = at + headerBytes + file.readUInt32LE(at)
+    const payload = file.subarray(at + headerBytes, end)
     if (end > file.length || crc32(payload) !== file.readUInt32LE(at + 4)) return
     yield decode(savedEntry, Uint8Array.from(payload))
     at = end
@@ -237,10 +237,10 @@ function* entriesOf(file: Buffer) {
 
 function framed(entry: Init<typeof savedEntry>): Buffer {
   const payload = encode(savedEntry, entry)
-  const head = Buffer.alloc(headBytes)
-  head.writeUInt32LE(payload.length, 0)
-  head.writeUInt32LE(crc32(payload), 4)
-  return Buffer.concat([head, payload])
+  const header = Buffer.alloc(headerBytes)
+  header.writeUInt32LE(payload.length, 0)
+  header.writeUInt32LE(crc32(payload), 4)
+  return Buffer.concat([header, payload])
 }
 
 function eventOf(version: Commit['events'][number]): Init<typeof event> {

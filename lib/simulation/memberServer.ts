@@ -1,7 +1,7 @@
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server as Listener, type Socket } from 'node:net'
 import { Server, ServerCredentials, type ServiceDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js'
-import { answerHttp } from './http'
+import { handleHttp } from './http'
 import { authService } from './services/auth'
 import { keyValueService } from './services/keyValue'
 import { leaseService } from './services/lease'
@@ -18,7 +18,7 @@ import { watchService } from './services/watch'
 
 export interface MemberServer {
   /** Resets all open connections. The member keeps running. */
-  cut(): void
+  resetConnections(): void
   /** While the member is down, connections are reset immediately. The port stays bound. */
   setDown(isDown: boolean): void
   close(): Promise<void>
@@ -39,7 +39,7 @@ export function bind(port: number): Promise<{ readonly listener: Listener; reado
 }
 
 export function serve(listener: Listener, node: Node, random: () => number): MemberServer {
-  const life = { startedMs: node.cluster.clock.nowMs() }
+  const processInfo = { startedMs: node.cluster.clock.nowMs() }
   const grpc = new Server({
     'grpc.max_receive_message_length': messageLimitBytes,
     'grpc.max_send_message_length': messageLimitBytes,
@@ -53,11 +53,11 @@ export function serve(listener: Listener, node: Node, random: () => number): Mem
   ]
   grpc.addService(definitionOf(methods), implementationOf(methods))
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure())
-  const http = createHttpServer((request, response) => answerHttp(node, life, request, response))
+  const http = createHttpServer((request, response) => handleHttp(node, processInfo, request, response))
   const sockets = new Set<Socket>()
   let isDown = false
 
-  const cut = () => {
+  const resetConnections = () => {
     for (const socket of sockets) socket.resetAndDestroy()
     sockets.clear()
   }
@@ -75,15 +75,15 @@ export function serve(listener: Listener, node: Node, random: () => number): Mem
     })
   })
   return {
-    cut,
+    resetConnections,
     setDown(down) {
       isDown = down
-      if (down) cut()
-      else life.startedMs = node.cluster.clock.nowMs()
+      if (down) resetConnections()
+      else processInfo.startedMs = node.cluster.clock.nowMs()
     },
     async close() {
       const closed = new Promise<void>((done) => listener.close(() => done()))
-      cut()
+      resetConnections()
       injector.destroy()
       grpc.forceShutdown()
       http.close()

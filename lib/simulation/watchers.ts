@@ -14,12 +14,12 @@ export interface Watcher {
   /** 0n starts after the current revision. */
   readonly startRevision: bigint
   /** `revision` is for the header. While catching up, it is the head and not the revision of the last event. */
-  tell(events: readonly Version[], revision: bigint): void
+  send(events: readonly Version[], revision: bigint): void
   compacted(compactRevision: bigint, revision: bigint): void
 }
 
-const roundMs = 100
-const revisionsPerRound = 1_000
+const batchIntervalMs = 100
+const revisionsPerBatch = 1_000
 
 export class Watchers {
   readonly #member: Member
@@ -27,7 +27,7 @@ export class Watchers {
   readonly #ended: AbortSignal
   /** The next revision that each watcher needs. */
   readonly #synced = new Map<Watcher, bigint>()
-  readonly #behind = new Map<Watcher, bigint>()
+  readonly #unsynced = new Map<Watcher, bigint>()
   #catchingUp = false
 
   constructor(member: Member, clock: Clock, ended: AbortSignal) {
@@ -38,22 +38,22 @@ export class Watchers {
       for (const [watcher, next] of this.#synced) {
         if (revision < next) continue
         this.#synced.set(watcher, revision + 1n)
-        this.#tell(watcher, events, revision)
+        this.#sendMatching(watcher, events, revision)
       }
     }
     member.onReplaced = () => {
-      for (const [watcher, next] of this.#synced) this.#behind.set(watcher, next)
+      for (const [watcher, next] of this.#synced) this.#unsynced.set(watcher, next)
       this.#synced.clear()
       void this.#catchUp()
     }
   }
 
   get count(): number {
-    return this.#synced.size + this.#behind.size
+    return this.#synced.size + this.#unsynced.size
   }
 
   get slowCount(): number {
-    return this.#behind.size
+    return this.#unsynced.size
   }
 
   add(watcher: Watcher): void {
@@ -63,13 +63,13 @@ export class Watchers {
       this.#synced.set(watcher, startRevision > revision ? startRevision : revision + 1n)
       return
     }
-    this.#behind.set(watcher, startRevision)
+    this.#unsynced.set(watcher, startRevision)
     void this.#catchUp()
   }
 
   /** Returns false if it was already removed. */
   remove(watcher: Watcher): boolean {
-    return this.#synced.delete(watcher) || this.#behind.delete(watcher)
+    return this.#synced.delete(watcher) || this.#unsynced.delete(watcher)
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -80,19 +80,19 @@ export class Watchers {
     if (this.#catchingUp) return
     this.#catchingUp = true
     // The first batch follows the store's ticker, not the request.
-    await this.#clock.sleep(roundMs / 2, this.#ended)
-    while (this.#behind.size > 0 && !this.#ended.aborted) {
-      for (const [watcher, next] of this.#behind) this.#round(watcher, next)
-      if (this.#behind.size > 0) await this.#clock.sleep(roundMs, this.#ended)
+    await this.#clock.sleep(batchIntervalMs / 2, this.#ended)
+    while (this.#unsynced.size > 0 && !this.#ended.aborted) {
+      for (const [watcher, next] of this.#unsynced) this.#sendBatch(watcher, next)
+      if (this.#unsynced.size > 0) await this.#clock.sleep(batchIntervalMs, this.#ended)
     }
     this.#catchingUp = false
   }
 
-  #round(watcher: Watcher, next: bigint): void {
+  #sendBatch(watcher: Watcher, next: bigint): void {
     const { keyspace } = this.#member.state
     const { revision, compactRevision } = keyspace
     if (next < compactRevision) {
-      this.#behind.delete(watcher)
+      this.#unsynced.delete(watcher)
       watcher.compacted(compactRevision, revision)
       return
     }
@@ -102,7 +102,7 @@ export class Watchers {
     for (const commit of keyspace.commitsFrom(next)) {
       const wanted = commit.events.filter((event) => contains(watcher, textOfKey(event.key)))
       if (wanted.length === 0) continue
-      if (revisions === revisionsPerRound) {
+      if (revisions === revisionsPerBatch) {
         reached = commit.revision - 1n
         break
       }
@@ -111,14 +111,14 @@ export class Watchers {
     }
     const isDone = reached === revision
     const following = reached + 1n > next ? reached + 1n : next
-    this.#behind.delete(watcher)
+    this.#unsynced.delete(watcher)
     if (isDone) this.#synced.set(watcher, following)
-    else this.#behind.set(watcher, following)
-    if (events.length > 0) watcher.tell(events, revision)
+    else this.#unsynced.set(watcher, following)
+    if (events.length > 0) watcher.send(events, revision)
   }
 
-  #tell(watcher: Watcher, events: readonly Version[], revision: bigint): void {
+  #sendMatching(watcher: Watcher, events: readonly Version[], revision: bigint): void {
     const wanted = events.filter((event) => contains(watcher, textOfKey(event.key)))
-    if (wanted.length > 0) watcher.tell(wanted, revision)
+    if (wanted.length > 0) watcher.send(wanted, revision)
   }
 }

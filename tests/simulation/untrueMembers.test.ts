@@ -82,7 +82,7 @@ it('switches away from a diverged member without a new epoch', async () => {
     world.recorder.start()
     const head = await write(world, 'app', 'third')
     await world.recorder.recorded(head, 1)
-    return { head, state: stateOf(sound), endpoint: sound.place.clientUrl }
+    return { head, state: stateOf(sound), endpoint: sound.config.clientUrl }
   })
   const row = await recordedCluster(shelf.reader, cluster)
   expect([row.epochs.length, row.gaps]).toEqual([1, []])
@@ -101,7 +101,7 @@ it('starts a new epoch with the majority if the history began at a diverged memb
     diverged.state = { ...diverged.state, keyspace: other }
     world.recorder.start()
     await world.recorder.recorded(sound.state.keyspace.revision, 2)
-    return { head: sound.state.keyspace.revision, state: stateOf(sound), endpoint: sound.place.clientUrl }
+    return { head: sound.state.keyspace.revision, state: stateOf(sound), endpoint: sound.config.clientUrl }
   })
   const row = await recordedCluster(shelf.reader, cluster)
   expect([row.epochs.length, row.gaps]).toEqual([2, []])
@@ -144,7 +144,7 @@ describe('one member has extra revisions', () => {
       for (let elapsedMs = 0; elapsedMs < 90_000; elapsedMs += everyMs ?? 5_000) {
         if (everyMs !== null) await write(world, 'busy', `${elapsedMs}`)
         // Forces reconnects, so that the recorder also encounters the diverged member on a new connection.
-        if (world.random() < 0.1) for (const member of members) world.etcd.cut(member)
+        if (world.random() < 0.1) for (const member of members) world.etcd.resetConnections(member)
         await systemClock.sleep(everyMs ?? 5_000)
         const row = await recordedCluster(shelf.reader, `seed-${seed}`)
         lags.push(clusterSnapshot.safeParse(row.snapshot?.document).data?.lagMs ?? 0)
@@ -179,7 +179,7 @@ describe('one member has extra revisions', () => {
         world.etcd.stop(away)
         for (let n = 0; n < 90; n++) {
           await write(world, 'busy', `${n}`)
-          if (world.random() < 0.1) for (const member of members) world.etcd.cut(member)
+          if (world.random() < 0.1) for (const member of members) world.etcd.resetConnections(member)
           await systemClock.sleep(1_000)
         }
         const heads = [diverged, other].map(({ state }) => state.keyspace.revision)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { errorMessage } from '../../core/errors'
 import { areFree, freePorts } from '../../core/freePorts'
 import { simulatedVersion } from '../../core/simulatedEtcd'
-import { readPast, startSimulatedEtcd } from '../../simulation'
+import { readSavedState, startSimulatedEtcd } from '../../simulation'
 import { clusterFilePath, readClusterFile, writeClusterFile } from './clusterFile'
 import { type LocalCluster, type LocalClusterOptions, memberNames, quotaBytes, retentionMinutes } from './localCluster'
 import { commandLineOf } from './processes'
@@ -16,7 +16,7 @@ import { commandLineOf } from './processes'
 export async function startSimulatedCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { folder, clock, log } = options
   const earlier = readClusterFile(clusterFilePath(folder))
-  const savedState = earlier?.simulated ? await readPast(memberNames.map((name) => join(folder, name))) : null
+  const savedState = earlier?.simulated ? await readSavedState(memberNames.map((name) => join(folder, name))) : null
   if (savedState === null) {
     if (earlier !== null) log('Cannot reuse the demo cluster from the last run. Creating a new one.')
     rmSync(folder, { recursive: true, force: true })
@@ -34,7 +34,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     random: Math.random,
     version: simulatedVersion,
     token,
-    past: savedState,
+    savedState,
     folder,
     onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${errorMessage(error)}`),
     keptMs: retentionMinutes * 60_000,

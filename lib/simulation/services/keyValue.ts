@@ -71,10 +71,10 @@ export function keyValueService(node: Node): readonly Method[] {
 }
 
 /** NOSPACE still allows deletes. CORRUPT rejects all writes. */
-function checkAlarms({ member }: Node, refusedFrom: typeof noSpace | typeof corrupt): void {
+function checkAlarms({ member }: Node, blockedBy: typeof noSpace | typeof corrupt): void {
   const raised = [...member.state.alarms.values()].map(({ type }) => type)
   if (raised.includes(corrupt)) throw etcdError('corrupt')
-  if (refusedFrom === noSpace && raised.includes(noSpace)) throw etcdError('noSpace')
+  if (blockedBy === noSpace && raised.includes(noSpace)) throw etcdError('noSpace')
 }
 
 /** The first write above the quota raises the NOSPACE alarm, which rejects all later ones. */

@@ -13,7 +13,7 @@ import {
   timeToLiveRequest,
   timeToLiveResponse,
 } from '../wire/messages'
-import { headerOf, type Method, type Node, propose, refusalOf, unary } from './node'
+import { grpcErrorOf, headerOf, type Method, type Node, propose, unary } from './node'
 
 /** The Lease service. `leases.ts` tracks expiry, and revokes an expired lease as a client would. */
 
@@ -31,7 +31,7 @@ export function leaseService(node: Node, random: () => number): readonly Method[
         const ttl = member.state.keyspace.lease(id) === null ? 0 : cluster.leases.renew(id)
         call.write(encode(keepAliveResponse, { header: headerOf(node), id, ttl: BigInt(ttl) }))
       }
-      renewed().catch((error: unknown) => call.emit('error', node.faults.disguise(refusalOf(error))))
+      renewed().catch((error: unknown) => call.emit('error', node.faults.mapError(grpcErrorOf(error))))
     })
     call.on('end', () => call.end())
     call.on('error', () => undefined)

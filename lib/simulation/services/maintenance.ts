@@ -22,13 +22,13 @@ const deactivate = 2
 const emptyDatabaseBytes = 20_480
 
 /** Versions in which Status needs root. */
-const guarded = /^3\.(4\.4[2-5]|5\.(2[89]|3[01])|6\.([0-9]|1[01]))$/
+const statusNeedsRoot = /^3\.(4\.4[2-5]|5\.(2[89]|3[01])|6\.([0-9]|1[01]))$/
 
 export function maintenanceService(node: Node): readonly Method[] {
   const { cluster, member, auth, version } = node
   return [
     unary(node, '/etcdserverpb.Maintenance/Status', [emptyRequest, statusResponse], (_, caller) => {
-      if (guarded.test(version)) auth.checkRoot(caller)
+      if (statusNeedsRoot.test(version)) auth.checkRoot(caller)
       const { keyspace, alarms } = member.state
       const dbSize = BigInt(emptyDatabaseBytes + keyspace.sizeBytes)
       const raised = [...alarms.values()].map(alarmText)
@@ -41,7 +41,7 @@ export function maintenanceService(node: Node): readonly Method[] {
         raftTerm: member.term,
         raftAppliedIndex: member.appliedIndex,
         errors: member.leaderId === 0n ? [etcdError('noLeader').details, ...raised] : raised,
-        isLearner: member.place.isLearner === true,
+        isLearner: member.config.isLearner === true,
       }
     }),
     unary(node, '/etcdserverpb.Maintenance/HashKV', [hashKvRequest, hashKvResponse], ({ revision }, caller) => {
@@ -74,7 +74,7 @@ export function maintenanceService(node: Node): readonly Method[] {
     unary(node, '/etcdserverpb.Cluster/MemberList', [memberListRequest, memberListResponse], async (request) => {
       if (request.linearizable) await cluster.readIndex(member)
       return {
-        members: cluster.members.map(({ id, place }) => ({
+        members: cluster.members.map(({ id, config: place }) => ({
           id,
           name: place.name,
           peerUrls: [place.peerUrl],

@@ -47,30 +47,33 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
   node: Node,
   path: string,
   [request, response]: readonly [Q, A],
-  answer: (request: Message<Q>, caller: Caller) => Promise<Init<A>> | Init<A>,
+  handler: (request: Message<Q>, caller: Caller) => Promise<Init<A>> | Init<A>,
 ): Method {
   const handle = (call: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const work = async () => {
       await node.faults.beforeCall(path)
       // Copies the request, so that stored values do not retain a buffer that is shared with other requests.
-      const own = Uint8Array.from(call.request)
-      const given = await answer(decode(request, own), callerOf(node, call.metadata))
-      const answered = encode(response, { ...given, header: headerOf(node, revisionOf(given)) })
-      await node.faults.beforeAnswer(path)
-      return answered
+      const requestCopy = Uint8Array.from(call.request)
+      const result = await handler(decode(request, requestCopy), callerOf(node, call.metadata))
+      const encoded = encode(response, { ...result, header: headerOf(node, revisionOf(result)) })
+      await node.faults.beforeResponse(path)
+      return encoded
     }
     work().then(
-      (answered) => reply(null, answered),
-      (error: unknown) => reply(node.faults.disguise(refusalOf(error))),
+      (encoded) => reply(null, encoded),
+      (error: unknown) => reply(node.faults.mapError(grpcErrorOf(error))),
     )
   }
   return { path, streams: false, handle }
 }
 
 /** A write reports its own revision, because other writes may be applied before the response is sent. */
-function revisionOf(answer: { readonly header?: unknown }): bigint | null {
-  const { header: named } = answer
-  const revision = typeof named === 'object' && named !== null && 'revision' in named ? named.revision : null
+function revisionOf(response: { readonly header?: unknown }): bigint | null {
+  const { header: responseHeader } = response
+  const revision =
+    typeof responseHeader === 'object' && responseHeader !== null && 'revision' in responseHeader
+      ? responseHeader.revision
+      : null
   return typeof revision === 'bigint' ? revision : null
 }
 
@@ -79,7 +82,7 @@ export function callerOf({ auth }: Node, metadata: Metadata): Caller {
   return auth.callerOf(typeof token === 'string' ? token : null)
 }
 
-export function refusalOf(error: unknown): { code: status; details: string } {
+export function grpcErrorOf(error: unknown): { code: status; details: string } {
   if (error instanceof EtcdError) return { code: error.code, details: error.details }
   return { code: status.UNKNOWN, details: error instanceof Error ? error.message : String(error) }
 }

@@ -4,7 +4,7 @@ import type { Version } from '../keyspace'
 import type { Watcher } from '../watchers'
 import { decode, encode, type Init, type Message } from '../wire/codec'
 import { type event, watchRequest, watchResponse } from '../wire/messages'
-import { callerOf, headerOf, type Method, type Node, refusalOf } from './node'
+import { callerOf, grpcErrorOf, headerOf, type Method, type Node } from './node'
 
 /** The Watch service: multiple watchers per stream, fragments, progress, and cancellation by compaction. */
 
@@ -24,7 +24,7 @@ export function watchService(node: Node): readonly Method[] {
 
 interface OpenWatcher extends Watcher {
   /** Events were sent since the last progress interval. */
-  told: boolean
+  sentEvents: boolean
   readonly wantsProgress: boolean
 }
 
@@ -41,7 +41,7 @@ async function serve(node: Node, call: Stream): Promise<void> {
   const send = (response: Init<typeof watchResponse>, revision: bigint | null = null) => {
     if (!ended.signal.aborted) call.write(encode(watchResponse, { ...response, header: headerOf(node, revision) }))
   }
-  const refuse = (reason: string) => {
+  const reject = (reason: string) => {
     send({ watchId: everyWatcher, created: true, canceled: true, cancelReason: reason })
   }
 
@@ -49,13 +49,13 @@ async function serve(node: Node, call: Stream): Promise<void> {
     try {
       node.auth.checkRead(callerOf(node, call.metadata), request.key, request.rangeEnd)
     } catch (error) {
-      return refuse(refusalOf(error).details)
+      return reject(grpcErrorOf(error).details)
     }
-    if (request.startRevision < 0n) return refuse(etcdError('compacted').details)
-    if (!faults.numbersWatches && request.watchId !== 0n && open.has(request.watchId)) {
-      return refuse('mvcc: duplicate watch ID provided on the WatchStream')
+    if (request.startRevision < 0n) return reject(etcdError('compacted').details)
+    if (!faults.assignsWatchIds && request.watchId !== 0n && open.has(request.watchId)) {
+      return reject('mvcc: duplicate watch ID provided on the WatchStream')
     }
-    let id = faults.numbersWatches ? 0n : request.watchId
+    let id = faults.assignsWatchIds ? 0n : request.watchId
     if (id === 0n) {
       while (open.has(nextId)) nextId++
       id = nextId++
@@ -65,14 +65,14 @@ async function serve(node: Node, call: Stream): Promise<void> {
       key,
       rangeEnd: request.rangeEnd,
       startRevision: request.startRevision,
-      told: false,
+      sentEvents: false,
       wantsProgress: request.progressNotify,
-      tell(versions, revision) {
+      send(versions, revision) {
         const wanted = versions.filter(({ type }) => !request.filters.includes(type === 'put' ? noPuts : noDeletes))
         if (wanted.length === 0) return
-        watcher.told = true
+        watcher.sentEvents = true
         const events = wanted.map((version) => eventOf(version, request.prevKv ? previousOf(node, version) : null))
-        const parts = request.fragment && !faults.numbersWatches ? fragmentsOf(events, node.fragmentBytes) : [events]
+        const parts = request.fragment && !faults.assignsWatchIds ? fragmentsOf(events, node.fragmentBytes) : [events]
         for (let again = faults.repeatsEvents(); ; again = false) {
           parts.forEach((part, i) => {
             send({ watchId: id, events: part, fragment: i < parts.length - 1 }, revision)
@@ -102,8 +102,8 @@ async function serve(node: Node, call: Stream): Promise<void> {
       send({ watchId, canceled: true })
     } else if (request.progress !== null && !faults.ignoresProgress) {
       const { revision } = member.state.keyspace
-      const isNews = [...open.values()].every((one) => watchers.isSynced(one) && one.startRevision <= revision)
-      if (open.size > 0 && isNews) send({ watchId: everyWatcher })
+      const allSynced = [...open.values()].every((one) => watchers.isSynced(one) && one.startRevision <= revision)
+      if (open.size > 0 && allSynced) send({ watchId: everyWatcher })
     }
   })
   call.on('end', () => {
@@ -116,7 +116,7 @@ async function serve(node: Node, call: Stream): Promise<void> {
   const fail = (error: EtcdError) => {
     if (ended.signal.aborted) return
     close()
-    call.emit('error', faults.disguise(refusalOf(error)))
+    call.emit('error', faults.mapError(grpcErrorOf(error)))
   }
   try {
     await faults.beforeCall('/etcdserverpb.Watch/Watch')
@@ -133,8 +133,8 @@ async function serve(node: Node, call: Stream): Promise<void> {
     if (cluster.clock.nowMs() - progressMs < progressIntervalMs) continue
     progressMs = cluster.clock.nowMs()
     for (const [watchId, watcher] of open) {
-      if (watcher.wantsProgress && !watcher.told && watchers.isSynced(watcher)) send({ watchId })
-      watcher.told = false
+      if (watcher.wantsProgress && !watcher.sentEvents && watchers.isSynced(watcher)) send({ watchId })
+      watcher.sentEvents = false
     }
   }
 }

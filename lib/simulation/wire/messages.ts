@@ -8,7 +8,7 @@ export const header = {
   revision: one(3, 'int64'),
   raftTerm: one(4, 'int64'),
 }
-const answered = { header: one(1, header) }
+const withHeader = { header: one(1, header) }
 
 export const keyValue = {
   key: one(1, 'bytes'),
@@ -37,7 +37,7 @@ export const rangeRequest = {
   maxCreateRevision: one(13, 'int64'),
 }
 export const rangeResponse = {
-  ...answered,
+  ...withHeader,
   kvs: many(2, keyValue),
   more: one(3, 'bool'),
   count: one(4, 'int64'),
@@ -50,9 +50,9 @@ export const putRequest = {
   ignoreValue: one(5, 'bool'),
   ignoreLease: one(6, 'bool'),
 }
-export const putResponse = { ...answered, prevKv: one(2, keyValue) }
+export const putResponse = { ...withHeader, prevKv: one(2, keyValue) }
 export const deleteRequest = { key: one(1, 'bytes'), rangeEnd: one(2, 'bytes'), prevKv: one(3, 'bool') }
-export const deleteResponse = { ...answered, deleted: one(2, 'int64'), prevKvs: many(3, keyValue) }
+export const deleteResponse = { ...withHeader, deleted: one(2, 'int64'), prevKvs: many(3, keyValue) }
 
 /** A nested transaction stays encoded, because a field table cannot refer to itself. */
 export const requestOp = {
@@ -79,9 +79,9 @@ export const compare = {
   rangeEnd: one(64, 'bytes'),
 }
 export const txnRequest = { compare: many(1, compare), success: many(2, requestOp), failure: many(3, requestOp) }
-export const txnResponse = { ...answered, succeeded: one(2, 'bool'), responses: many(3, responseOp) }
+export const txnResponse = { ...withHeader, succeeded: one(2, 'bool'), responses: many(3, responseOp) }
 export const compactRequest = { revision: one(1, 'int64'), physical: one(2, 'bool') }
-export const compactResponse = answered
+export const compactResponse = withHeader
 
 // ---------------------------------------------------------------------------------------------------------- Watch
 
@@ -102,7 +102,7 @@ export const watchRequest = {
 }
 export const event = { type: one(1, 'enum'), kv: one(2, keyValue), prevKv: one(3, keyValue) }
 export const watchResponse = {
-  ...answered,
+  ...withHeader,
   watchId: one(2, 'int64'),
   created: one(3, 'bool'),
   canceled: one(4, 'bool'),
@@ -115,21 +115,21 @@ export const watchResponse = {
 // ---------------------------------------------------------------------------------------------------------- Lease
 
 export const leaseGrantRequest = { ttl: one(1, 'int64'), id: one(2, 'int64') }
-export const leaseGrantResponse = { ...answered, id: one(2, 'int64'), ttl: one(3, 'int64'), error: one(4, 'string') }
+export const leaseGrantResponse = { ...withHeader, id: one(2, 'int64'), ttl: one(3, 'int64'), error: one(4, 'string') }
 export const leaseRevokeRequest = { id: one(1, 'int64') }
-export const leaseRevokeResponse = answered
+export const leaseRevokeResponse = withHeader
 export const keepAliveRequest = { id: one(1, 'int64') }
-export const keepAliveResponse = { ...answered, id: one(2, 'int64'), ttl: one(3, 'int64') }
+export const keepAliveResponse = { ...withHeader, id: one(2, 'int64'), ttl: one(3, 'int64') }
 export const timeToLiveRequest = { id: one(1, 'int64'), keys: one(2, 'bool') }
 export const timeToLiveResponse = {
-  ...answered,
+  ...withHeader,
   id: one(2, 'int64'),
   ttl: one(3, 'int64'),
   grantedTtl: one(4, 'int64'),
   keys: many(5, 'bytes'),
 }
 export const leasesRequest = {}
-export const leasesResponse = { ...answered, leases: many(2, { id: one(1, 'int64') }) }
+export const leasesResponse = { ...withHeader, leases: many(2, { id: one(1, 'int64') }) }
 
 // ------------------------------------------------------------------------------------------- Cluster, Maintenance
 
@@ -141,14 +141,14 @@ const member = {
   isLearner: one(5, 'bool'),
 }
 export const memberListRequest = { linearizable: one(1, 'bool') }
-export const memberListResponse = { ...answered, members: many(2, member) }
+export const memberListResponse = { ...withHeader, members: many(2, member) }
 
 export const alarmRequest = { action: one(1, 'enum'), memberId: one(2, 'int64'), alarm: one(3, 'enum') }
-export const alarmResponse = { ...answered, alarms: many(2, { memberId: one(1, 'int64'), alarm: one(2, 'enum') }) }
+export const alarmResponse = { ...withHeader, alarms: many(2, { memberId: one(1, 'int64'), alarm: one(2, 'enum') }) }
 export const emptyRequest = {}
-export const headerOnly = answered
+export const headerOnly = withHeader
 export const statusResponse = {
-  ...answered,
+  ...withHeader,
   version: one(2, 'string'),
   dbSize: one(3, 'int64'),
   leader: one(4, 'int64'),
@@ -160,15 +160,15 @@ export const statusResponse = {
   isLearner: one(10, 'bool'),
 }
 export const hashKvRequest = { revision: one(1, 'int64') }
-export const hashKvResponse = { ...answered, hash: one(2, 'int64'), compactRevision: one(3, 'int64') }
+export const hashKvResponse = { ...withHeader, hash: one(2, 'int64'), compactRevision: one(3, 'int64') }
 export const moveLeaderRequest = { targetId: one(1, 'int64') }
 
 // ----------------------------------------------------------------------------------------------------------- Auth
 
 export const permission = { type: one(1, 'enum'), key: one(2, 'bytes'), rangeEnd: one(3, 'bytes') }
-export const authStatusResponse = { ...answered, enabled: one(2, 'bool'), authRevision: one(3, 'int64') }
+export const authStatusResponse = { ...withHeader, enabled: one(2, 'bool'), authRevision: one(3, 'int64') }
 export const authenticateRequest = { name: one(1, 'string'), password: one(2, 'string') }
-export const authenticateResponse = { ...answered, token: one(2, 'string') }
+export const authenticateResponse = { ...withHeader, token: one(2, 'string') }
 export const userAddRequest = {
   name: one(1, 'string'),
   password: one(2, 'string'),
@@ -177,7 +177,7 @@ export const userAddRequest = {
 export const nameRequest = { name: one(1, 'string') }
 export const userPasswordRequest = { name: one(1, 'string'), password: one(2, 'string') }
 export const userRoleRequest = { user: one(1, 'string'), role: one(2, 'string') }
-export const namesResponse = { ...answered, names: many(2, 'string') }
-export const roleGetResponse = { ...answered, permissions: many(2, permission) }
+export const namesResponse = { ...withHeader, names: many(2, 'string') }
+export const roleGetResponse = { ...withHeader, permissions: many(2, permission) }
 export const rolePermissionRequest = { name: one(1, 'string'), permission: one(2, permission) }
 export const roleRevokeRequest = { role: one(1, 'string'), key: one(2, 'bytes'), rangeEnd: one(3, 'bytes') }

@@ -44,7 +44,8 @@ export async function compareMembers(
     const what = `the change to ${change.toName} in term ${change.term}`
     if (election === undefined) faults.push(`${what} never happened`)
     else if (change.atMs < election.atMs) faults.push(`${what} is dated before it happened`)
-    else if (change.planned && !election.wasAsked) faults.push(`${what} was not a transfer, but is marked as planned`)
+    else if (change.planned && !election.wasTransfer)
+      faults.push(`${what} was not a transfer, but is marked as planned`)
   }
   const newest = elections.at(-1)
   const leading = told.filter(({ state }) => state === 'leader').sort((a, b) => a.toMs - b.toMs)

@@ -1,5 +1,5 @@
 import { systemClock } from '@/lib/core/clock'
-import { etcdError, type Faults, grpcProxyHabits, noFaults } from '@/lib/simulation'
+import { etcdError, type Faults, grpcProxyFaults, noFaults } from '@/lib/simulation'
 
 /**
  * The faults between the recorder and one member, which a schedule changes as it runs: late responses, rejected calls
@@ -17,11 +17,11 @@ export class Hostility implements Faults {
 
   constructor(random: () => number, isProxy: boolean) {
     this.#random = random
-    this.#habits = isProxy ? grpcProxyHabits : noFaults
+    this.#habits = isProxy ? grpcProxyFaults : noFaults
   }
 
-  get numbersWatches(): boolean {
-    return this.#habits.numbersWatches
+  get assignsWatchIds(): boolean {
+    return this.#habits.assignsWatchIds
   }
 
   get ignoresProgress(): boolean {
@@ -38,11 +38,11 @@ export class Hostility implements Faults {
     if (this.refusedShare > 0 && this.#random() < this.refusedShare) throw etcdError('timeout')
   }
 
-  async beforeAnswer(): Promise<void> {
+  async beforeResponse(): Promise<void> {
     if (this.lateMs > 0) await systemClock.sleep(this.#random() * this.lateMs)
   }
 
-  disguise(refusal: Parameters<Faults['disguise']>[0]) {
-    return this.#habits.disguise(refusal)
+  mapError(refusal: Parameters<Faults['mapError']>[0]) {
+    return this.#habits.mapError(refusal)
   }
 }

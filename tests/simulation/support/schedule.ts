@@ -24,16 +24,16 @@ const someTimeMs = ({ random }: World, mostMs: number) => random() * mostMs
 const troubles = {
   async cutConnections(world) {
     for (let n = 0; n < 3; n++) {
-      world.etcd.cut(someMember(world))
+      world.etcd.resetConnections(someMember(world))
       await writeFor(world, someTimeMs(world, 1_000))
     }
   },
   async lateAnswers(world, witness) {
     const member = someMember(world)
-    const hostility = world.hostility.get(member.place.name)
+    const hostility = world.hostility.get(member.config.name)
     if (hostility === undefined) return
     hostility.lateMs = someTimeMs(world, 4_000)
-    world.note(`${member.place.name} responds up to ${hostility.lateMs.toFixed()} ms late`)
+    world.note(`${member.config.name} responds up to ${hostility.lateMs.toFixed()} ms late`)
     // A response that is later than this may be missed. An earlier one must not be.
     const back = hostility.lateMs > 750 ? witness.down(member) : () => undefined
     await writeFor(world, someTimeMs(world, 10_000))
@@ -118,7 +118,7 @@ const troubles = {
   },
   async expiredTokens(world) {
     world.etcd.auth.expireTokens()
-    if (world.random() < 0.5) world.etcd.cut(someMember(world))
+    if (world.random() < 0.5) world.etcd.resetConnections(someMember(world))
     await writeFor(world, someTimeMs(world, 2_000))
   },
   async leases(world) {
@@ -137,7 +137,7 @@ const troubles = {
   },
   async repeatedEvents(world) {
     for (const member of world.hostility.values()) member.repeatedShare = 0.5
-    world.etcd.cut(someMember(world))
+    world.etcd.resetConnections(someMember(world))
     await writeFor(world, someTimeMs(world, 8_000))
     for (const member of world.hostility.values()) member.repeatedShare = 0
   },
@@ -149,7 +149,7 @@ const troubles = {
     await writeFor(world, 2_000)
   },
   async pausedObserver(world) {
-    const member = world.hostility.get(someMember(world).place.name)
+    const member = world.hostility.get(someMember(world).config.name)
     // This ensures that requests are in flight when the process stalls.
     if (member !== undefined) member.lateMs = 300
     for (let n = 0; n < 4; n++) {

@@ -2,19 +2,19 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, statSync, tru
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { Cluster, type Past } from '@/lib/simulation/cluster'
+import { Cluster, type SavedState } from '@/lib/simulation/cluster'
 import { compactPeriodically } from '@/lib/simulation/compactPeriodically'
 import type { Commit, Keyspace } from '@/lib/simulation/keyspace'
-import { MemberDisk, readPast } from '@/lib/simulation/memberDisk'
+import { MemberDisk, readSavedState } from '@/lib/simulation/memberDisk'
 import { FakeClock } from '../../support/fakeReaderClock'
 import { until } from '../../support/until'
 
 const names = ['a', 'b', 'c']
-const places = names.map((name) => ({ name, clientUrl: `http://${name}:2379`, peerUrl: `http://${name}:2380` }))
+const configs = names.map((name) => ({ name, clientUrl: `http://${name}:2379`, peerUrl: `http://${name}:2380` }))
 
-function startCluster(past: Past | null = null) {
+function startCluster(savedState: SavedState | null = null) {
   const clock = new FakeClock()
-  const cluster = new Cluster({ members: places, clock, random: () => 0.5, past })
+  const cluster = new Cluster({ members: configs, clock, random: () => 0.5, savedState })
   onTestFinished(() => cluster.close())
   const [member] = cluster.members
   if (member === undefined) throw new Error('a cluster has members')
@@ -37,7 +37,7 @@ describe('saved member state', () => {
     const { clock, cluster, member, run, put } = startCluster()
     const failures: unknown[] = []
     const disks = cluster.members.map(
-      (one) => new MemberDisk(path.join(folder, one.place.name), one, (error) => failures.push(error)),
+      (one) => new MemberDisk(path.join(folder, one.config.name), one, (error) => failures.push(error)),
     )
     await clock.advance(10)
     const [state, log] = [path.join(folder, 'a/state'), path.join(folder, 'a/log')]
@@ -54,13 +54,13 @@ describe('saved member state', () => {
     for (let i = 0; i < 30; i++) await put(`key/${i % 4}`, `value ${i}`, i === 29 ? 7n : 0n)
     copyFileSync(log, path.join(killed, 'a/log'))
     const { keyspace } = member.state
-    const past = await readPast([path.join(killed, 'a')])
-    expect(past).toMatchObject({ index: member.appliedIndex, term: member.term })
-    expect(past?.keyspace.revision).toBe(31n)
-    expect(past?.keyspace.hash(0n)).toBe(keyspace.hash(0n))
-    expect([...(past?.keyspace.lease(7n)?.keys ?? [])]).toEqual(['key/1'])
+    const savedState = await readSavedState([path.join(killed, 'a')])
+    expect(savedState).toMatchObject({ index: member.appliedIndex, term: member.term })
+    expect(savedState?.keyspace.revision).toBe(31n)
+    expect(savedState?.keyspace.hash(0n)).toBe(keyspace.hash(0n))
+    expect([...(savedState?.keyspace.lease(7n)?.keys ?? [])]).toEqual(['key/1'])
     truncateSync(path.join(killed, 'a/log'), statSync(log).size - 1)
-    expect((await readPast([path.join(killed, 'a')]))?.keyspace.revision).toBe(30n)
+    expect((await readSavedState([path.join(killed, 'a')]))?.keyspace.revision).toBe(30n)
 
     await run((one) => {
       one.compact(20n)
@@ -70,7 +70,7 @@ describe('saved member state', () => {
     await Promise.all(disks.map((disk) => disk.close()))
     expect(failures).toEqual([])
     // The member that was killed earlier is behind, so the state of the most advanced member is used.
-    const best = await readPast([path.join(killed, 'a'), path.join(folder, 'b')])
+    const best = await readSavedState([path.join(killed, 'a'), path.join(folder, 'b')])
     expect(best?.keyspace).toMatchObject({ revision: 32n, compactRevision: 20n })
     expect(best?.keyspace.hash(0n)).toBe(keyspace.hash(0n))
     const again = startCluster(best).cluster
@@ -79,7 +79,7 @@ describe('saved member state', () => {
   })
 
   it('returns null for a folder without a member', async () => {
-    expect(await readPast([emptyFolder(), '/nowhere'])).toBeNull()
+    expect(await readSavedState([emptyFolder(), '/nowhere'])).toBeNull()
   })
 })
 
@@ -92,7 +92,7 @@ it('keeps at most twice the retention period over a week of writes', async () =>
   for (let ms = 0; ms < 7 * 24 * 3_600_000; ms += everyMs) {
     await put(`key/${(ms / everyMs) % 50}`, `at ${ms}`)
     await clock.advance(everyMs)
-    kept.push(member.state.keyspace.kept().length)
+    kept.push(member.state.keyspace.retainedCommits().length)
   }
   // Each of the fifty keys also keeps the value that was current at the compaction.
   expect(Math.max(...kept)).toBeLessThanOrEqual((2 * keptMs) / everyMs + 50)
