@@ -1,13 +1,13 @@
 import { type Grant, needsAllClustersMessage } from '../contract'
 import { ScopeError } from '../core/errors'
-import type { OperatorWriter, RecordReader, SilenceRow } from '../store'
+import type { OperatorWriter, SilenceRow, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 
 /**
  * Restricts writes to the clusters and namespaces of a grant. As in `limitedReader`, every method is listed explicitly.
  * Operations that affect all clusters are denied.
  */
-export function limitedOperator(operator: OperatorWriter, reader: RecordReader, grant: Grant): OperatorWriter {
+export function limitedOperator(operator: OperatorWriter, reader: StoreReader, grant: Grant): OperatorWriter {
   if (!isLimited(grant)) return operator
   const deny = () => Promise.reject(permissionDenied(needsAllClustersMessage))
 

@@ -1,6 +1,6 @@
 import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
 import { ScopeError } from '../core/errors'
-import type { AlertRow, ClusterRef, KeyPage, RecordReader } from '../store'
+import type { AlertRow, ClusterRef, KeyPage, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 import { isSilenceShown } from './limitedOperator'
 
@@ -11,9 +11,9 @@ import { isSilenceShown } from './limitedOperator'
  * - `requireAllNamespaces` wraps reads that cover the keys of all namespaces.
  * - The other reads are filtered by namespace. Cluster-scoped objects are hidden from a namespace-limited grant.
  */
-export function limitedReader(reader: RecordReader, grant: Grant): RecordReader {
+export function limitedReader(reader: StoreReader, grant: Grant): StoreReader {
   if (!isLimited(grant)) return reader
-  const readerCache = limitedReaders.get(reader) ?? new Map<string, RecordReader>()
+  const readerCache = limitedReaders.get(reader) ?? new Map<string, StoreReader>()
   limitedReaders.set(reader, readerCache)
   const limits = JSON.stringify([grant.clusters, grant.namespaces])
   const limited = readerCache.get(limits) ?? limit(reader, grant)
@@ -23,10 +23,10 @@ export function limitedReader(reader: RecordReader, grant: Grant): RecordReader 
 }
 
 /** Queries cache expensive results per reader, so grants with the same limits share one reader. */
-const limitedReaders = new WeakMap<RecordReader, Map<string, RecordReader>>()
+const limitedReaders = new WeakMap<StoreReader, Map<string, StoreReader>>()
 const maxCachedReaders = 200
 
-function limit(reader: RecordReader, grant: Grant): RecordReader {
+function limit(reader: StoreReader, grant: Grant): StoreReader {
   const { clusters, namespaces } = grant
   const isAllowed = (cluster: Pick<ClusterRef, 'name'>) => canAccessCluster(grant, cluster.name)
 
@@ -54,7 +54,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   const isVisible = (one: { readonly namespace: string | null } | null) =>
     namespaces === null || (one?.namespace != null && namespaces.includes(one.namespace))
 
-  const visibleChanges: RecordReader['changes'] = async (cluster, filter, page) => {
+  const visibleChanges: StoreReader['changes'] = async (cluster, filter, page) => {
     const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
     // An empty list would select every namespace.
     if (allowed?.length === 0) return []
@@ -70,7 +70,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     return (await visibleChanges(cluster, { key }, { order: 'desc', limit: 1, after: null })).length > 0
   }
 
-  async function visibleKeyNames(keyIds: readonly number[]): ReturnType<RecordReader['keyNames']> {
+  async function visibleKeyNames(keyIds: readonly number[]): ReturnType<StoreReader['keyNames']> {
     const found = await reader.keyNames(keyIds)
     return new Map([...found].filter(([, name]) => isVisible(name)))
   }
@@ -82,7 +82,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   return {
     engine: reader.engine,
     sizeBytes: reader.sizeBytes,
-    writeTrouble: reader.writeTrouble,
+    writeError: reader.writeError,
     usage: reader.usage,
     version: reader.version,
     nextCommit: reader.nextCommit,
@@ -101,7 +101,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     memberStates: requireCluster(reader.memberStates),
     leaderChanges: requireCluster(reader.leaderChanges),
     horizons: requireCluster(reader.horizons),
-    screenPolicy: requireCluster(reader.screenPolicy),
+    uiPolicy: requireCluster(reader.uiPolicy),
     retentionState: requireCluster(reader.retentionState),
     apiResources: requireCluster(reader.apiResources),
     derivedThrough: requireCluster(reader.derivedThrough),
@@ -131,8 +131,8 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     async valueWritten(cluster, change) {
       return (await isKeyVisible(cluster, change.key)) ? requireCluster(reader.valueWritten)(cluster, change) : null
     },
-    async removedOf(cluster, key, limit) {
-      return (await isKeyVisible(cluster, key)) ? requireCluster(reader.removedOf)(cluster, key, limit) : []
+    async prunedRanges(cluster, key, limit) {
+      return (await isKeyVisible(cluster, key)) ? requireCluster(reader.prunedRanges)(cluster, key, limit) : []
     },
     async differences(cluster, between, range, page) {
       for (let { fromKey } = page; ; ) {
@@ -188,7 +188,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
       return isWithin ? found : null
     },
     alertHistory: (filter, page) => reader.alertHistory({ ...filter, within }, page),
-    alertStepsAfter: () =>
+    alertTransitionsAfter: () =>
       Promise.reject(new ScopeError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
     async alertCounts() {
       if (namespaces !== null)
@@ -228,7 +228,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
 /** Counts for a namespace-limited grant stop at this many open alerts. */
 const countedAlertsPage = { limit: 5_000, after: null }
 
-function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<RecordReader['alertCounts']>> {
+function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<StoreReader['alertCounts']>> {
   const counts = new Map<string, { ruleId: string; clusterId: number; pending: number; firing: number }>()
   for (const { ruleId, cluster, phase } of alerts) {
     const key = `${cluster.id} ${ruleId}`

@@ -4,7 +4,7 @@ import { requestOf } from '../audit/requestOf'
 import { sourceClusterOf } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
-import type { AuditRequest, AuditStore, RecordReader } from '../store'
+import type { AuditRequest, AuditStore, StoreReader } from '../store'
 import { readAuditBatches } from './auditFile'
 
 /** Imports a saved audit log. For an archived cluster, it also attributes the recorded changes to the requests. */
@@ -15,7 +15,7 @@ export interface AuditImportOptions {
   /** Selects one cluster of a cloud export that contains several. */
   readonly sourceCluster?: string | undefined
   readonly store: AuditStore
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly log: Log
   readonly signal: AbortSignal
 }

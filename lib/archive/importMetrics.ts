@@ -2,7 +2,7 @@ import { createCollectorStatus, snapshotOf } from '../collector'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
-import type { ClusterRef, ClusterRow, RecordReader, RecordWriter } from '../store'
+import type { ClusterRef, ClusterRow, StoreReader, StoreWriter } from '../store'
 import { LineReader } from './metrics/exposedLine'
 import { SampleBuffer } from './metrics/heldSamples'
 import { defaultReadOptions, importedSeries, type MetricReadOptions } from './metrics/importedSeries'
@@ -25,8 +25,8 @@ import type { LastLineHandler } from './textLines'
 export interface MetricImportOptions {
   readonly file: string
   readonly cluster: string
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: (line: string) => void

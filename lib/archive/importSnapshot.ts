@@ -7,7 +7,7 @@ import { ScopeError } from '../core/errors'
 import { ownerName } from '../core/ownerName'
 import { FailureLog } from '../core/troubles'
 import { connectMember, linearizableRead, RevisionCompactedError } from '../etcd'
-import type { ClusterRef, Ownership, RecordReader, RecordWriter } from '../store'
+import type { ClusterRef, Ownership, StoreReader, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 import { type RestoredEtcd, startRestored } from './restoredEtcd'
 
@@ -21,8 +21,8 @@ export interface ImportOptions {
   readonly file: string
   /** The endpoints are replaced by that of the restored etcd. */
   readonly settings: ClusterSettings
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   readonly fingerprintKey: Buffer
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
@@ -60,12 +60,12 @@ export async function importSnapshot(options: ImportOptions): Promise<ImportResu
   }
 }
 
-async function storedThrough(name: string, reader: RecordReader): Promise<bigint> {
+async function storedThrough(name: string, reader: StoreReader): Promise<bigint> {
   return (await reader.cluster(name))?.epochs.at(-1)?.storedRevision ?? 0n
 }
 
 /** Importing into a watched cluster would start a new epoch, and the next watch would start another. */
-async function checkNotWatched(name: string, reader: RecordReader): Promise<void> {
+async function checkNotWatched(name: string, reader: StoreReader): Promise<void> {
   const row = await reader.cluster(name)
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return
   const document = clusterSnapshot.safeParse(row.snapshot?.document)

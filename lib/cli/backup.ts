@@ -14,7 +14,7 @@ import { basename, dirname, join } from 'node:path'
 import { projectDir } from '../config/installation'
 import { systemClock } from '../core/clock'
 import { isTransient, ScopeError } from '../core/errors'
-import { openReader, upgradeRecord } from '../store'
+import { openReader, upgradeDatabase } from '../store'
 import { formatBytes, formatShare } from '../words/format'
 import type { Terminal } from './terminal/terminal'
 
@@ -116,7 +116,7 @@ async function checkCopy(path: string, signal: AbortSignal): Promise<Pick<Backup
   } catch (error) {
     if (!isTransient(error)) throw error
     copyFileSync(path, upgraded)
-    await upgradeRecord({ databaseUrl: `file:${upgraded}`, clock: systemClock })
+    await upgradeDatabase({ databaseUrl: `file:${upgraded}`, clock: systemClock })
     return await verifyDatabase(upgraded, signal)
   } finally {
     for (const end of ['', '-wal', '-shm']) rmSync(`${upgraded}${end}`, { force: true })

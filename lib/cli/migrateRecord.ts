@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/databaseUrl'
 import { ScopeError } from '../core/errors'
-import { openReader, type RecordReader } from '../store'
+import { openReader, type StoreReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
 
@@ -71,7 +71,7 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
   }
 }
 
-async function verifyCluster(reader: RecordReader, name: string, signal: AbortSignal, head?: string) {
+async function verifyCluster(reader: StoreReader, name: string, signal: AbortSignal, head?: string) {
   const cluster = await reader.cluster(name)
   if (cluster === null) throw new ScopeError('NOT_FOUND', `${name} exists in only one of the databases.`)
   return reader.verify(cluster, signal, head)

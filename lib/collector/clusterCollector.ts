@@ -7,7 +7,7 @@ import { errorMessage, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import type { FailureLog } from '../core/troubles'
 import { scopeFilter } from '../kubernetes'
-import type { ClusterRef, Ownership, RecordWriter } from '../store'
+import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
@@ -35,7 +35,7 @@ const standbyMs = 1_000
 
 export interface CollectorContext {
   readonly settings: ClusterSettings
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly describer: Describer
   readonly owner: string
   readonly clock: Clock
@@ -237,7 +237,12 @@ function createSnapshotWriter(
       const signature = signatureOf(document)
       // During a keyspace read, the progress numbers are the only thing that changes.
       const isNews = signature !== written || document.backfill?.keys != null
-      await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), isNews })
+      await writer.writeSnapshot(cluster, {
+        state: document.state,
+        document,
+        atMs: clock.nowMs(),
+        shouldNotify: isNews,
+      })
       written = signature
     },
   }

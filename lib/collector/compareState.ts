@@ -1,6 +1,6 @@
 import { byteText } from '../core/byteText'
 import { type KeyEvent, type MemberConnection, readKeyspace } from '../etcd'
-import type { ClusterRef, KeyAtRow, RecordReader } from '../store'
+import type { ClusterRef, KeyAtRow, StoreReader } from '../store'
 
 /** The result of comparing recorded state with etcd. `firstDifference` is null if they are equal. */
 export interface StateComparison {
@@ -16,7 +16,7 @@ const keysPerPage = 1_000
  */
 export async function compareState(
   connection: MemberConnection,
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   position: { readonly epoch: number; readonly revision: bigint },
   isRecorded: (key: Uint8Array) => boolean = () => true,
@@ -42,7 +42,7 @@ export async function compareState(
 }
 
 async function recordedKeys(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   { epoch, revision }: { readonly epoch: number; readonly revision: bigint },
   range: { from: Uint8Array; to: Uint8Array },
@@ -60,7 +60,7 @@ async function recordedKeys(
 async function differenceOf(
   etcdKv: KeyEvent,
   row: KeyAtRow | undefined,
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   { epoch, revision }: { readonly epoch: number; readonly revision: bigint },
 ): Promise<string | null> {

@@ -2,7 +2,7 @@ import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
-import type { ClusterRef, Ownership, RecordWriter } from '../store'
+import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 
 /**
@@ -16,7 +16,7 @@ const leaseRenewMs = 3_000
 export interface DeriveUnwatchedOptions {
   /** The watched clusters. They are skipped, because their collection derives their workloads. */
   readonly clusters: readonly Pick<ClusterSettings, 'name'>[]
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly owner: string
   readonly clock: Clock
   readonly log: Log

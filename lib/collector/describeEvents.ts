@@ -3,7 +3,7 @@ import { byteText } from '../core/byteText'
 import { isKubernetesObject } from '../core/resourceLabel'
 import type { KeyEvent } from '../etcd'
 import type { Described } from '../kubernetes'
-import type { ChangeInput, ClusterRef, RecordWriter } from '../store'
+import type { ChangeInput, ClusterRef, StoreWriter } from '../store'
 import { type Bounds, boundTimes, observedTime } from './writeTimes'
 
 /** Converts etcd events to redacted, classified and timestamped changes. Secret values never get past this step. */
@@ -32,7 +32,7 @@ export interface EventTiming extends Bounds {
 export async function describeEvents(
   received: readonly KeyEvent[],
   timing: EventTiming,
-  context: { describer: Describer; writer: RecordWriter; cluster: ClusterRef; epoch: number },
+  context: { describer: Describer; writer: StoreWriter; cluster: ClusterRef; epoch: number },
 ): Promise<ChangeInput[]> {
   const events = lastEventPerKey(received)
   const { catchingUp, following = [], receivedAtMs } = timing
@@ -146,7 +146,7 @@ function* chunksOf(events: readonly KeyEvent[]): Generator<KeyedEvent[]> {
 async function readPrevious(
   chunk: readonly KeyedEvent[],
   previous: Map<string, Previous | null>,
-  context: { writer: RecordWriter; cluster: ClusterRef; epoch: number },
+  context: { writer: StoreWriter; cluster: ClusterRef; epoch: number },
 ): Promise<void> {
   const wanted: Uint8Array[] = []
   for (const { event, id } of chunk) {

@@ -6,7 +6,7 @@ import { errorMessage, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/ownerName'
 import { FailureLog } from '../core/troubles'
-import type { RecordWriter } from '../store'
+import type { StoreWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
 import { deriveUnwatched } from './deriveOthers'
@@ -27,7 +27,7 @@ const maintainIntervalMs = 60_000
 
 export interface CollectorOptions {
   readonly clusters: readonly ClusterSettings[]
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   /** The key for the fingerprints that replace secret values. It is stored outside the database. */
   readonly fingerprintKey: Buffer
   readonly clock: Clock

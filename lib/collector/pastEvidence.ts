@@ -1,5 +1,5 @@
 import type { KeyEvent } from '../etcd'
-import type { LastChange, RecordWriter } from '../store'
+import type { LastChange, StoreWriter } from '../store'
 
 /**
  * Detects that a cluster's history differs from the recorded one, because it was restored from a backup or runs on a
@@ -41,7 +41,7 @@ export interface Contradiction {
   readonly ifRecordedAt: bigint | null
 }
 
-type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
+type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
 /**
  * Compares a key that was read at a later revision with its recorded state. `known` is undefined if the key is not live

@@ -3,7 +3,7 @@ import { isKubernetesObject } from '../core/resourceLabel'
 import { traced } from '../core/tracing'
 import type { KeyEvent, WatchItem } from '../etcd'
 import { decodedEventBytes } from '../etcd/limits'
-import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
+import type { ClusterRef, Cursor, GapInput, Ownership, StoreWriter } from '../store'
 import { describeEvents, type EventTiming } from './describeEvents'
 import { batchLimits, catchUpGatherMs, type Delivery, mergeDeliveries, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
@@ -15,7 +15,7 @@ import { type FollowedItem, withFollowing } from './withFollowing'
  */
 
 export interface RecorderContext {
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly describer: Describer
   readonly cluster: ClusterRef
   readonly ownership: () => Ownership

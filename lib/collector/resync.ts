@@ -1,7 +1,7 @@
 import type { Describer } from '../applications'
 import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
-import type { ChangeInput, ClusterRef, Cursor, KeyVersion, Ownership, RecordWriter } from '../store'
+import type { ChangeInput, ClusterRef, Cursor, KeyVersion, Ownership, StoreWriter } from '../store'
 import { changeOf } from './describeEvents'
 import { contradictionInSnapshot } from './pastEvidence'
 import { plausibleTimeMs } from './writeTimes'
@@ -23,7 +23,7 @@ export interface KeyspacePage {
 }
 
 export interface ResyncContext {
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly describer: Describer
   readonly cluster: ClusterRef
   readonly ownership: Ownership
@@ -73,7 +73,7 @@ export async function resync(
   return null
 }
 
-type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
+type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
 async function firstContradiction(
   page: KeyspacePage,

@@ -4,8 +4,8 @@ import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
 import { FailureLog } from '../core/troubles'
-import type { ClusterRef, Ownership, RecordWriter } from '../store'
-import { classes, cutoffsOf, isReplacedByFile } from '../store/retention'
+import type { ClusterRef, Ownership, StoreWriter } from '../store'
+import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/retention'
 
 /**
  * Runs retention in the collector, which is the only writer of history: at startup, hourly, and soon after a policy
@@ -27,7 +27,7 @@ const shrinkStepFraction = 1 / 8
 export interface RetentionOptions {
   /** Read again for each run, because a reload changes it. */
   readonly clusters: readonly ClusterSettings[]
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly owner: string
   readonly clock: Clock
   readonly log: Log
@@ -66,7 +66,7 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<ClusterPolicy[]> {
   const configured = new Map(clusters.map((settings) => [settings.name, settings]))
   const due: ClusterPolicy[] = []
-  for (const { cluster, policy: uiPolicy, setMs } of await writer.screenPolicies()) {
+  for (const { cluster, policy: uiPolicy, setMs } of await writer.uiPolicies()) {
     const settings = configured.get(cluster.name)
     const policy = settings?.retention ?? retentionPolicy.safeParse(uiPolicy).data
     if (policy === undefined) continue
@@ -109,7 +109,7 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
       },
       clock.nowMs(),
     )
-  const retain = async (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => {
+  const retain = async (cutoffs: Parameters<StoreWriter['retain']>[1]['cutoffs']) => {
     const run = { ownership: () => lastOwnership, cutoffs, nowMs: clock.nowMs, pause, signal }
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
@@ -135,7 +135,7 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
 /** Removes the oldest changes, least important class first, until the size fits. Returns a message if it cannot. */
 async function shrink(
   { cluster, policy }: ClusterPolicy,
-  retain: (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,
+  retain: (cutoffs: Parameters<StoreWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,
   { writer, clock, signal }: RetentionOptions,
 ): Promise<string | null> {
   const limit = policy.maxDatabaseBytes
@@ -146,7 +146,7 @@ async function shrink(
   const byAge = cutoffsOf(policy, clock.nowMs())
   const cutoffs: Record<RetentionClass, number | null> = { ...byAge }
   const untilMs = clock.nowMs() - keptForSizeMs
-  for (const name of classes) {
+  for (const name of retentionClasses) {
     const oldestMs = (await writer.oldestOfClasses(cluster))[name]
     let fromMs = Math.max(oldestMs ?? untilMs, cutoffs[name] ?? 0)
     const stepMs = Math.max(60_000, Math.ceil((untilMs - fromMs) * shrinkStepFraction))

@@ -1,6 +1,6 @@
 import type { Clock } from '../core/clock'
 import type { FailureLog } from '../core/troubles'
-import type { ClusterList, RecordWriter } from '../store'
+import type { ClusterList, StoreWriter } from '../store'
 
 /**
  * Divides the clusters evenly among the collectors that share a database. A collector below its share takes free
@@ -23,7 +23,7 @@ const heartbeatEveryMs = 1_500
 export function createShares(options: {
   /** The clusters are divided among the collectors that have the same list. */
   readonly list: () => ClusterList
-  readonly writer: Pick<RecordWriter, 'presentCollectors'>
+  readonly writer: Pick<StoreWriter, 'presentCollectors'>
   readonly owner: string
   readonly clock: Clock
   readonly failureLog: FailureLog

@@ -5,7 +5,7 @@ import { isTransient, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isSameScope, type RecordingScope, scopeText } from '../core/recordingScope'
 import type { FailureLog } from '../core/troubles'
-import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
+import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../store'
 import type { CollectorStatus } from './collectorStatus'
 import { type BackfillThrottle, createBackfillThrottle } from './holdBack'
 import { itemsThrough } from './itemsThrough'
@@ -22,7 +22,7 @@ import { type KeyspacePage, resync } from './resync'
 export interface RecordingContext {
   readonly cluster: ClusterRef
   readonly ownership: () => Ownership
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly describer: Describer
   readonly status: CollectorStatus
   readonly clock: Clock

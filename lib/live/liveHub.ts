@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from '../core/clock'
-import type { RecordReader } from '../store/store'
+import type { StoreReader } from '../store/store'
 import { Subscription, type TopicUpdate } from './subscription'
 
 export interface LiveOptions {
@@ -23,7 +23,7 @@ const retryAfterMs = 1_000
  * starts with the first subscriber and stops with the last.
  */
 export class LiveHub {
-  readonly #reader: Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'>
+  readonly #reader: Pick<StoreReader, 'version' | 'nextCommit' | 'pulses'>
   readonly #clock: Clock
   readonly #pollMs: number
   readonly #subscriptions = new Set<Subscription>()
@@ -33,7 +33,7 @@ export class LiveHub {
   #stop: AbortController | null = null
   #closed = false
 
-  constructor(reader: Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'>, options: LiveOptions = {}) {
+  constructor(reader: Pick<StoreReader, 'version' | 'nextCommit' | 'pulses'>, options: LiveOptions = {}) {
     this.#reader = reader
     this.#clock = options.clock ?? systemClock
     this.#pollMs = options.pollMs ?? pollEveryMs

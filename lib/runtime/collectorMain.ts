@@ -7,7 +7,7 @@ import { logFormat } from '../config/logFormat'
 import { ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock } from '../core/steadyClock'
-import { openCollectorStores, type RecordWriter } from '../store'
+import { openCollectorStores, type StoreWriter } from '../store'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
@@ -57,9 +57,9 @@ runChild(async (child) => {
 })
 
 /** With a different key, every Secret would appear changed when this collector takes over a cluster. */
-async function checkFingerprintKey(writer: RecordWriter, key: Buffer): Promise<void> {
+async function checkFingerprintKey(writer: StoreWriter, key: Buffer): Promise<void> {
   const check = createHash('sha256').update('check').update(key).digest().readUIntBE(0, 6)
-  if (await writer.isKeyOfRecord(check)) return
+  if (await writer.matchesFingerprintKey(check)) return
   throw new ScopeError(
     'BAD_SETTING',
     'The Secret fingerprints in this database were created with a different key. Give every collector the ' +

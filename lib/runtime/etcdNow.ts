@@ -17,7 +17,7 @@ import {
 import { timeOf } from '../query/common/instant'
 import { keyFieldsOf } from '../query/common/keyBytes'
 import type { LiveEtcd } from '../query/common/scope'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 
 /** Leases beyond this limit are only counted. */
 const leasesLimit = 500
@@ -34,7 +34,7 @@ type Access = Awaited<ReturnType<typeof surveyAccess>>
 export function createLiveEtcd(
   clusters: () => readonly ClusterSettings[],
   clock: Clock,
-  reader?: Pick<RecordReader, 'cluster'>,
+  reader?: Pick<StoreReader, 'cluster'>,
 ): LiveEtcd {
   const settingsOf = (name: string) => clusters().find((cluster) => cluster.name === name)
 

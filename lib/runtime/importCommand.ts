@@ -10,7 +10,7 @@ import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { logLine as log } from '../core/log'
 import { parseInstant } from '../query/common/instant'
-import { openAuditStore, openReader, openWriter, type RecordReader, type RecordWriter } from '../store'
+import { openAuditStore, openReader, openWriter, type StoreReader, type StoreWriter } from '../store'
 import { loadFingerprintKey, prepareDataFolder } from './dataFolder'
 import { withAddressMasking } from './keptAddresses'
 import { logEnvFile, readSettings } from './readSettings'
@@ -120,8 +120,8 @@ function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): Metric
 }
 
 interface ImportContext {
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   readonly clock: Clock
   readonly signal: AbortSignal
 }

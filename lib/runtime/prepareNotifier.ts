@@ -7,7 +7,7 @@ import { type Notifier, startNotifier } from '../alerts/notify/startNotifier'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
-import type { NotifyWriter, Ownership, RecordReader } from '../store'
+import type { NotifyWriter, Ownership, StoreReader } from '../store'
 import { loadSecretKeys } from './dataFolder'
 
 /** Sends notifications for as long as this process coordinates alerting. */
@@ -30,7 +30,7 @@ export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliv
 
 export function prepareNotifier(options: {
   settings: Settings
-  reader: RecordReader
+  reader: StoreReader
   writer: NotifyWriter
   clock: Clock
   log: Log

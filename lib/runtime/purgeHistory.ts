@@ -6,7 +6,7 @@ import { ScopeError } from '../core/errors'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { outdatedQuotes } from '../query/redaction/outdatedQuotes'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
-import { type ClusterRef, openPurger, openReader, type Purger, type RecordReader, upgradeRecord } from '../store'
+import { type ClusterRef, openPurger, openReader, type Purger, type StoreReader, upgradeDatabase } from '../store'
 
 export interface PurgeRequest {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
@@ -28,7 +28,7 @@ export interface PurgedResource {
 
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
-  readonly engine: RecordReader['engine']
+  readonly engine: StoreReader['engine']
   /** False if old pages remain in SQLite's write-ahead log. */
   readonly isErased: boolean
 }
@@ -37,7 +37,7 @@ export interface PurgeResult {
 export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> {
   const { settings, fingerprintKey, apply, signal, onProgress } = request
   const database = { databaseUrl: settings.databaseUrl, clock: systemClock }
-  await upgradeRecord(database)
+  await upgradeDatabase(database)
   const [reader, purger] = [await openReader({ ...database, waitMs: 0 }), await openPurger(database)]
   try {
     const clusters = (await reader.clusters()).filter(({ name }) => (request.cluster ?? name) === name)
@@ -80,7 +80,7 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
   return [...found].map(([resource, entry]) => ({ ...entry, cluster: cluster.name, resource, keys: entry.keys.size }))
 }
 
-async function purgeAlerts(reader: RecordReader, purger: Purger, cluster: ClusterRef, masker: Masker): Promise<void> {
+async function purgeAlerts(reader: StoreReader, purger: Purger, cluster: ClusterRef, masker: Masker): Promise<void> {
   const filter = { clusterId: cluster.id }
   for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
     for (const alert of page) {

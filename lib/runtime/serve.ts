@@ -14,7 +14,7 @@ import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServerContext, updateServerContext } from '../query/service/serving'
-import { openServerStores, type RecordReader, type ServerStores } from '../store'
+import { openServerStores, type ServerStores, type StoreReader } from '../store'
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
 import type { Configuration } from './configuration'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
@@ -96,7 +96,7 @@ export async function serve(options: ServeOptions): Promise<Service> {
 const newClusters = (next: Settings, before: Settings) => next.clusters.filter((one) => !before.clusters.includes(one))
 
 /** Logs redaction rules that match nothing, at startup and for each cluster that a reload changes. */
-function checkRedaction({ configuration, clock, log }: ServeOptions, reader: RecordReader): () => Promise<void> {
+function checkRedaction({ configuration, clock, log }: ServeOptions, reader: StoreReader): () => Promise<void> {
   const stops = new Map<ClusterSettings, () => Promise<void>>()
   function check({ clusters }: Settings): void {
     for (const [cluster, stop] of stops) {

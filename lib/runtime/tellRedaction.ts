@@ -4,12 +4,12 @@ import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import { snapshotOf } from '../query/common/recordedSnapshot'
 import { redactionOf } from '../query/redaction/redaction'
-import type { ClusterRow, RecordReader } from '../store'
+import type { ClusterRow, StoreReader } from '../store'
 
 const pollIntervalMs = 1_000
 
 interface Options {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly clusters: readonly ClusterSettings[]
   readonly clock: Clock
   readonly log: (line: string) => void
@@ -37,7 +37,7 @@ export function logRedactionWarnings({ reader, clusters, clock, log }: Options):
 
 async function logClusterWarnings(
   cluster: ClusterSettings,
-  reader: RecordReader,
+  reader: StoreReader,
   { clock, log, signal }: Pick<Options, 'clock' | 'log'> & { readonly signal: AbortSignal },
 ): Promise<void> {
   const row = await waitUntilLive(cluster.name, reader, clock, signal)
@@ -55,7 +55,7 @@ async function logClusterWarnings(
 }
 
 /** Returns the cluster when its collector has caught up, or null if the signal aborts first. */
-async function waitUntilLive(name: string, reader: RecordReader, clock: Clock, signal: AbortSignal) {
+async function waitUntilLive(name: string, reader: StoreReader, clock: Clock, signal: AbortSignal) {
   while (!signal.aborted) {
     const row: ClusterRow | null = await reader.cluster(name)
     const snapshot = row === null ? null : snapshotOf(row, clock.nowMs())

@@ -6,13 +6,13 @@ import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
-import type { ChannelRow, RecordReader } from '../store'
+import type { ChannelRow, StoreReader } from '../store'
 import { formatBytes } from '../words/format'
 import { loadSecretKeys } from './dataFolder'
 
 interface Options {
   readonly configuration: { readonly settings: Settings }
-  readonly reader: Pick<RecordReader, 'engine' | 'writeTrouble' | 'channels'>
+  readonly reader: Pick<StoreReader, 'engine' | 'writeError' | 'channels'>
   readonly clock: Clock
   readonly log: Log
 }
@@ -39,7 +39,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
 
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
-    const cause = await reader.writeTrouble('locks').catch(errorMessage)
+    const cause = await reader.writeError('locks').catch(errorMessage)
     // Channels from the UI are remembered for the time when they cannot be read.
     if (cause === null) stored = await reader.channels().catch(() => stored)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)

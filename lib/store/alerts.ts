@@ -13,7 +13,7 @@ import type { ClusterRef, Ownership } from './identity'
 
 /** `cancelled` means that the condition ended while the alert was pending, so no notification was sent. */
 export type StoredPhase = 'pending' | 'firing' | 'resolved' | 'cancelled'
-export type AlertStepKind = StoredPhase | 'acknowledged'
+export type AlertTransitionKind = StoredPhase | 'acknowledged'
 
 export interface AlertRow {
   readonly id: string
@@ -59,16 +59,16 @@ export interface AcknowledgeableAlert extends AlertRow {
   readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
 }
 
-export interface AlertStepInput {
+export interface AlertTransitionInput {
   readonly alertId: string
-  readonly kind: AlertStepKind
+  readonly kind: AlertTransitionKind
   readonly atMs: number
   readonly value: number | null
   readonly summary: string
 }
 
 /** A transition and the current state of its alert, which may have changed again since. */
-export interface AlertStepRow extends AlertStepInput {
+export interface AlertTransitionRow extends AlertTransitionInput {
   readonly seq: number
   readonly by: string | null
   readonly note: string | null
@@ -95,7 +95,7 @@ export interface AlertEngineRow {
 }
 
 /** The error of a rule that cannot be evaluated for a cluster. */
-export interface RuleFault {
+export interface RuleError {
   readonly ruleId: string
   readonly clusterId: number
   readonly error: string
@@ -103,13 +103,13 @@ export interface RuleFault {
 }
 
 /** Limits which alerts are visible. Namespaces are matched against the alert's labels. */
-export interface AlertsWithin {
+export interface AlertScope {
   readonly clusters?: readonly string[]
   readonly namespaces?: readonly string[]
 }
 
 export interface AlertFilter {
-  readonly within?: AlertsWithin
+  readonly within?: AlertScope
   readonly phases?: readonly StoredPhase[]
   readonly clusterId?: number
   readonly rule?: string
@@ -127,14 +127,14 @@ export interface AlertReader {
   alertCounts(): Promise<{ ruleId: string; clusterId: number; pending: number; firing: number }[]>
   /** Newest first. `beforeSeq` is the last entry of the previous page. */
   alertHistory(
-    filter: { within?: AlertsWithin; clusterId?: number; rule?: string; alertId?: string },
+    filter: { within?: AlertScope; clusterId?: number; rule?: string; alertId?: string },
     page: { limit: number; beforeSeq: number | null },
-  ): Promise<AlertStepRow[]>
+  ): Promise<AlertTransitionRow[]>
   /** The transitions after `seq`, in order. The notifier reads these. */
-  alertStepsAfter(seq: number, limit: number): Promise<AlertStepRow[]>
+  alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
-  ruleFaults(): Promise<RuleFault[]>
+  ruleFaults(): Promise<RuleError[]>
 }
 
 /** A lease on evaluating one cluster's rules. */
@@ -178,9 +178,9 @@ export interface AlertWriter {
     ownership: Ownership | AlertLease,
     outcome: {
       alerts: readonly AlertInput[]
-      steps: readonly AlertStepInput[]
+      steps: readonly AlertTransitionInput[]
       /** Replaces the rule errors of the lease's cluster, or all of them for the coordinator. Null keeps them. */
-      faults: readonly RuleFault[] | null
+      faults: readonly RuleError[] | null
     },
   ): Promise<void>
   /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */

@@ -123,16 +123,16 @@ export const FIRST_NO_STATUS = 5
 export const ORIGIN_WATCH = 0
 export const ORIGIN_RESYNC = 1
 /** Significance codes from this one on (heartbeat, none) mark changes with no meaningful effect. */
-export const FIRST_MEANINGLESS = 3
+export const FIRST_INSIGNIFICANT = 3
 
-export function codeOf<T extends string>(words: readonly T[], word: T): number {
-  const code = words.indexOf(word)
-  if (code < 0) throw new RangeError(`no code for "${word}"`)
+export function codeOf<T extends string>(values: readonly T[], value: T): number {
+  const code = values.indexOf(value)
+  if (code < 0) throw new RangeError(`no code for "${value}"`)
   return code
 }
 
-export function wordOf<T extends string>(words: readonly T[], code: number): T {
-  const word = words[code]
-  if (word === undefined) throw new RangeError(`unknown code ${code} for the values ${words.join(', ')}`)
-  return word
+export function fromCode<T extends string>(values: readonly T[], code: number): T {
+  const value = values[code]
+  if (value === undefined) throw new RangeError(`unknown code ${code} for the values ${values.join(', ')}`)
+  return value
 }

@@ -14,7 +14,7 @@ export interface MemberStateInput {
   readonly term: bigint | null
 }
 
-export interface MemberStretch extends MemberStateInput {
+export interface MemberStateInterval extends MemberStateInput {
   readonly fromMs: number
   readonly toMs: number
 }
@@ -31,7 +31,7 @@ export interface MetricImporter {
   importMemberStates(
     cluster: ClusterRef,
     range: { readonly fromMs: number; readonly toMs: number },
-    stretches: readonly MemberStretch[],
+    intervals: readonly MemberStateInterval[],
   ): Promise<void>
   /** Ends an import by computing the rollups that charts use for its range. */
   finishMetricImport(cluster: ClusterRef, range: { readonly fromMs: number; readonly toMs: number }): Promise<void>

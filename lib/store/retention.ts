@@ -20,7 +20,7 @@ export interface RetainOptions {
   readonly signal: AbortSignal
 }
 
-export interface Retained {
+export interface RetentionResult {
   readonly removedChanges: number
   readonly removedKeys: number
   /** The reason why retention stopped early. Null if it finished. */
@@ -44,12 +44,12 @@ export interface StoreUsage {
 
 export interface RetentionWriter {
   /** Prunes changes older than the cutoffs, in short transactions. */
-  retain(cluster: ClusterRef, options: RetainOptions): Promise<Retained>
+  retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
   /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
   /** Every cluster, with the policy that was set in Settings. Both other fields are null without one. */
-  screenPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
+  uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** The time of each class's oldest change after its horizon. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
@@ -57,7 +57,7 @@ export interface RetentionWriter {
 }
 
 /** A range of one key's changes that was pruned between two retained changes. */
-export interface RemovedStretch {
+export interface PrunedRange {
   readonly epoch: number
   /** The revision of the retained change that follows the range. */
   readonly beforeRevision: bigint
@@ -69,7 +69,7 @@ export interface RemovedStretch {
 export interface RetentionReader {
   horizons(cluster: ClusterRef): Promise<HorizonRow[]>
   /** The key's pruned ranges, newest first. */
-  removedOf(cluster: ClusterRef, key: Uint8Array, limit: number): Promise<RemovedStretch[]>
+  prunedRanges(cluster: ClusterRef, key: Uint8Array, limit: number): Promise<PrunedRange[]>
   /** Scans the history in short batches for the size of each class and the space that the cutoffs would free. */
   retentionCost(
     cluster: ClusterRef,
@@ -80,7 +80,7 @@ export interface RetentionReader {
   storedSizes(cluster: ClusterRef, range: { fromMs: number; toMs: number }): Promise<ResourceSize[]>
   usage(): Promise<StoreUsage>
   /** The policy that was set in the UI, not validated. */
-  screenPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
+  uiPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
   /** The document that the collector wrote, not validated. */
   retentionState(cluster: ClusterRef): Promise<unknown>
 }
@@ -105,7 +105,7 @@ export interface RetentionOperator {
   setRetentionPolicy(cluster: ClusterRef, policy: RetentionPolicy, nowMs: number): Promise<void>
 }
 
-export const classes: readonly RetentionClass[] = ['heartbeats', 'events', 'status', 'configuration']
+export const retentionClasses: readonly RetentionClass[] = ['heartbeats', 'events', 'status', 'configuration']
 
 export function cutoffsOf(policy: RetentionPolicy, nowMs: number): Cutoffs {
   const before = (keptMs: number | null) => (keptMs === null ? null : Math.max(0, nowMs - keptMs))

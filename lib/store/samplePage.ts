@@ -16,24 +16,24 @@ export interface SamplePage {
 }
 
 /** Keeps a corrupt page from exhausting memory. */
-const largestPageBytes = 64 * 1024 * 1024
-const kinds = { whole: 0, steps: 1, doubles: 2 } as const
+const maxPageBytes = 64 * 1024 * 1024
+const kinds = { integers: 0, deltas: 1, doubles: 2 } as const
 /** Below this limit, the zigzag encoding of the difference of two values still fits in a varint. */
-const greatestWhole = 2 ** 33
+const maxInteger = 2 ** 33
 const sumBytes = 8
 
 export function packSamples({ columns, histograms }: SamplePage): Buffer {
-  const own = histograms.filter((one) => one !== null)
+  const present = histograms.filter((one) => one !== null)
   const parts = [varintsOf([histograms.length, columns.length]), ...columns.map(packNumbers)]
   parts.push(packNumbers(histograms.map((one) => (one === null ? 0 : one.byteLength + 1))))
-  parts.push(packNumbers(own.map((one) => Buffer.from(one.buffer, one.byteOffset, sumBytes).readDoubleLE())))
-  parts.push(...own.map((one) => Buffer.from(one.subarray(sumBytes))))
+  parts.push(packNumbers(present.map((one) => Buffer.from(one.buffer, one.byteOffset, sumBytes).readDoubleLE())))
+  parts.push(...present.map((one) => Buffer.from(one.subarray(sumBytes))))
   return deflateRawSync(Buffer.concat(parts), { level: 6 })
 }
 
 /** Throws when the bytes are damaged. */
 export function unpackSamples(packed: Uint8Array): SamplePage {
-  const bytes = inflateRawSync(packed, { maxOutputLength: largestPageBytes })
+  const bytes = inflateRawSync(packed, { maxOutputLength: maxPageBytes })
   const rows = readVarint(bytes, 0)
   const width = readVarint(bytes, rows.end)
   let at = width.end
@@ -58,12 +58,12 @@ export function unpackSamples(packed: Uint8Array): SamplePage {
 }
 
 function packNumbers(numbers: readonly number[]): Buffer {
-  if (!numbers.every(isWhole)) return Buffer.concat([Buffer.of(kinds.doubles), planesOf(numbers)])
-  const whole = varintsOf(numbers.map(folded))
-  const steps = varintsOf(numbers.map((value, at) => folded(value - (numbers[at - 1] ?? 0))))
-  return steps.byteLength < whole.byteLength
-    ? Buffer.concat([Buffer.of(kinds.steps), steps])
-    : Buffer.concat([Buffer.of(kinds.whole), whole])
+  if (!numbers.every(isSmallInteger)) return Buffer.concat([Buffer.of(kinds.doubles), planesOf(numbers)])
+  const integers = varintsOf(numbers.map(zigzag))
+  const deltas = varintsOf(numbers.map((value, at) => zigzag(value - (numbers[at - 1] ?? 0))))
+  return deltas.byteLength < integers.byteLength
+    ? Buffer.concat([Buffer.of(kinds.deltas), deltas])
+    : Buffer.concat([Buffer.of(kinds.integers), integers])
 }
 
 function unpackNumbers(bytes: Buffer, from: number, count: number): { numbers: number[]; end: number } {
@@ -74,23 +74,24 @@ function unpackNumbers(bytes: Buffer, from: number, count: number): { numbers: n
     if (end > bytes.byteLength) throw new RangeError('a sample page is truncated')
     return { numbers: doublesOf(bytes.subarray(at, end), count), end }
   }
-  if (kind !== kinds.whole && kind !== kinds.steps)
+  if (kind !== kinds.integers && kind !== kinds.deltas)
     throw new RangeError(`a sample page has the unknown column type ${kind}`)
   const numbers: number[] = []
   let before = 0
   for (let i = 0; i < count; i++) {
     const { value, end } = readVarint(bytes, at)
     at = end
-    before = unfolded(value) + (kind === kinds.steps ? before : 0)
+    before = unzigzag(value) + (kind === kinds.deltas ? before : 0)
     numbers.push(before)
   }
   return { numbers, end: at }
 }
 
-const isWhole = (value: number) => Number.isInteger(value) && Math.abs(value) < greatestWhole && !Object.is(value, -0)
+const isSmallInteger = (value: number) =>
+  Number.isInteger(value) && Math.abs(value) < maxInteger && !Object.is(value, -0)
 /** Zigzag encoding keeps small numbers of either sign short. */
-const folded = (value: number) => (value < 0 ? -2 * value - 1 : 2 * value)
-const unfolded = (value: number) => (value % 2 === 0 ? value / 2 : -(value + 1) / 2)
+const zigzag = (value: number) => (value < 0 ? -2 * value - 1 : 2 * value)
+const unzigzag = (value: number) => (value % 2 === 0 ? value / 2 : -(value + 1) / 2)
 
 /** Groups the doubles' bytes by position. Bytes at the same position are similar, so they compress better. */
 function planesOf(numbers: readonly number[]): Buffer {

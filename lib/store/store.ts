@@ -107,10 +107,10 @@ export interface SnapshotInput {
   readonly document: unknown
   readonly atMs: number
   /** False if only numbers changed, so that readers do not have to be notified. */
-  readonly isNews?: boolean
+  readonly shouldNotify?: boolean
 }
 
-export interface RecordWriter
+export interface StoreWriter
   extends MetricImporter,
     ResourceCursorWriter,
     ApiResourceWriter,
@@ -137,7 +137,7 @@ export interface RecordWriter
    * Whether this process uses the database's fingerprint key. `check` is derived from the key, and the first one is
    * stored. Always true on SQLite, where the key file is stored with the database.
    */
-  isKeyOfRecord(check: number): Promise<boolean>
+  matchesFingerprintKey(check: number): Promise<boolean>
   /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
   presentCollectors(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
@@ -203,7 +203,12 @@ export interface RecordWriter
   /** The last recorded leader, from which a restarted collector continues. */
   newestLeader(cluster: ClusterRef): Promise<{ term: bigint; memberId: string; lastSeenMs: number } | null>
   /** Set `shouldNotify` to false if the samples equal the previous ones, so that readers are not notified. */
-  writeSamples(cluster: ClusterRef, atMs: number, samples: readonly SampleInput[], isNews?: boolean): Promise<void>
+  writeSamples(
+    cluster: ClusterRef,
+    atMs: number,
+    samples: readonly SampleInput[],
+    shouldNotify?: boolean,
+  ): Promise<void>
   /** The document of the last snapshot, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
   writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>
@@ -214,7 +219,7 @@ export interface RecordWriter
   close(): Promise<void>
 }
 
-export interface RecordReader
+export interface StoreReader
   extends AlertReader,
     ApiResourceReader,
     AuditReader,
@@ -227,7 +232,7 @@ export interface RecordReader
   readonly engine: 'sqlite' | 'postgresql'
   sizeBytes(): Promise<number>
   /** Returns why the database cannot be written, such as a full disk, or null if it can. Performs a small write. */
-  writeTrouble(alsoCheck?: 'locks'): Promise<string | null>
+  writeError(alsoCheck?: 'locks'): Promise<string | null>
   clusters(): Promise<ClusterRow[]>
   cluster(name: string): Promise<ClusterRow | null>
 
@@ -383,4 +388,4 @@ export interface RecordReader
 }
 
 /** The reader for code that does not follow commits. */
-export type AsyncReader = Omit<RecordReader, 'engine' | 'version' | 'nextCommit'>
+export type AsyncReader = Omit<StoreReader, 'engine' | 'version' | 'nextCommit'>

@@ -32,7 +32,7 @@ export interface StoredInsight {
 }
 
 /** The object's Pod counts. For a Service, `current` counts its endpoints and `ready` the ready ones. */
-export interface StepFigures {
+export interface StepReplicaCounts {
   readonly desired: number | null
   readonly current: number | null
   readonly updated: number | null
@@ -47,7 +47,7 @@ export interface StepHealth {
   readonly healthSinceMs: number
 }
 
-export interface WorkloadStepRow extends StepFigures, StepHealth {
+export interface WorkloadStepRow extends StepReplicaCounts, StepHealth {
   readonly keyId: number
   readonly revision: bigint
   readonly atMs: number
@@ -183,7 +183,7 @@ export interface DerivationEpoch {
 }
 
 /** The state from which the derivation of a live object resumes. */
-export interface TrackedRest extends TrackedInput {
+export interface TrackedResumeState extends TrackedInput {
   /** Its transitions within the requested time, and at least the newest, oldest first. Empty after a deletion. */
   readonly recent: readonly WorkloadStepRow[]
   /** The revision of its newest insight row, or null if it has none. */
@@ -196,8 +196,8 @@ export interface TrackedRest extends TrackedInput {
 }
 
 /** The state from which an interrupted derivation resumes, in addition to the objects themselves. */
-export interface DerivationRest {
-  readonly tracked: readonly TrackedRest[]
+export interface DerivationResumeState {
+  readonly tracked: readonly TrackedResumeState[]
   /** The ownerships that have not ended. */
   readonly owned: readonly OwnedRow[]
 }
@@ -219,7 +219,7 @@ export interface DerivedBatch {
   readonly owned: readonly OwnedRow[]
 }
 
-export type DerivedStepBack = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
+export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
 
 export interface WorkloadWriter {
   /** The clusters that have stored changes that are not derived yet. */
@@ -231,7 +231,7 @@ export interface WorkloadWriter {
     taken: { readonly epoch: number; readonly chainSeq: number } | null,
   ): Promise<DerivationEpoch[]>
   /** `recentMs` is how far before the newest derived change to return transitions. */
-  derivationRest(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationRest>
+  derivationResumeState(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationResumeState>
   /** The objects that exist at the revision, in pages. */
   objectsAt(
     cluster: ClusterRef,
@@ -249,7 +249,7 @@ export interface WorkloadWriter {
   ): Promise<{ rows: ObjectRow[]; through: bigint }>
   writeDerived(batch: DerivedBatch): Promise<void>
   /** Deletes the state derived from later revisions, so that it is derived again with the late changes. */
-  stepBackDerived(to: DerivedStepBack): Promise<void>
+  rewindDerived(to: DerivedRewind): Promise<void>
 }
 
 export interface StatusStepRow extends StepHealth {

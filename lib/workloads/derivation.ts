@@ -4,7 +4,7 @@ import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import { hasRollouts } from '../kubernetes/kinds/kinds'
 import type {
   DerivationGap,
-  DerivationRest,
+  DerivationResumeState,
   DerivedBatch,
   InsightRow,
   ObjectRow,
@@ -74,7 +74,7 @@ export class Derivation {
   }
 
   /** Resumes from the last stored rows. `lost` lists the resources that are in a partial gap. */
-  restore(rest: DerivationRest, gaps: readonly DerivationGap[], lost: readonly string[]): void {
+  restore(rest: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
     this.#model.moved.clear()
     for (const resource of lost) this.#model.lost.add(resource)
     for (const known of rest.tracked) {
@@ -99,7 +99,7 @@ export class Derivation {
   }
 
   /** Starts, or restarts after a gap, from the complete state at a revision. */
-  begin(rest: DerivationRest, at: Moment, lost: readonly string[]): void {
+  begin(rest: DerivationResumeState, at: Moment, lost: readonly string[]): void {
     this.restore(rest, [], lost)
     for (const track of this.#tracks.values()) forget(track)
     for (const entry of this.#model.entries.values()) {

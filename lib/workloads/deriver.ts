@@ -11,7 +11,7 @@ import type {
   ObjectFilter,
   ObjectRow,
   Ownership,
-  RecordWriter,
+  StoreWriter,
 } from '../store'
 import { Derivation } from './derivation'
 import { PartialGaps } from './gaps'
@@ -25,7 +25,7 @@ import { flapWindowMs } from './insights'
 
 export interface DeriverContext {
   readonly cluster: ClusterRef
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly ownership: () => Ownership
   readonly clock: Clock
   readonly signal: AbortSignal
@@ -120,7 +120,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     const around = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
     const through = around === undefined ? below : around.fromRevision - 1n
     at = null
-    await writer.stepBackDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules })
+    await writer.rewindDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules })
     steppedBackMs = clock.nowMs()
   }
 
@@ -144,7 +144,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     const derivation = new Derivation(healthRules)
     const through = epoch.derivedThrough ?? 0n
     if (through > 0n) {
-      const rest = await writer.derivationRest(cluster, epoch.epoch, flapWindowMs)
+      const rest = await writer.derivationResumeState(cluster, epoch.epoch, flapWindowMs)
       const gaps = epoch.gaps.filter((gap) => (gap.resources === null ? gap.toRevision : gap.fromRevision) <= through)
       await loadObjects(derivation, epoch.epoch, through)
       derivation.restore(rest, gaps, new PartialGaps(gaps).lostAt(through))
@@ -154,7 +154,7 @@ export function createDeriver(context: DeriverContext): Deriver {
 
   async function beginBehind(epoch: DerivationEpoch, gap: DerivationGap, partial: PartialGaps): Promise<Position> {
     const derivation = new Derivation(healthRules)
-    const rest = await writer.derivationRest(cluster, epoch.epoch, 0)
+    const rest = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
     derivation.begin(rest, { revision, atMs: gap.atMs }, partial.lostAt(revision))

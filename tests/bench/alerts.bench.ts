@@ -19,9 +19,9 @@ import {
   type ClusterRef,
   openReader,
   openWriter,
-  type RecordReader,
-  type RecordWriter,
   type SampleInput,
+  type StoreReader,
+  type StoreWriter,
 } from '../../lib/store'
 import { seededRandom } from '../support/seededRandom'
 import { report } from './measure'
@@ -100,7 +100,7 @@ const cpuMs = (since: NodeJS.CpuUsage) => {
   return (user + system) / 1000
 }
 
-async function fill(writer: RecordWriter, cluster: ClusterRef): Promise<void> {
+async function fill(writer: StoreWriter, cluster: ClusterRef): Promise<void> {
   const long = new Set(['etcd_mvcc_db_total_size_in_bytes'])
   for (const [fromMs, toMs, only] of [
     [start - 4 * 3_600_000, start - 20 * 60_000, long],
@@ -114,7 +114,7 @@ async function fill(writer: RecordWriter, cluster: ClusterRef): Promise<void> {
   }
 }
 
-async function liveRounds(writer: RecordWriter, reader: RecordReader): Promise<number> {
+async function liveRounds(writer: StoreWriter, reader: StoreReader): Promise<number> {
   const prepared = manyRules()
   const watched = []
   for (let at = 0; at < clusters; at++) {
@@ -149,7 +149,7 @@ async function liveRounds(writer: RecordWriter, reader: RecordReader): Promise<n
   return best
 }
 
-async function monthOf(writer: RecordWriter, reader: RecordReader): Promise<number> {
+async function monthOf(writer: StoreWriter, reader: StoreReader): Promise<number> {
   const cluster = await writer.ensureCluster('month', 'etcd', false)
   const monthMs = 30 * 86_400_000
   const fsync = new Set(['etcd_disk_wal_fsync_duration_seconds'])

@@ -25,7 +25,7 @@ let id = 0
 function write(): void {
   const events = waiting
   waiting = []
-  db.immediately(() => {
+  db.writeTransaction(() => {
     for (const { key, value, modRevision, version } of events) {
       insertKey.run(++id, key)
       insertValue.run(id, value)

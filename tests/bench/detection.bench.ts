@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
-import { openReader, type RecordReader } from '../../lib/store'
+import { openReader, type StoreReader } from '../../lib/store'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type PrometheusServer, startPrometheus } from '../support/prometheusServer'
 import { seededRandom } from '../support/seededRandom'
@@ -124,7 +124,7 @@ async function firing(): Promise<string[]> {
   return open.map(({ labels }) => labels.member ?? '')
 }
 
-async function healthy(from: RecordReader): Promise<number> {
+async function healthy(from: StoreReader): Promise<number> {
   const row = await from.cluster('bench')
   const document = row?.snapshot?.document as { members?: { healthy: boolean }[] } | undefined
   return document?.members?.filter((member) => member.healthy).length ?? 0

@@ -10,7 +10,7 @@
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openReader, type RecordReader } from '../../lib/store'
+import { openReader, type StoreReader } from '../../lib/store'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { openTables } from '../support/recordTables'
 import { seededRandom } from '../support/seededRandom'
@@ -87,7 +87,7 @@ function bytesByTable(): string {
 async function build(): Promise<{ rawBytes: number; bytesInGit: number }> {
   const databaseUrl = `file:${path}`
   const startedMs = performance.now()
-  let observer: RecordReader | null = null
+  let observer: StoreReader | null = null
   let bytesInGit = 0
   const { rawBytes, appendMs } = await writeHistory({
     databaseUrl,

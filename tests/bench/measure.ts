@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import type { RecordReader } from '../../lib/store'
+import type { StoreReader } from '../../lib/store'
 
 export function quantile(values: readonly number[], q: number): number {
   if (values.length === 0) return Number.NaN
@@ -54,7 +54,7 @@ export function watchMemory(
 }
 
 /** Returns the latest stored revision, or 0 if there is none. The change counter is the cheapest source for it. */
-export async function storedRevision(reader: RecordReader): Promise<number> {
+export async function storedRevision(reader: StoreReader): Promise<number> {
   const pulse = (await reader.pulses()).find(({ topic }) => topic === 'changes')
   return Number(pulse?.cursor.split(':')[1] ?? 0)
 }

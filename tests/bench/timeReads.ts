@@ -6,7 +6,7 @@ import type { Scope } from '../../lib/query/common/scope'
 import { diff } from '../../lib/query/values/diff'
 import { keys } from '../../lib/query/values/keys'
 import { value } from '../../lib/query/values/value'
-import type { RecordReader } from '../../lib/store'
+import type { StoreReader } from '../../lib/store'
 import { quantile } from './measure'
 import { searchTerms } from './searchTerms'
 
@@ -26,7 +26,7 @@ interface Options {
 }
 
 export async function timeReads(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: string,
   { times, random }: Options,
 ): Promise<readonly TimedRead[]> {

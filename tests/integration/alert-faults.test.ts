@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { causesOf } from '../../lib/query/leaderCauses/causesOf'
-import type { ClusterRow, LeaderChangeInput, RecordReader } from '../../lib/store'
+import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../lib/store'
 import { type RunningAlerts, startAlerts, testRule } from '../support/alertEngine'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import type { EtcdMember } from '../support/etcdMember'
@@ -47,7 +47,7 @@ const quotaBytes = 24 * 1024 * 1024
 let cluster: EtcdCluster
 let client: Etcd3
 let harness: CollectorHarness
-let reader: RecordReader
+let reader: StoreReader
 let alerts: RunningAlerts
 
 beforeAll(async () => {

@@ -8,7 +8,7 @@ import { systemClock } from '../../lib/core/clock'
 import type { KeyEvent, WatchItem } from '../../lib/etcd'
 import { workload } from '../../lib/query/workloads/detail'
 import { workloads } from '../../lib/query/workloads/list'
-import type { ClusterRef, Ownership, RecordWriter } from '../../lib/store'
+import type { ClusterRef, Ownership, StoreWriter } from '../../lib/store'
 import { createDeriver } from '../../lib/workloads/deriver'
 import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type FakeApiserver, startApiserver } from '../support/apiserver'
@@ -48,7 +48,7 @@ async function derive(cluster: ClusterRef, owner: Ownership): Promise<void> {
   await createDeriver({ cluster, writer, ownership: () => owner, clock: systemClock, signal, log }).catchUp()
 }
 
-async function own(writer: RecordWriter, cluster: ClusterRef): Promise<Ownership> {
+async function own(writer: StoreWriter, cluster: ClusterRef): Promise<Ownership> {
   const acquired = await writer.acquire(cluster, 'test', 3_600_000, systemClock.nowMs())
   if (acquired === null) throw new Error('the lease was refused')
   return acquired

@@ -18,8 +18,8 @@ import {
   openAuditStore,
   openReader,
   openWriter,
-  type RecordReader,
-  type RecordWriter,
+  type StoreReader,
+  type StoreWriter,
 } from '../../lib/store'
 import { clusterSettings } from '../support/collectorHarness'
 import { etcdBinary } from '../support/etcdBinaries'
@@ -33,8 +33,8 @@ const cluster = 'recorded'
 const range = { from: '2026-12-17T19:00:00Z', to: '2026-12-17T20:00:00Z' }
 const signal = new AbortController().signal
 let folder: string
-let writer: RecordWriter
-let reader: RecordReader
+let writer: StoreWriter
+let reader: StoreReader
 let store: AuditStore
 const scope = (): Scope => ({ reader, nowMs: Date.parse(range.to), version: 'test' })
 

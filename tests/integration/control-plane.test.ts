@@ -11,7 +11,7 @@ import { isJsonObject, type JsonObject } from '../../lib/kubernetes/decode/decod
 import { outsideWritePrefix } from '../../lib/kubernetes/describe/outsideWrite'
 import { asServed } from '../../lib/kubernetes/restore/asServed'
 import { encryption } from '../../lib/query/values/encryption'
-import type { RecordReader } from '../../lib/store'
+import type { StoreReader } from '../../lib/store'
 import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { runHere } from '../support/commandLine'
@@ -193,7 +193,7 @@ async function exported(...args: string[]): Promise<string> {
   return out
 }
 
-async function accusations(reader: RecordReader) {
+async function accusations(reader: StoreReader) {
   const cluster = await recordedCluster(reader, testClusterName)
   const rows = await allChanges(reader, cluster, 1)
   expect(rows.length).toBeGreaterThan(300)

@@ -7,7 +7,7 @@ import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterFilePath, readClusterFile } from '@/lib/demo/etcd/clusterFile'
 import { runningDemo, startDemo } from '@/lib/demo/startDemo'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
@@ -44,7 +44,7 @@ function heldState(endpoints: readonly string[]) {
   })
 }
 
-async function expectSameState(harness: CollectorHarness, reader: RecordReader, endpoints: readonly string[]) {
+async function expectSameState(harness: CollectorHarness, reader: StoreReader, endpoints: readonly string[]) {
   // The demo writes its first objects over several seconds.
   const { revision, state } = await until('more than 100 keys', async () => {
     const held = await heldState(endpoints)

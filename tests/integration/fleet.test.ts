@@ -136,8 +136,8 @@ describe('collectors that share one PostgreSQL database', () => {
       other.exec(`SELECT pg_terminate_backend(${pid}), pg_sleep(0.3)`)
       insert.run('behind')
     }
-    expect(() => db.immediately(cut)).toThrow()
-    db.immediately(() => insert.run('next'))
+    expect(() => db.writeTransaction(cut)).toThrow()
+    db.writeTransaction(() => insert.run('next'))
     expect(other.prepare('SELECT name FROM upkeep WHERE value = -7').all()).toEqual([['next']])
   })
 

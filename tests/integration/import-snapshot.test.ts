@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { importSnapshot } from '../../lib/archive/importSnapshot'
 import { systemClock } from '../../lib/core/clock'
-import { openReader, openWriter, type RecordReader, type RecordWriter } from '../../lib/store'
+import { openReader, openWriter, type StoreReader, type StoreWriter } from '../../lib/store'
 import { clusterSettings } from '../support/collectorHarness'
 import { describeNewestEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
@@ -21,8 +21,8 @@ import { writeSeededLoad } from '../support/seededLoad'
 
 const name = 'archive'
 let folder: string
-let writer: RecordWriter
-let reader: RecordReader
+let writer: StoreWriter
+let reader: StoreReader
 const started: EtcdCluster[] = []
 
 beforeEach(async () => {

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { stallMetric } from '@/lib/contract'
-import { openReader, type RecordReader } from '@/lib/store'
+import { openReader, type StoreReader } from '@/lib/store'
 import { bundleCollector } from '../support/collectorBundle'
 import { testClusterName } from '../support/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -30,7 +30,7 @@ let cluster: EtcdCluster
 let folder: string
 let bundle: Awaited<ReturnType<typeof bundleCollector>>
 let collector: ChildProcess | null = null
-let reader: RecordReader | null = null
+let reader: StoreReader | null = null
 
 beforeAll(async () => {
   cluster = await startEtcd({ version: '3.5', members: 3 })

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { clusterSnapshot } from '../../lib/contract'
-import type { ClusterRow, RecordReader } from '../../lib/store'
+import type { ClusterRow, StoreReader } from '../../lib/store'
 import { type CollectorHarness, createCollectorHarness } from '../support/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
@@ -11,7 +11,7 @@ import { until } from '../support/until'
 
 let cluster: EtcdCluster
 let harness: CollectorHarness
-let reader: RecordReader
+let reader: StoreReader
 
 beforeAll(async () => {
   cluster = await startEtcd({ version: '3.4', members: 3 })

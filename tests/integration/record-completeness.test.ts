@@ -1,7 +1,7 @@
 // @module-tag etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { RecordReader } from '../../lib/store'
+import type { StoreReader } from '../../lib/store'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { describeEachEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
@@ -18,7 +18,7 @@ describeEachEtcd('the history of etcd %s', (version) => {
     const seed = 20_261_122 + members
     let etcd: EtcdCluster
     let harness: CollectorHarness
-    let reader: RecordReader
+    let reader: StoreReader
     let head: bigint
 
     beforeAll(async () => {

@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -29,7 +29,7 @@ async function write(cluster: EtcdCluster, past: string, count: number) {
   for (let i = 0; i < count; i++) await cluster.etcdctl('put', `app/${i % 3}`, `${past} ${i}`)
 }
 
-async function secondEpoch(reader: RecordReader, head: bigint) {
+async function secondEpoch(reader: StoreReader, head: bigint) {
   return until('a second epoch that reached the head', async () => {
     const row = await recordedCluster(reader, testClusterName)
     const newest = row.epochs.at(-1)

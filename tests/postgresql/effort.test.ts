@@ -3,7 +3,7 @@
 import { MessagePort } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
-import { openReader, openWriter, type RecordReader } from '@/lib/store'
+import { openReader, openWriter, type StoreReader } from '@/lib/store'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
 import { bytes, change, noEnd, testRecord } from '../unit/store/recordFixture'
@@ -19,7 +19,7 @@ async function waysOf<T>(work: () => Promise<T>): Promise<[roundTrips: number, r
   const posted = vi.spyOn(MessagePort.prototype, 'postMessage')
   try {
     const result = await work()
-    const ways = posted.mock.calls.filter(([message]) => message?.question).length
+    const ways = posted.mock.calls.filter(([message]) => message?.request).length
     expect(ways).toBeGreaterThan(0)
     return [ways, result]
   } finally {
@@ -129,7 +129,7 @@ it('uses indexes for a cluster that was added after the last ANALYZE', async () 
   const ownership = (await writer.acquire(cluster, 'test', 60_000, Date.now())) ?? expect.unreachable()
   await writer.append({ cluster, epoch: 1, ownership, changes: rounds(10), through: 2_000n })
   /** A connection reports its counters when it ends. */
-  const readUntil = async (...closed: Pick<RecordReader, 'close'>[]) => {
+  const readUntil = async (...closed: Pick<StoreReader, 'close'>[]) => {
     for (const one of closed) await one.close()
     const open = 'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
     await until('the other connections to end', () => tables.cell(open) === 1)
@@ -163,7 +163,7 @@ it.each(['before', 'after'])(
     if (when === 'after') tables.exec('ANALYZE')
     const indexes = "('key_cluster_id_key_key', 'key_kind', 'label_text_key')"
     /** A connection reports its counters when it ends. */
-    const readUntil = async (...closed: Pick<RecordReader, 'close'>[]) => {
+    const readUntil = async (...closed: Pick<StoreReader, 'close'>[]) => {
       for (const one of closed) await one.close()
       const open =
         'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
@@ -171,7 +171,7 @@ it.each(['before', 'after'])(
       return Number(tables.cell(`SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE indexrelname IN ${indexes}`))
     }
     let before = await readUntil(writer, first)
-    const expectFewReads = async (what: string, most: number, connection: Pick<RecordReader, 'close'>) => {
+    const expectFewReads = async (what: string, most: number, connection: Pick<StoreReader, 'close'>) => {
       const after = await readUntil(connection)
       expect.soft(after - before, what).toBeLessThan(most)
       before = after
@@ -179,7 +179,7 @@ it.each(['before', 'after'])(
     const range = { from: numbered(5_000), to: numbered(5_010) }
     const prefix = { from: bytes('/app/'), to: bytes('/app0') }
     const page = { order: 'asc', limit: 10, after: null } as const
-    const questions: Record<string, [maxReads: number, query: (reader: RecordReader) => Promise<unknown>]> = {
+    const questions: Record<string, [maxReads: number, query: (reader: StoreReader) => Promise<unknown>]> = {
       value: [300, (reader) => reader.valueAt(cluster, 1, numbered(7), 20_000n)],
       history: [300, (reader) => reader.changes(cluster, { key: numbered(7) }, page)],
       range: [300, (reader) => reader.keysAt(cluster, 1, 20_000n, range, { limit: 10, afterKey: null })],

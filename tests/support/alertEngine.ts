@@ -4,7 +4,7 @@ import { runAlertEngine } from '../../lib/alerts/engine'
 import { type AlertRuleInput, alertRuleInput } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
 import { ownerName } from '../../lib/core/ownerName'
-import { type AlertStepRow, openAlertStore, openReader } from '../../lib/store'
+import { type AlertTransitionRow, openAlertStore, openReader } from '../../lib/store'
 import { testClusterName } from './collectorHarness'
 import { until } from './until'
 
@@ -12,15 +12,15 @@ import { until } from './until'
 export interface RunningAlerts {
   readonly log: readonly string[]
   /** Returns all alert transitions so far, oldest first. */
-  steps(): Promise<AlertStepRow[]>
+  steps(): Promise<AlertTransitionRow[]>
   /** Waits for a transition of the rule at or after `fromMs`. */
   step(
     rule: string,
-    kind: AlertStepRow['kind'],
+    kind: AlertTransitionRow['kind'],
     fromMs: number,
     deadlineMs?: number,
-    of?: (alert: AlertStepRow['alert']) => boolean,
-  ): Promise<AlertStepRow>
+    of?: (alert: AlertTransitionRow['alert']) => boolean,
+  ): Promise<AlertTransitionRow>
   stop(): Promise<void>
 }
 
@@ -45,12 +45,12 @@ export async function startAlerts(
     openView: (cluster) => openClusterView(reader, cluster),
     log: (message) => log.push(message),
   })
-  const steps = () => reader.alertStepsAfter(0, 10_000)
+  const steps = () => reader.alertTransitionsAfter(0, 10_000)
   return {
     log,
     steps,
     step: (rule, kind, fromMs, deadlineMs = 20_000, of = () => true) => {
-      const isIt = (one: AlertStepRow) =>
+      const isIt = (one: AlertTransitionRow) =>
         one.alert.rule === rule && one.kind === kind && one.atMs >= fromMs && of(one.alert)
       const what = `${rule} to be ${kind} (${log.slice(-2).join('; ')})`
       return until(what, async () => (await steps()).find(isIt), deadlineMs)

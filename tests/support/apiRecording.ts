@@ -10,7 +10,7 @@ import { superviseRecording } from '../../lib/collector/superviseRecording'
 import type { KubernetesSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
 import { FailureLog } from '../../lib/core/troubles'
-import { type ClusterRef, openReader, openWriter, type RecordReader, type RecordWriter } from '../../lib/store'
+import { type ClusterRef, openReader, openWriter, type StoreReader, type StoreWriter } from '../../lib/store'
 import { clusterSettings, testClusterName } from './collectorHarness'
 import { until } from './until'
 
@@ -18,8 +18,8 @@ import { until } from './until'
 export interface ApiRecording {
   readonly folder: string
   readonly databaseUrl: string
-  readonly reader: RecordReader
-  readonly writer: RecordWriter
+  readonly reader: StoreReader
+  readonly writer: StoreWriter
   readonly cluster: ClusterRef
   readonly log: readonly string[]
   readonly view: ApiView

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type Collector, startCollector } from '../../lib/collector'
 import type { ClusterSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
-import { openReader, openWriter, type RecordReader } from '../../lib/store'
+import { openReader, openWriter, type StoreReader } from '../../lib/store'
 import type { EtcdCluster } from './etcdServer'
 import { until } from './until'
 
@@ -37,7 +37,7 @@ export interface CollectorHarness {
   /** Starts a collector on the harness's store. Only one can run at a time. */
   start(overrides?: Partial<ClusterSettings>): Promise<void>
   stop(): Promise<void>
-  reader(): Promise<RecordReader>
+  reader(): Promise<StoreReader>
   /** Waits until the revision is stored. */
   recorded(revision: bigint, deadlineMs?: number): Promise<void>
   dispose(): Promise<void>
@@ -48,7 +48,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const log: string[] = []
   let running: { collector: Collector; close: () => Promise<void> } | null = null
-  let reader: RecordReader | null = null
+  let reader: StoreReader | null = null
 
   const stop = async () => {
     const was = running
@@ -56,7 +56,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
     await was?.collector.stop()
     await was?.close()
   }
-  const openedReader = async (): Promise<RecordReader> => {
+  const openedReader = async (): Promise<StoreReader> => {
     const opened = reader ?? (await openReader({ databaseUrl }))
     reader = opened
     return opened

@@ -5,8 +5,8 @@ import type {
   ClusterRow,
   EpochRow,
   KeyAtRow,
-  RecordReader,
   SeriesPoints,
+  StoreReader,
   ValueRow,
 } from '../../lib/store/store'
 
@@ -15,17 +15,17 @@ export interface FakeRecord {
   clusters: ClusterRow[]
   rows: ValueRow[]
   series: SeriesPoints[]
-  metricNames: Awaited<ReturnType<RecordReader['metricNames']>>
-  memberStates: Awaited<ReturnType<RecordReader['memberStates']>>
-  leaderChanges: Awaited<ReturnType<RecordReader['leaderChanges']>>
-  activity: Awaited<ReturnType<RecordReader['activity']>>
-  ledger: Awaited<ReturnType<RecordReader['ledger']>>
-  pulses: Awaited<ReturnType<RecordReader['pulses']>>
+  metricNames: Awaited<ReturnType<StoreReader['metricNames']>>
+  memberStates: Awaited<ReturnType<StoreReader['memberStates']>>
+  leaderChanges: Awaited<ReturnType<StoreReader['leaderChanges']>>
+  activity: Awaited<ReturnType<StoreReader['activity']>>
+  ledger: Awaited<ReturnType<StoreReader['ledger']>>
+  pulses: Awaited<ReturnType<StoreReader['pulses']>>
   version: number
   /** If set, every read throws this error, which simulates a database failure. */
   broken: Error | null
   /** Why the database is not writable. It is null or omitted if the database is writable. */
-  writeTrouble?: string | null
+  writeError?: string | null
 }
 
 export function emptyRecord(): FakeRecord {
@@ -102,7 +102,7 @@ export function changeRow(key: string, revision: number, overrides: Partial<Valu
 
 const noCost = { changes: 0, bytes: 0, oldestMs: null, freed: { changes: 0, bytes: 0 } }
 
-export function fakeReader(record: FakeRecord, clock: Clock = systemClock): RecordReader {
+export function fakeReader(record: FakeRecord, clock: Clock = systemClock): StoreReader {
   const read = async <T>(answer: () => T): Promise<T> => {
     if (record.broken) throw record.broken
     return answer()
@@ -110,7 +110,7 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
   return {
     engine: 'sqlite',
     sizeBytes: () => read(() => 4096),
-    writeTrouble: () => read(() => record.writeTrouble ?? null),
+    writeError: () => read(() => record.writeError ?? null),
     apiResources: () => read(() => []),
     clusters: () => read(() => record.clusters),
     cluster: (name) => read(() => record.clusters.find((row) => row.name === name) ?? null),
@@ -181,11 +181,11 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
     verifyOperatorLog: () => read(() => ({ entries: 0, head: '', firstBad: null, holdsKnownHead: null })),
     resourcesOf: () => read(() => []),
     storedValues: () => read(() => ({ keys: 0, examples: [], versions: 0, unredacted: 0, more: false })),
-    removedOf: () => read(() => []),
+    prunedRanges: () => read(() => []),
     retentionCost: () => read(() => ({ heartbeats: noCost, events: noCost, status: noCost, configuration: noCost })),
     storedSizes: () => read(() => []),
     usage: () => read(() => ({ databaseBytes: 4096, usedBytes: 4096 })),
-    screenPolicy: () => read(() => null),
+    uiPolicy: () => read(() => null),
     retentionState: () => read(() => null),
     activity: () => read(() => record.activity),
     ledger: () => read(() => record.ledger),
@@ -198,7 +198,7 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
     alert: () => read(() => null),
     alertCounts: () => read(() => []),
     alertHistory: () => read(() => []),
-    alertStepsAfter: () => read(() => []),
+    alertTransitionsAfter: () => read(() => []),
     auditSpan: () => read(() => null),
     authorsOf: () => read(() => []),
     notableRequests: () => read(() => []),

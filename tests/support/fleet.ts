@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { openReader, type RecordReader } from '../../lib/store'
+import { openReader, type StoreReader } from '../../lib/store'
 import { bundleCollector } from './collectorBundle'
 import { etcdBinary } from './etcdBinaries'
 import { headRevision, type WitnessEvent, witnessEvents } from './etcdOracle'
@@ -12,7 +12,7 @@ import { until } from './until'
 export interface Fleet {
   readonly server: PostgresServer
   readonly databaseUrl: string
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly clusters: ReadonlyMap<string, EtcdCluster>
   /** The running collectors, oldest first. */
   readonly collectors: ReadonlySet<ChildProcess>

@@ -1,18 +1,18 @@
-import type { ChangeRow, ClusterRow, RecordReader } from '../../lib/store'
+import type { ChangeRow, ClusterRow, StoreReader } from '../../lib/store'
 import type { WitnessEvent } from './etcdOracle'
 
 /** Reads the complete history through the public reader, for comparison with etcdctl's results. */
 
 const everything = { from: new Uint8Array(0), to: new Uint8Array(0) }
 
-export async function recordedCluster(reader: RecordReader, name: string): Promise<ClusterRow> {
+export async function recordedCluster(reader: StoreReader, name: string): Promise<ClusterRow> {
   const cluster = await reader.cluster(name)
   if (cluster === null) throw new Error(`the database has no cluster ${name}`)
   return cluster
 }
 
 /** Returns all stored changes of an epoch in ascending order. */
-export async function allChanges(reader: RecordReader, cluster: ClusterRow, epoch: number): Promise<ChangeRow[]> {
+export async function allChanges(reader: StoreReader, cluster: ClusterRow, epoch: number): Promise<ChangeRow[]> {
   const rows: ChangeRow[] = []
   for (;;) {
     const last = rows.at(-1)
@@ -24,11 +24,7 @@ export async function allChanges(reader: RecordReader, cluster: ClusterRow, epoc
 }
 
 /** Returns the stored changes with their values, in the format of `witnessEvents`. */
-export async function recordedEvents(
-  reader: RecordReader,
-  cluster: ClusterRow,
-  epoch: number,
-): Promise<WitnessEvent[]> {
+export async function recordedEvents(reader: StoreReader, cluster: ClusterRow, epoch: number): Promise<WitnessEvent[]> {
   const events: WitnessEvent[] = []
   for (const row of await allChanges(reader, cluster, epoch)) {
     const stored = row.op === 'delete' ? null : await reader.valueAt(cluster, epoch, row.key, row.revision)
@@ -48,7 +44,7 @@ export async function recordedEvents(
 
 /** Returns the keyspace at a revision, as a map from base64 key to [base64 value, mod_revision]. */
 export async function recordedState(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRow,
   epoch: number,
   revision: bigint,
@@ -56,16 +52,10 @@ export async function recordedState(
   const state = new Map<string, [string, bigint]>()
   let afterKey: Uint8Array | null = null
   for (;;) {
-    const page: Awaited<ReturnType<RecordReader['keysAt']>> = await reader.keysAt(
-      cluster,
-      epoch,
-      revision,
-      everything,
-      {
-        limit: 1000,
-        afterKey,
-      },
-    )
+    const page: Awaited<ReturnType<StoreReader['keysAt']>> = await reader.keysAt(cluster, epoch, revision, everything, {
+      limit: 1000,
+      afterKey,
+    })
     for (const row of page) {
       const value = await reader.valueAt(cluster, epoch, row.key, revision)
       state.set(Buffer.from(row.key).toString('base64'), [

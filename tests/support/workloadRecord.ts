@@ -10,8 +10,8 @@ import {
   type Ownership,
   openReader,
   openWriter,
-  type RecordReader,
-  type RecordWriter,
+  type StoreReader,
+  type StoreWriter,
 } from '../../lib/store'
 import { createDeriver } from '../../lib/workloads/deriver'
 import { createDatabase } from './postgresServer'
@@ -19,8 +19,8 @@ import { type RecordedEvent, readRecordedHistory, readRecordedTimeline } from '.
 
 /** A temporary database to which a test appends Kubernetes changes, and from which it derives workloads. */
 export interface WorkloadRecord {
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   readonly cluster: ClusterRef
   readonly ownership: Ownership
   readonly databaseUrl: string

@@ -1,6 +1,6 @@
 import type { Alert, AlertEvent } from '../../contract'
 import { timeOf, timeOrNull } from '../../query/common/instant'
-import type { AcknowledgeableAlert, AlertStepRow } from '../../store'
+import type { AcknowledgeableAlert, AlertTransitionRow } from '../../store'
 import type { AlertContext } from './alertContext'
 
 /** Converts stored alerts and their transitions to API items. */
@@ -37,7 +37,7 @@ export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Ale
   }
 }
 
-export function eventItem({ alert, ...transition }: AlertStepRow): AlertEvent {
+export function eventItem({ alert, ...transition }: AlertTransitionRow): AlertEvent {
   return {
     id: String(transition.seq),
     at: timeOf(transition.atMs),

@@ -1,5 +1,5 @@
 import { errorMessage } from '../../core/errors'
-import type { AlertInput, AlertStepInput, ClusterRef, RuleFault } from '../../store'
+import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
 import { evaluateRule, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import type { ClusterView } from '../evaluation/view'
@@ -14,8 +14,8 @@ import { endedAlert, openAlert, restoreRuleState, transitionRow } from './outcom
 export interface EvaluationCycle {
   readonly nowMs: number
   readonly alerts: readonly AlertInput[]
-  readonly steps: readonly AlertStepInput[]
-  readonly faults: readonly RuleFault[]
+  readonly steps: readonly AlertTransitionInput[]
+  readonly faults: readonly RuleError[]
   /** Applies the new rule states. Call it after the cycle's rows are stored. */
   commit(): void
 }
@@ -71,8 +71,8 @@ export class ClusterRules {
     const open = new Map<string, readonly AlertInput[]>()
     const states: RuleState[] = []
     const alerts: AlertInput[] = []
-    const steps: AlertStepInput[] = []
-    const faults: RuleFault[] = []
+    const steps: AlertTransitionInput[] = []
+    const faults: RuleError[] = []
     let yieldAtMs = performance.now() + yieldEveryMs
     for (const [index, current] of this.#entries.entries()) {
       const { effective, prepared } = current
@@ -122,7 +122,7 @@ export class ClusterRules {
     state: RuleState,
     transitions: readonly AlertTransition[],
     nowMs: number,
-  ): { open: AlertInput[]; ended: AlertInput[]; steps: AlertStepInput[] } {
+  ): { open: AlertInput[]; ended: AlertInput[]; steps: AlertTransitionInput[] } {
     const subject = { cluster: this.cluster, effective, unit: prepared.unit }
     const open = state.alerts.map((alert) => openAlert(subject, alert, state.alerts, nowMs))
     const ended: AlertInput[] = []

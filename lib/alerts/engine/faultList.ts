@@ -1,13 +1,13 @@
-import type { RuleFault } from '../../store'
+import type { RuleError } from '../../store'
 import type { RuleGroup } from './ruleBook'
 
 /** Tracks the evaluation errors of one cluster's rules, so that the list is only written when it changes. */
 export class RuleErrorList {
-  readonly #groups = new Map<RuleGroup, readonly RuleFault[]>()
+  readonly #groups = new Map<RuleGroup, readonly RuleError[]>()
   #stored: string | null = null
 
   /** Returns the list to store and a callback to run after storing it. Returns null if the list is unchanged. */
-  changed(group: RuleGroup, found: readonly RuleFault[]): { faults: readonly RuleFault[]; stored: () => void } | null {
+  changed(group: RuleGroup, found: readonly RuleError[]): { faults: readonly RuleError[]; stored: () => void } | null {
     this.#groups.set(group, found)
     const faults = [...this.#groups.values()].flat()
     const text = JSON.stringify(faults)

@@ -1,8 +1,8 @@
 import type { StreamTopic } from '../../contract'
 import type { Clock } from '../../core/clock'
-import type { AlertReader, RecordReader } from '../../store'
+import type { AlertReader, StoreReader } from '../../store'
 
-type Watched = Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'> & Pick<AlertReader, 'alertEngine'>
+type Watched = Pick<StoreReader, 'version' | 'nextCommit' | 'pulses'> & Pick<AlertReader, 'alertEngine'>
 
 /** Waits for commits that affect the given topics, from any process. */
 export class CommitWatcher {

@@ -1,7 +1,7 @@
 import type { AlertRuleInput } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
-import type { AlertStore, ClusterRef, Ownership, RecordReader } from '../../store'
+import type { AlertStore, ClusterRef, Ownership, StoreReader } from '../../store'
 import type { ClusterView } from '../evaluation/view'
 
 export interface EngineSettings {
@@ -12,7 +12,7 @@ export interface EngineSettings {
 }
 
 export interface EngineOptions {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly store: AlertStore
   readonly clock: Clock
   readonly signal: AbortSignal

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { AlertInput, AlertStepInput, ClusterRef } from '../../store'
+import type { AlertInput, AlertTransitionInput, ClusterRef } from '../../store'
 import { labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { defaultSummary } from '../rules/defaultSummary'
@@ -90,7 +90,11 @@ export function endedAlert(last: AlertInput, atMs: number): AlertInput {
   return { ...last, phase, endsMs: atMs, evaluatedMs: atMs, supersededBy: null }
 }
 
-export function transitionRow(alert: AlertInput, kind: AlertStepInput['kind'], atMs: number): AlertStepInput {
+export function transitionRow(
+  alert: AlertInput,
+  kind: AlertTransitionInput['kind'],
+  atMs: number,
+): AlertTransitionInput {
   return { alertId: alert.id, kind, atMs, value: alert.value, summary: alert.summary }
 }
 

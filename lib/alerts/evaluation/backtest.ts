@@ -1,7 +1,7 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
 import { backtestPointsLimit } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import type { ClusterRef, RecordReader } from '../../store'
+import type { ClusterRef, StoreReader } from '../../store'
 import { evaluate } from './evaluate'
 import { FiringLog } from './firingLog'
 import type { Measured } from './measured'
@@ -18,7 +18,7 @@ import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } fro
  */
 
 export interface BacktestOptions {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly cluster: ClusterRef
   readonly rule: AlertRuleInput
   readonly fromMs: number

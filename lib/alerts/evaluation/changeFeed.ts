@@ -1,4 +1,4 @@
-import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, RecordReader } from '../../store'
+import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store'
 import type { ChangeTally } from './changeTally'
 import type { ChangesRead } from './states/state'
 
@@ -17,7 +17,7 @@ export interface FedTally {
 }
 
 export class ChangeFeed {
-  readonly #reader: RecordReader
+  readonly #reader: StoreReader
   readonly #cluster: ClusterRef
   readonly #tallies: readonly FedTally[]
   readonly #filter: ChangeFilter
@@ -28,7 +28,7 @@ export class ChangeFeed {
   #latestMs = Number.POSITIVE_INFINITY
 
   constructor(
-    reader: RecordReader,
+    reader: StoreReader,
     cluster: ClusterRef,
     tallies: readonly FedTally[],
     { resources, orUnnamedWriter = false }: ChangesRead,

@@ -1,12 +1,12 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { structuralDiff } from '../../query/values/structuralDiff'
-import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import { widensAccess } from './rbacWidening'
 
 /** Tests of a change that need its old and new value: whether a path changed, and whether RBAC access widened. */
 
-type Reader = Pick<RecordReader, 'valueAt'>
+type Reader = Pick<StoreReader, 'valueAt'>
 
 /**
  * Tests whether a change affects `path`, in the notation of the diff. `spec.template` also matches every field below

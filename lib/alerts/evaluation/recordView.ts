@@ -1,6 +1,6 @@
 import type { AlertStateName, ChangeSelector } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import type { ClusterRef, RecordReader } from '../../store'
+import type { ClusterRef, StoreReader } from '../../store'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
 import { ChangeTally, compileSelector, groupingBy } from './changeTally'
@@ -27,7 +27,7 @@ export interface FeedOptions {
 const liveStateMs = 1_000
 
 export function openClusterView(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   { aheadMs }: FeedOptions = { aheadMs: 0 },
 ): ClusterView {
@@ -104,7 +104,7 @@ const changesId = (where: ChangeSelector, by: readonly string[], windowMs: numbe
   JSON.stringify([where, by, windowMs])
 const stateId = (state: AlertStateName, windowMs: number) => `${state} ${windowMs}`
 
-type TallyFactory = (reader: RecordReader, cluster: ClusterRef) => ConstructorParameters<typeof ChangeTally>[0]
+type TallyFactory = (reader: StoreReader, cluster: ClusterRef) => ConstructorParameters<typeof ChangeTally>[0]
 
 interface Collected {
   readonly metrics: Map<string, number>

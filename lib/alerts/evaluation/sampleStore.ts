@@ -1,4 +1,4 @@
-import type { ClusterRef, RecordReader } from '../../store'
+import type { ClusterRef, StoreReader } from '../../store'
 import { SampleSeries } from './view'
 
 /**
@@ -12,7 +12,7 @@ const overlapMs = 15_000
 const marginMs = 60_000
 
 export class SampleStore {
-  readonly #reader: Pick<RecordReader, 'samples'>
+  readonly #reader: Pick<StoreReader, 'samples'>
   readonly #cluster: ClusterRef
   readonly #aheadMs: number
   #required: ReadonlyMap<string, number> = new Map()
@@ -21,7 +21,7 @@ export class SampleStore {
   /** Caches the results of `of`. Every rule calls it, but the series only change when samples are loaded. */
   #lists = new Map<string, readonly SampleSeries[]>()
 
-  constructor(reader: Pick<RecordReader, 'samples'>, cluster: ClusterRef, aheadMs: number) {
+  constructor(reader: Pick<StoreReader, 'samples'>, cluster: ClusterRef, aheadMs: number) {
     this.#reader = reader
     this.#cluster = cluster
     this.#aheadMs = aheadMs

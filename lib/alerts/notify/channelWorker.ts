@@ -1,6 +1,6 @@
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
-import type { NotificationRow, NotifyWriter, RecordReader } from '../../store'
+import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { Deliver } from './deliver'
 import { notification } from './notification'
 import type { DecryptedChannel } from './openChannel'
@@ -15,7 +15,7 @@ import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
  * the next message of its group is tried. If that one succeeds, the older one is dropped as outdated.
  */
 export interface WorkerOptions {
-  readonly reader: Pick<RecordReader, 'channelHealth'>
+  readonly reader: Pick<StoreReader, 'channelHealth'>
   readonly writer: NotifyWriter
   readonly deliver: Deliver
   readonly clock: Clock

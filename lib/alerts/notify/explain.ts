@@ -2,7 +2,7 @@ import type { AlertRuleInput, Cluster } from '../../contract'
 import { classificationOf } from '../../contract/leaderTransition'
 import { causesOf } from '../../query/leaderCauses/causesOf'
 import { mainPrefix } from '../../query/members/quota'
-import type { ClusterRow, LeaderChangeInput, RecordReader } from '../../store'
+import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../store'
 import { wasNeverCompacted } from '../../words/clusterHealth'
 import { formatBytes } from '../../words/format'
 import { windowMsOf } from '../rules/ruleWindow'
@@ -10,7 +10,7 @@ import { topicOf } from '../rules/topicOf'
 import { isoOf, type NotifiedAlert } from './notification'
 
 interface ExplainInput {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly row: ClusterRow
   readonly cluster: Cluster
   readonly rule: AlertRuleInput

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, RecordReader } from '../../store'
+import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
 import { firingAlerts } from '../answers/firingAlerts'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
@@ -18,8 +18,8 @@ import type { WithContext } from './withContext'
 
 export interface PlannerOptions {
   readonly reader: Pick<
-    RecordReader,
-    'alerts' | 'alert' | 'alertStepsAfter' | 'silences' | 'notifyState' | 'outboxCounts'
+    StoreReader,
+    'alerts' | 'alert' | 'alertTransitionsAfter' | 'silences' | 'notifyState' | 'outboxCounts'
   >
   readonly writer: NotifyWriter
   /** Loads the current channels with their secrets, sorted by name. */
@@ -76,7 +76,7 @@ export class Planner {
   async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
     const { reader, writer } = this.#options
     const { cursor, revision: before } = await reader.notifyState()
-    const transitions = await reader.alertStepsAfter(cursor, transitionsPerCycle)
+    const transitions = await reader.alertTransitionsAfter(cursor, transitionsPerCycle)
     if (transitions.length === 0 && before === this.#revision && this.#routes.length === 0) {
       return { more: false, dueMs: null, channelIds: new Set() }
     }

@@ -2,7 +2,7 @@ import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import { FailureLog } from '../../core/troubles'
-import type { NotifyWriter, Ownership, RecordReader } from '../../store'
+import type { NotifyWriter, Ownership, StoreReader } from '../../store'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
 import type { DecryptedChannel } from './openChannel'
@@ -10,7 +10,7 @@ import { Planner, type PlannerOptions } from './planner'
 import { contextAt } from './withContext'
 
 export interface NotifierOptions {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly writer: NotifyWriter
   readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   readonly deliver: Deliver

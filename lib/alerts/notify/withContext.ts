@@ -2,7 +2,7 @@ import type { Cluster } from '../../contract'
 import type { FailureLog } from '../../core/troubles'
 import { clusterOf } from '../../query/common/scope'
 import { clusterItem } from '../../query/service/clusters'
-import type { RecordReader } from '../../store'
+import type { StoreReader } from '../../store'
 import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
 import { builtInRules } from '../builtin'
 import { effectiveRules } from '../rules/effectiveRules'
@@ -20,7 +20,7 @@ const readTimeoutMs = 15_000
  * is queued, so they are current for a repeat or a resolution too. A part that cannot be read in time is omitted,
  * because a notification without context is better than none.
  */
-export function contextAt(reader: RecordReader, nowMs: number, failureLog: FailureLog): WithContext {
+export function contextAt(reader: StoreReader, nowMs: number, failureLog: FailureLog): WithContext {
   const scope = { reader, nowMs, version: '' }
   // A cycle can contain hundreds of alerts of the same rule and cluster.
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')

@@ -1,5 +1,5 @@
 import type { Scrape } from '../../collector/members/scrape'
-import type { MemberStretch } from '../../store'
+import type { MemberStateInterval } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
 /** Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term. */
@@ -8,7 +8,7 @@ import type { ImportedMember } from './targetScrapes'
 const maxScrapeGapMs = 300_000
 
 export class MemberLane {
-  readonly intervals: MemberStretch[] = []
+  readonly intervals: MemberStateInterval[] = []
   readonly #member: ImportedMember
 
   constructor(member: ImportedMember) {
@@ -36,7 +36,7 @@ export class MemberLane {
 }
 
 /** Returns null if the scrape has none of these metrics. */
-function stateOf(values: ReadonlyMap<string, number>): MemberStretch['state'] | null {
+function stateOf(values: ReadonlyMap<string, number>): MemberStateInterval['state'] | null {
   if (values.get('up') === 0) return 'down'
   const [isLeader, hasLeader] = [values.get('etcd_server_is_leader'), values.get('etcd_server_has_leader')]
   if (isLeader === undefined && hasLeader === undefined) return null

@@ -1,4 +1,4 @@
-import type { AuditStore, ChangeRow, ClusterRef, GapRow, OpenPage, RecordReader } from '../../store'
+import type { AuditStore, ChangeRow, ClusterRef, GapRow, OpenPage, StoreReader } from '../../store'
 import { markRelisted } from '../markRelisted'
 import { recordedThrough } from '../recordedThrough'
 import { attribute } from './attribute'
@@ -13,7 +13,7 @@ import { writesOf } from './writes'
  */
 
 export interface AttributorOptions {
-  readonly reader: Pick<RecordReader, 'cluster' | 'changes' | 'revisionAt' | 'timeOf' | 'valueAt'>
+  readonly reader: Pick<StoreReader, 'cluster' | 'changes' | 'revisionAt' | 'timeOf' | 'valueAt'>
   readonly store: Pick<AuditStore, 'openPages' | 'closePages' | 'requestsOf' | 'requestsWithin' | 'saveAttributions'>
   readonly cluster: ClusterRef
   readonly signal: AbortSignal

@@ -2,7 +2,7 @@ import { createBoundedCache } from '../../core/boundedCache'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { managersOf } from '../../kubernetes/describe/managedFields'
 import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
-import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 import type { Interval } from './interval'
 
 /** Evidence from a stored value about the write that produced it. */
@@ -16,7 +16,7 @@ export interface Evidence {
 const cacheBytes = 8 * 1024 * 1024
 
 /** Decoding a value is expensive and a change is evaluated repeatedly while requests arrive, so results are cached. */
-export function createEvidenceReader(reader: Pick<RecordReader, 'valueAt'>, cluster: ClusterRef) {
+export function createEvidenceReader(reader: Pick<StoreReader, 'valueAt'>, cluster: ClusterRef) {
   const cache = createBoundedCache<string, Evidence>(cacheBytes)
 
   async function read({ epoch, key, revision, op, manager }: ChangeRow): Promise<Evidence> {

@@ -16,7 +16,7 @@ export const adminLink = command(
     const { systemClock } = await import('../../core/clock')
     const { addressOf } = await import('../../runtime/announce')
     const { readSettings } = await import('../../runtime/readSettings')
-    const { openOperatorWriter, upgradeRecord } = await import('../../store')
+    const { openOperatorWriter, upgradeDatabase: upgradeRecord } = await import('../../store')
     const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
     const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
     recordFile(databaseUrl)

@@ -74,7 +74,7 @@ export const copy = command(
     hidden: true,
   },
   async (_, { env }) => {
-    const { copyRecord } = await import('../../store')
+    const { copyDatabase: copyRecord } = await import('../../store')
     await copyRecord({ databaseUrl: env.ETCDSCOPE_COPY_FROM ?? '', to: env.ETCDSCOPE_COPY_TO ?? '' })
   },
 )

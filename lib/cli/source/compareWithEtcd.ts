@@ -5,11 +5,11 @@ import { errorMessage } from '../../core/errors'
 import { connectMember, linearizableRead } from '../../etcd'
 import { scopeFilter } from '../../kubernetes'
 import { keyFieldsOf } from '../../query/common/keyBytes'
-import type { RecordReader } from '../../store'
+import type { StoreReader } from '../../store'
 import type { EtcdComparison } from './source'
 
 /** Compares the latest recorded state with etcd at the same revision. It tries each endpoint until one succeeds. */
-export async function compareWithEtcd(settings: ClusterSettings, reader: RecordReader): Promise<EtcdComparison | null> {
+export async function compareWithEtcd(settings: ClusterSettings, reader: StoreReader): Promise<EtcdComparison | null> {
   let failure = 'no endpoint is set'
   const snapshot = (await reader.cluster(settings.name))?.snapshot
   for (const endpoint of new Membership(settings.endpoints, snapshot?.document).endpoints) {

@@ -24,7 +24,7 @@ import { value } from '../../query/values/value'
 import { workloads } from '../../query/workloads/list'
 import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
-import { openReader, upgradeRecord } from '../../store'
+import { openReader, upgradeDatabase } from '../../store'
 import { checkedInput } from './parameters'
 import { requireExistingDatabase } from './recordFile'
 import type { ChangeNotification, Download, QueryEndpoint, Source } from './source'
@@ -64,7 +64,7 @@ export async function openDatabaseSource(options: {
   const { settings, version, signal } = options
   const { databaseUrl } = settings
   requireExistingDatabase(databaseUrl)
-  await upgradeRecord({ databaseUrl, clock: systemClock })
+  await upgradeDatabase({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl, waitMs: 0 })
   const hub = new LiveHub(reader, { pollMs: pollIntervalMs })
   const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))

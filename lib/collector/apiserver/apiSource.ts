@@ -15,7 +15,7 @@ import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { earlierScope, mayRecordUnder } from '../../core/recordingScope'
 import { scopeFilter, storagePrefix } from '../../kubernetes'
-import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../../store'
+import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
 import type { SessionItem } from '../recorder'
 import type { KeyspaceSnapshot, RecordSource } from '../recordSource'
 import { type ApiInventory, clusterIdOf, takeInventory, versionOf } from './apiConnection'
@@ -28,7 +28,7 @@ export interface ApiSourceOptions {
   readonly kubernetes: KubernetesSettings
   readonly cluster: ClusterRef
   readonly ownership: () => Ownership
-  readonly writer: RecordWriter
+  readonly writer: StoreWriter
   readonly view: ApiView
   readonly clock: Clock
   readonly log: Log

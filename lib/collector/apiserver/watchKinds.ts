@@ -4,13 +4,13 @@ import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { FailureLog } from '../../core/troubles'
 import { recordedResource } from '../../kubernetes'
-import type { ClusterRef, Ownership, RecordWriter } from '../../store'
+import type { ClusterRef, Ownership, StoreWriter } from '../../store'
 
 export interface KindsContext {
   readonly kubernetes: KubernetesSettings
   readonly cluster: ClusterRef
   readonly ownership: () => Ownership
-  readonly writer: Pick<RecordWriter, 'saveApiResources'>
+  readonly writer: Pick<StoreWriter, 'saveApiResources'>
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log

@@ -18,7 +18,7 @@ import {
   type WatchItem,
   watchReadable,
 } from '../../etcd'
-import type { ClusterRef, Cursor, RecordWriter } from '../../store'
+import type { ClusterRef, Cursor, StoreWriter } from '../../store'
 import type { KeyspaceSnapshot, RecordSource } from '../recordSource'
 import type { KeyspacePage } from '../resync'
 import { identifyCluster } from './identifyCluster'
@@ -28,7 +28,7 @@ import { findDivergence } from './otherPast'
 export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
-  readonly writer: Pick<RecordWriter, 'cursor' | 'lastChanged' | 'newest'>
+  readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged' | 'newest'>
   /** Without it, only the configured endpoints are used. */
   readonly membership?: Membership
   /** Returns the newest revision that a majority of members has reached, or null if it is unknown. */

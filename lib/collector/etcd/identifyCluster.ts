@@ -2,7 +2,7 @@ import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, withMember } from '../../etcd'
-import type { ClusterRef, RecordWriter } from '../../store'
+import type { ClusterRef, StoreWriter } from '../../store'
 import { type Candidate, chooseCluster } from './chooseCluster'
 import type { Membership } from './membership'
 import { sampleInScope } from './sampleInScope'
@@ -10,7 +10,7 @@ import { sampleInScope } from './sampleInScope'
 interface IdentifyContext {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
-  readonly writer: Pick<RecordWriter, 'cursor' | 'newest'>
+  readonly writer: Pick<StoreWriter, 'cursor' | 'newest'>
   readonly membership: Membership
   readonly clock: Clock
 }

@@ -1,5 +1,5 @@
 import { type MemberConnection, type ResponseHeader, RevisionCompactedError } from '../../etcd'
-import type { ClusterRef, LastChange, RecordWriter } from '../../store'
+import type { ClusterRef, LastChange, StoreWriter } from '../../store'
 import { contradictionAtRevision } from '../pastEvidence'
 
 /** Each connection checks this many recently changed live keys, and as many deleted keys. */
@@ -14,7 +14,7 @@ export async function findDivergence(
   connection: MemberConnection,
   header: ResponseHeader,
   recorded: { readonly epoch: number; readonly through: bigint },
-  { writer, cluster }: { readonly cluster: ClusterRef; readonly writer: Pick<RecordWriter, 'lastChanged'> },
+  { writer, cluster }: { readonly cluster: ClusterRef; readonly writer: Pick<StoreWriter, 'lastChanged'> },
 ): Promise<string | null> {
   const { epoch, through } = recorded
   if (header.revision < through) return `its head is revision ${header.revision}, below ${through} in the record`

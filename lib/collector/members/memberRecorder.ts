@@ -1,5 +1,5 @@
 import type { FailureLog } from '../../core/troubles'
-import type { ClusterRef, LeaderChangeInput, MemberStateInput, RecordWriter } from '../../store'
+import type { ClusterRef, LeaderChangeInput, MemberStateInput, StoreWriter } from '../../store'
 
 /**
  * Writes member states and leader changes in order, in the background. A slow database must not delay the next poll,
@@ -19,7 +19,7 @@ interface PolledStates {
 
 export class MemberRecorder {
   readonly #cluster: ClusterRef
-  readonly #writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>
+  readonly #writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange'>
   readonly #pausedAfterMs: number
   readonly #failureLog: FailureLog
   readonly #polls: PolledStates[] = []
@@ -31,7 +31,7 @@ export class MemberRecorder {
 
   constructor(
     cluster: ClusterRef,
-    writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange'>,
+    writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange'>,
     pausedAfterMs: number,
     failureLog: FailureLog,
   ) {

@@ -5,7 +5,7 @@ import { v2InUseMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { FailureLog } from '../../core/troubles'
-import type { ClusterRef, RecordWriter, SampleInput } from '../../store'
+import type { ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
 import type { ReadLatency } from '../holdBack'
 import { type ComparisonResults, comparisonRestrictions } from './agreement'
@@ -53,7 +53,7 @@ const pollFailed = 'failed to poll the members'
 export interface MemberWatchOptions {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
-  readonly writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange' | 'newestLeader' | 'writeSamples'>
+  readonly writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange' | 'newestLeader' | 'writeSamples'>
   readonly clock: Clock
   readonly log: Log
   /** The cluster's failure log. Defaults to a new one. */

@@ -2,12 +2,12 @@ import { parseJson } from '../../applications/plainSummary'
 import type { ApplicationKeys, RecordedTime, Version } from '../../applications/profile'
 import { ScopeError } from '../../core/errors'
 import { plainText } from '../../kubernetes/decode/plainText'
-import type { ChangeRow, ClusterRow, RecordReader, ValueRow } from '../../store/store'
+import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
 
 /** One epoch of one cluster. */
 export interface EpochSource {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly cluster: ClusterRow
   readonly epoch: number
 }

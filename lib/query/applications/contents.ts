@@ -1,7 +1,7 @@
 import type { Cluster } from '../../contract'
 import { isApplicationResource } from '../../core/resourceLabel'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import { applicationResources } from './discover'
 import { profilesOf } from './profilesOf'
 
@@ -16,10 +16,10 @@ interface CacheEntry {
   position: string
   contents: Contents
 }
-const cache = new WeakMap<RecordReader, Map<number, CacheEntry>>()
+const cache = new WeakMap<StoreReader, Map<number, CacheEntry>>()
 
 /** Whether a cluster has Kubernetes objects and applications. Cached, because every cluster list needs it. */
-export async function contentsOf(reader: RecordReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
+export async function contentsOf(reader: StoreReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
   if (cluster.source === 'apiserver') return { kubernetes: true, applications: false }
   if (cluster.epochs.every(({ storedRevision }) => storedRevision === 0n))
     return { kubernetes: null, applications: false }

@@ -1,6 +1,6 @@
 import type { KeyRule, Profile } from '../../applications/profile'
 import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import type { CoveredRange } from '../common/coverage'
 import { textOfBytes } from '../common/keyBytes'
 
@@ -43,7 +43,7 @@ export const applicationResources = (profiles: readonly Profile[]): string[] => 
 
 /** Finds the applications that exist at the end of a revision range or had keys within it, keyed by their ID. */
 export async function discover(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRow,
   profiles: readonly Profile[],
   { epoch, fromRevision, toRevision }: CoveredRange,

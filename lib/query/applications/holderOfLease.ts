@@ -2,7 +2,7 @@ import type { Claim } from '../../applications/holders'
 import { parseJson } from '../../applications/plainSummary'
 import { fieldOf } from '../../applications/profile'
 import type { Lease } from '../../contract'
-import type { ClusterRow, RecordReader, ValueRow } from '../../store/store'
+import type { ClusterRow, StoreReader, ValueRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
 import { versionAt } from './applicationKeys'
 import { type Group, groupOf } from './discover'
@@ -14,7 +14,7 @@ const holderFields = ['holder', 'holderIdentity', 'owner', 'leader']
 const maxLength = 200
 
 /** Returns a function that finds the leader or lock holder behind a lease. A waiting candidate is not a holder. */
-export function leaseHolderFinder(reader: RecordReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
+export function leaseHolderFinder(reader: StoreReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const source = { reader, cluster, epoch }
   const holders = new Map<string, Claim | undefined>()

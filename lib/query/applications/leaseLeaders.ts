@@ -1,7 +1,7 @@
 import type { Takeover } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
-import type { ChangeRow, ClusterRef, RecordReader } from '../../store/store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
 import { changeOf } from './leadership'
 
@@ -21,7 +21,7 @@ export const shortHolder = (holder: string | null): string | null =>
 
 /** Reads the holder changes of Kubernetes Leases by key. It filters on summaries, so renewals are never loaded. */
 export async function readLeaseChanges(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
 ): Promise<{ readonly leases: ReadonlyMap<string, LeaseHistory>; readonly truncated: boolean }> {

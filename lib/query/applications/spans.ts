@@ -1,5 +1,5 @@
 import { maxBigInt, minBigInt } from '../../core/int64'
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { EpochSource } from './applicationKeys'
@@ -7,7 +7,7 @@ import type { Span } from './leadership'
 
 /** Splits a time range into spans without gaps, oldest first. Holder changes must not be derived across a gap. */
 export async function spansWithin(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRow,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
   nowMs: number,

@@ -4,7 +4,7 @@ import { deletionRequested } from '../../kubernetes/describe/phrases'
 import { conditionsOf, integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
 import { timeAt } from '../../kubernetes/kinds/identity'
-import type { ChangeRow, ClusterRef, RecordReader } from '../../store/store'
+import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -20,7 +20,7 @@ export interface DeletionRequest {
 }
 
 type Reader = Pick<
-  RecordReader,
+  StoreReader,
   'changes' | 'cluster' | 'keyNames' | 'ownedBy' | 'podSteps' | 'revisionAt' | 'trackedAt' | 'valueAt'
 >
 

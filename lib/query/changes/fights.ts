@@ -4,7 +4,7 @@ import { isKubernetesObject } from '../../core/resourceLabel'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
-import type { ChangePosition, ChangeRow, ClusterRef, RecordReader } from '../../store/store'
+import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -21,7 +21,7 @@ const sampleSize = 12
 const minReversions = 4
 const existence = '(existence)'
 
-type Reader = Pick<RecordReader, 'changes' | 'valueAt'>
+type Reader = Pick<StoreReader, 'changes' | 'valueAt'>
 
 interface Span {
   readonly fromMs: number

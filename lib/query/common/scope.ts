@@ -4,11 +4,11 @@ import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../
 import { ScopeError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/operator'
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 
 /** The context of every query: the database reader, the current time and an abort signal. Queries are stateless. */
 export interface Scope {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   readonly nowMs: number
   readonly version: string
   readonly signal?: AbortSignal | undefined

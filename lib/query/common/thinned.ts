@@ -36,7 +36,7 @@ export async function prunedSince(
 }
 
 export async function removedOf(scope: Scope, cluster: ClusterRow, key: Uint8Array): Promise<RemovedChanges[]> {
-  const ranges = await scope.reader.removedOf(cluster, key, maxRemovedRanges)
+  const ranges = await scope.reader.prunedRanges(cluster, key, maxRemovedRanges)
   return ranges.map((range) => ({
     epoch: range.epoch,
     fromRevision: String(range.firstRevision),

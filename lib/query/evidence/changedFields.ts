@@ -3,7 +3,7 @@ import { ScopeError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { withoutField } from '../../kubernetes/restore/boundFields'
-import type { ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store/store'
+import type { ChangeRow, ClusterRef, StoreReader, ValueRow } from '../../store/store'
 import { redactedEntries, redactedText } from '../values/redactedText'
 import { structuralDiff } from '../values/structuralDiff'
 import { secretMetadataOf } from '../values/value'
@@ -17,7 +17,7 @@ export interface ChangedFields {
 
 /** The full values of the fields that a change set or removed. */
 export async function changedFields(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   change: ChangeRow,
 ): Promise<ChangedFields> {

@@ -1,4 +1,4 @@
-import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/store'
+import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { rollingRestartWindowMs } from './eventRules'
 import { type Cause, rankCauses } from './rankCauses'
 import { readSignals } from './readSignals'
@@ -11,10 +11,10 @@ const settledAfterMs = rollingRestartWindowMs + 5 * 60_000
 const freshForMs = 5_000
 const maxCacheEntries = 2_000
 
-const cache = new WeakMap<RecordReader, Map<string, { causes: readonly Cause[]; untilMs: number }>>()
+const cache = new WeakMap<StoreReader, Map<string, { causes: readonly Cause[]; untilMs: number }>>()
 
 export async function causesOf(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   change: LeaderChangeInput,
   nowMs: number,

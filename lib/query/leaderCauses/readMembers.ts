@@ -1,4 +1,4 @@
-import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/store'
+import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { rollingRestartWindowMs } from './eventRules'
 import type { MemberSignals, ProcessLifetime } from './signals'
 
@@ -13,7 +13,7 @@ const processStart = 'process_start_time_seconds'
 
 /** Reads the states and processes of the members that could vote at the time of a change. */
 export async function readMembers(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   change: LeaderChangeInput,
 ): Promise<MemberSignals[]> {

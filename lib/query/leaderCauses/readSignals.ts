@@ -1,5 +1,5 @@
 import { median } from '../../core/median'
-import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/store'
+import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { readMembers } from './readMembers'
 import { readWrites } from './readWrites'
 import {
@@ -25,7 +25,7 @@ const scrapeLagMs = 3 * scrapeMs
 const minOutageMs = 2_000
 
 export async function readSignals(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   change: LeaderChangeInput,
 ): Promise<Signals> {

@@ -1,5 +1,5 @@
 import { median } from '../../core/median'
-import type { ClusterRef, RecordReader } from '../../store/store'
+import type { ClusterRef, StoreReader } from '../../store/store'
 import { minBurstRate } from './eventRules'
 import type { Span, WriteSignals } from './signals'
 
@@ -12,7 +12,7 @@ const busiestCount = 3
 
 /** Reads the write rate before a leader change from the history. The busiest prefixes are read only for a burst. */
 export async function readWrites(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   before: Span,
   usual: Span,
@@ -34,7 +34,7 @@ export async function readWrites(
   }
 }
 
-async function busiestOf(reader: RecordReader, cluster: ClusterRef, span: Span, total: number) {
+async function busiestOf(reader: StoreReader, cluster: ClusterRef, span: Span, total: number) {
   const by = total > maxChangesByPrefix ? 'resource' : 'key'
   const rows = await reader.ledger(cluster, { by, ...span, limit: maxKeys })
   const sums = new Map<string, number>()

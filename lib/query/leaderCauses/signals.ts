@@ -1,8 +1,8 @@
-import type { LeaderChangeInput, RecordReader } from '../../store/store'
+import type { LeaderChangeInput, StoreReader } from '../../store/store'
 
 /** The inputs for ranking a leader change's causes. Values are in etcd's units and times in epoch ms. */
 
-type Agg = Parameters<RecordReader['series']>[1]['agg']
+type Agg = Parameters<StoreReader['series']>[1]['agg']
 
 export interface SignalSource {
   readonly metric: string

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../contract'
-import type { ClusterRef, RecordReader } from '../../store/store'
+import type { ClusterRef, StoreReader } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
 
 /** When etcd last served a snapshot to a client, from the recorded count of successful Snapshot calls. */
@@ -23,15 +23,15 @@ const cachedMs = 5_000
 /** A scrape is stored shortly after its timestamp. */
 const overlapMs = 60_000
 
-const cache = new WeakMap<RecordReader, Map<number, BackupHistory & { readonly atMs: number }>>()
+const cache = new WeakMap<StoreReader, Map<number, BackupHistory & { readonly atMs: number }>>()
 
-export async function backupOf(reader: RecordReader, cluster: ClusterRef, nowMs: number): Promise<Cluster['backup']> {
+export async function backupOf(reader: StoreReader, cluster: ClusterRef, nowMs: number): Promise<Cluster['backup']> {
   const { sinceMs, lastMs } = await backupHistory(reader, cluster, nowMs)
   return sinceMs === null ? null : { lastSnapshotAt: timeOrNull(lastMs), observedSince: timeOf(sinceMs) }
 }
 
 /** After the first call, only the time since the previous call is searched. */
-export async function backupHistory(reader: RecordReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
+export async function backupHistory(reader: StoreReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
   if (!cache.has(reader)) cache.set(reader, new Map())
   const cached = cache.get(reader)?.get(cluster.id)
   const previous = cached !== undefined && cached.atMs <= atMs ? cached : undefined
@@ -47,13 +47,13 @@ export async function backupHistory(reader: RecordReader, cluster: ClusterRef, a
 }
 
 /** Returns the times of snapshots in ascending order. */
-export function snapshotTimes(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
+export function snapshotTimes(reader: StoreReader, cluster: ClusterRef, fromMs: number, toMs: number) {
   return positiveTimes(reader, cluster, { ...snapshots, fromMs, toMs }, fineStepMs)
 }
 
-type Search = Omit<Parameters<RecordReader['series']>[1], 'agg' | 'stepMs'>
+type Search = Omit<Parameters<StoreReader['series']>[1], 'agg' | 'stepMs'>
 
-async function find(end: 'first' | 'last', reader: RecordReader, cluster: ClusterRef, search: Search) {
+async function find(end: 'first' | 'last', reader: StoreReader, cluster: ClusterRef, search: Search) {
   const buckets = await positiveTimes(reader, cluster, search, coarseStepMs)
   for (const fromMs of end === 'first' ? buckets : buckets.reverse()) {
     const toMs = Math.min(search.toMs, fromMs + coarseStepMs)
@@ -65,7 +65,7 @@ async function find(end: 'first' | 'last', reader: RecordReader, cluster: Cluste
   return null
 }
 
-async function positiveTimes(reader: RecordReader, cluster: ClusterRef, search: Search, stepMs: number) {
+async function positiveTimes(reader: StoreReader, cluster: ClusterRef, search: Search, stepMs: number) {
   const series = await reader.series(cluster, { ...search, stepMs, agg: 'sum' })
   return series.flatMap(({ points }) => points.flatMap(([atMs, sum]) => (sum > 0 ? atMs : []))).sort((a, b) => a - b)
 }

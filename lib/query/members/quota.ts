@@ -1,5 +1,5 @@
 import type { Cluster } from '../../contract'
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { prefixOfKey } from '../common/mainPrefix'
 
@@ -24,10 +24,10 @@ interface CacheEntry {
   readonly forecast: Promise<Forecast>
 }
 /** Every open tab requests the cluster list each second, but the forecast changes only over minutes. */
-const cache = new WeakMap<RecordReader, Map<string, CacheEntry>>()
+const cache = new WeakMap<StoreReader, Map<string, CacheEntry>>()
 
 export function quotaForecast(
-  reader: RecordReader,
+  reader: StoreReader,
   row: ClusterRow,
   quotaBytes: number | null,
   nowMs: number,
@@ -44,7 +44,7 @@ export function quotaForecast(
 }
 
 async function computeForecast(
-  reader: RecordReader,
+  reader: StoreReader,
   row: ClusterRow,
   quotaBytes: number | null,
   nowMs: number,
@@ -126,7 +126,7 @@ export function fullAt(growth: Growth, quotaBytes: number, nowMs: number): strin
 }
 
 /** Returns the prefix with the most bytes among the newest changes. The cost does not depend on the history's size. */
-export async function mainPrefix(reader: RecordReader, row: ClusterRow): Promise<string | null> {
+export async function mainPrefix(reader: StoreReader, row: ClusterRow): Promise<string | null> {
   const newest = await reader.changes(row, {}, { order: 'desc', limit: sampledChanges, after: null })
   const bytes = new Map<string, number>()
   for (const change of newest) {

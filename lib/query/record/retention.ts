@@ -106,7 +106,7 @@ async function describeRetention(scope: Scope, cluster: ClusterRow): Promise<Res
     scope.reader.retentionCost(cluster, noCutoffs, scope.signal),
     scope.reader.usage(),
     scope.reader.horizons(cluster),
-    scope.reader.screenPolicy(cluster),
+    scope.reader.uiPolicy(cluster),
     scope.reader.retentionState(cluster),
   ])
   const fromFile = scope.filePolicies?.[cluster.name]

@@ -2,11 +2,11 @@ import type { ClusterSettings } from '../../config/settings'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type {
   AcknowledgeableAlert,
-  AlertStepRow,
+  AlertTransitionRow,
   ChangeRow,
   ClusterRef,
   DifferenceRow,
-  RecordReader,
+  StoreReader,
   ValueRow,
 } from '../../store'
 import { createMasker, type Masker } from './masker'
@@ -15,10 +15,10 @@ import { redactionForReading } from './recordedRedaction'
 
 /** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
 export function maskedReader(
-  reader: RecordReader,
+  reader: StoreReader,
   configured: readonly ClusterSettings[] | (() => readonly ClusterSettings[]),
   fingerprintKey: Uint8Array,
-): RecordReader {
+): StoreReader {
   const maskers = new Map<string, Masker>()
   let used: readonly ClusterSettings[] | null = null
   async function maskerOf(cluster: ClusterRef): Promise<Masker> {
@@ -47,7 +47,7 @@ export function maskedReader(
     return replacement === null ? row : { ...row, fingerprint: replacement.fingerprint, summary: replacement.summary }
   }
 
-  const changes: RecordReader['changes'] = async (cluster, filter, page) => {
+  const changes: StoreReader['changes'] = async (cluster, filter, page) => {
     const { covers } = await maskerOf(cluster)
     const found: ChangeRow[] = []
     const needle = filter.text?.toLowerCase() ?? ''
@@ -65,7 +65,7 @@ export function maskedReader(
     }
   }
 
-  const masked: Partial<RecordReader> = {
+  const masked: Partial<StoreReader> = {
     changes,
     history: (cluster, key, page) => changes(cluster, { key }, { ...page, order: 'desc' }),
     valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),
@@ -99,7 +99,7 @@ export function maskedReader(
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
 
-  async function maskStep(step: AlertStepRow): Promise<AlertStepRow> {
+  async function maskStep(step: AlertTransitionRow): Promise<AlertTransitionRow> {
     const mask = await textMasker(step.alert)
     return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
   }

@@ -2,7 +2,7 @@ import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/redactSettings'
 import { ScopeError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
-import type { ClusterRef, RecordReader, Replacement, StoredChange } from '../../store'
+import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../store'
 
 /** Computes how a change would be stored under the current rules. Reads return the result, and a purge stores it. */
 export interface Masker {
@@ -16,7 +16,7 @@ export interface Masker {
 
 /** `reader` must not mask. */
 export function createMasker(
-  reader: Pick<RecordReader, 'valueAt'>,
+  reader: Pick<StoreReader, 'valueAt'>,
   cluster: ClusterRef,
   { redact, kubernetesPrefixes, profiles }: ClusterRedaction,
   fingerprintKey: Uint8Array,

@@ -1,4 +1,4 @@
-import type { AcknowledgeableAlert, RecordReader } from '../../store'
+import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { Masker } from './masker'
 
 export interface Quote {
@@ -14,7 +14,7 @@ const maxChanges = 200
  * `reader` must not mask.
  */
 export async function outdatedQuotes(
-  reader: Pick<RecordReader, 'changes' | 'valueWritten'>,
+  reader: Pick<StoreReader, 'changes' | 'valueWritten'>,
   masker: Masker,
   { cluster, newestChange, activeMs }: AcknowledgeableAlert,
 ): Promise<Quote[]> {

@@ -3,7 +3,7 @@ import { type ClusterRedaction, combinedRedaction } from '../../config/redactSet
 import type { ClusterSettings } from '../../config/settings'
 import { clusterSnapshot } from '../../contract'
 import { redactionDefaultNames } from '../../core/redactionRule'
-import type { RecordReader } from '../../store'
+import type { StoreReader } from '../../store'
 
 const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])
 
@@ -28,7 +28,7 @@ const recorded = clusterSnapshot.pick({ profiles: true }).extend({
 
 /** Returns the redaction rules for reads. An unconfigured cluster keeps the rules it was last recorded with. */
 export async function redactionForReading(
-  reader: Pick<RecordReader, 'cluster'>,
+  reader: Pick<StoreReader, 'cluster'>,
   clusters: readonly ClusterSettings[],
   name: string,
 ): Promise<ClusterRedaction> {

@@ -81,7 +81,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
 
 /** An unwritable database also stops snapshots, so report its error instead if there is one. */
 async function preferWriteError({ reader }: Scope, staleness: string | null): Promise<string | null> {
-  return staleness === null ? null : ((await reader.writeTrouble()) ?? staleness)
+  return staleness === null ? null : ((await reader.writeError()) ?? staleness)
 }
 
 function collectorState(snapshot: RecordedSnapshot | null, staleness: string | null, epoch: EpochRow | undefined) {

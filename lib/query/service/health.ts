@@ -11,7 +11,7 @@ export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
   const [rows, sizeBytes, error] = await Promise.all([
     scope.reader.clusters(),
     scope.reader.sizeBytes(),
-    scope.reader.writeTrouble(),
+    scope.reader.writeError(),
   ])
   const collectors = rows.map((row) => collectorHealth(row, scope.nowMs))
   const working = collectors.every((c) => c.error === null && healthyStates.has(c.state))

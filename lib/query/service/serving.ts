@@ -8,7 +8,7 @@ import type { HostPolicy } from '../../http/ownNames'
 import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'
-import type { RecordReader } from '../../store/store'
+import type { StoreReader } from '../../store/store'
 import type { ServerStores } from '../../store/threads/serverStores'
 import type { AuditWebhook, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
@@ -18,7 +18,7 @@ import { RequestCounts } from './requestCounts'
  * module instances, so they share this object through `globalThis`, under a registered symbol.
  */
 export interface ServerContextInput {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   /** Absent if the reader runs in this thread. */
   readonly cancellable?: ServerStores['cancellable']
   readonly operator: OperatorWriter

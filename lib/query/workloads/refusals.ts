@@ -1,4 +1,4 @@
-import type { ClusterRow, RecordReader } from '../../store/store'
+import type { ClusterRow, StoreReader } from '../../store/store'
 import type { StoredInsight, TrackedRow } from '../../store/workloadStore'
 import { prefixRange } from '../common/keyBytes'
 import { eventOf, prefixOf } from './events'
@@ -17,7 +17,7 @@ const maxEvents = 20
 
 /** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
 export async function withPodRejections(
-  reader: Pick<RecordReader, 'lastVersions'>,
+  reader: Pick<StoreReader, 'lastVersions'>,
   cluster: ClusterRow,
   { epoch, revision, atMs }: { readonly epoch: number; readonly revision: bigint; readonly atMs: number },
   rows: readonly TrackedRow[],

@@ -12,8 +12,8 @@ import { readVarint, varintsOf } from '../value/varint'
  * Pages written before format 6 end before the `manager` column.
  */
 
-const largestPageBytes = 64 * 1024 * 1024
-export const bytesAnId = 17
+const maxPageBytes = 64 * 1024 * 1024
+export const bytesPerId = 17
 
 const texts = ['verb', 'user', 'actingAs', 'agent', 'resource', 'subresource', 'namespace', 'name', 'reason'] as const
 const moreTexts = ['detail', 'claim'] as const
@@ -25,12 +25,12 @@ export const endOf = ({ atMs, tookMs }: Pick<AuditRequest, 'atMs' | 'tookMs'>): 
 
 /** `requests` must be sorted by end time. `firstMs` is the end time of the first one. */
 export function packRequests(requests: readonly AuditRequest[], firstMs: number): { ids: Buffer; packed: Buffer } {
-  const words = new Map<string, number>()
-  const numberOf = (word: string) => {
-    const known = words.get(word)
+  const strings = new Map<string, number>()
+  const numberOf = (text: string) => {
+    const known = strings.get(text)
     if (known !== undefined) return known
-    words.set(word, words.size)
-    return words.size - 1
+    strings.set(text, strings.size)
+    return strings.size - 1
   }
   const column = (cell: (request: AuditRequest, at: number) => number) => requests.map(cell)
   const columns = [
@@ -41,15 +41,15 @@ export function packRequests(requests: readonly AuditRequest[], firstMs: number)
     ...lists.map((name) => column((request) => numberOf(request[name].join(separator)))),
     column(({ manager }) => numberOf(manager)),
   ]
-  const bodies = [...words.keys()].map((word) => Buffer.from(word))
-  const head = [requests.length, bodies.length, ...bodies.map(({ byteLength }) => byteLength)]
-  const plain = Buffer.concat([varintsOf(head), ...bodies, ...columns.map(varintsOf)])
+  const bodies = [...strings.keys()].map((text) => Buffer.from(text))
+  const header = [requests.length, bodies.length, ...bodies.map(({ byteLength }) => byteLength)]
+  const plain = Buffer.concat([varintsOf(header), ...bodies, ...columns.map(varintsOf)])
   return { ids: Buffer.concat(requests.map(idOf)), packed: deflateRawSync(plain, { level: 6 }) }
 }
 
 /** Throws when the bytes are damaged. */
 export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: number): AuditRequest[] {
-  const bytes = inflateRawSync(packed, { maxOutputLength: largestPageBytes })
+  const bytes = inflateRawSync(packed, { maxOutputLength: maxPageBytes })
   let at = 0
   const next = () => {
     const { value, end } = readVarint(bytes, at)
@@ -58,26 +58,26 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
   }
   const count = next()
   const lengths = Array.from({ length: next() }, next)
-  const words = lengths.map((length) => {
+  const strings = lengths.map((length) => {
     at += length
     return bytes.toString('utf8', at - length, at)
   })
   const column = () => Array.from({ length: count }, next)
-  const wordColumn = () => column().map((number) => words[number] ?? '')
-  const [steps, took, codes] = [column(), column(), column()]
-  const named = Object.fromEntries([...texts, ...moreTexts, ...lists].map((name) => [name, wordColumn()]))
-  const managers = at < bytes.length ? wordColumn() : []
+  const stringColumn = () => column().map((number) => strings[number] ?? '')
+  const [deltas, took, codes] = [column(), column(), column()]
+  const named = Object.fromEntries([...texts, ...moreTexts, ...lists].map((name) => [name, stringColumn()]))
+  const managers = at < bytes.length ? stringColumn() : []
   let endMs = firstMs
-  return steps.map((step, place) => {
-    endMs += step
-    const tookMs = took[place] ?? 0
-    const text = (name: (typeof texts)[number] | (typeof moreTexts)[number]) => named[name]?.[place] ?? ''
-    const list = (name: (typeof lists)[number]) => (named[name]?.[place] ?? '').split(separator).filter((one) => one)
+  return deltas.map((delta, index) => {
+    endMs += delta
+    const tookMs = took[index] ?? 0
+    const text = (name: (typeof texts)[number] | (typeof moreTexts)[number]) => named[name]?.[index] ?? ''
+    const list = (name: (typeof lists)[number]) => (named[name]?.[index] ?? '').split(separator).filter((one) => one)
     return {
-      ...idFrom(ids, place),
+      ...idFrom(ids, index),
       atMs: endMs - tookMs,
       tookMs,
-      code: codes[place] ?? 0,
+      code: codes[index] ?? 0,
       verb: text('verb'),
       user: text('user'),
       actingAs: text('actingAs'),
@@ -89,7 +89,7 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
       reason: text('reason'),
       detail: text('detail'),
       claim: text('claim'),
-      manager: managers[place] ?? '',
+      manager: managers[index] ?? '',
       groups: list('groups'),
       from: list('from'),
     }
@@ -104,8 +104,8 @@ export function idOf({ id, stage }: Pick<AuditRequest, 'id' | 'stage'>): Buffer 
   return Buffer.concat([bytes.subarray(0, 16), Buffer.of(stage === 'started' ? 1 : 0)])
 }
 
-function idFrom(ids: Uint8Array, place: number): Pick<AuditRequest, 'id' | 'stage'> {
-  const bytes = Buffer.from(ids.buffer, ids.byteOffset + place * bytesAnId, bytesAnId)
+function idFrom(ids: Uint8Array, index: number): Pick<AuditRequest, 'id' | 'stage'> {
+  const bytes = Buffer.from(ids.buffer, ids.byteOffset + index * bytesPerId, bytesPerId)
   const hex = bytes.toString('hex', 0, 16)
   const id = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
   return { id, stage: bytes[16] === 1 ? 'started' : 'complete' }

@@ -18,9 +18,9 @@ import { crc32 } from 'node:zlib'
 
 /** FIPS 180-4. On a CPU without SHA instructions, it takes 40% of the time of SHA-256. */
 const algorithm = 'sha512-256'
-export const formatOfLinks = 1
-export const firstPrevious: Uint8Array = new Uint8Array(32)
-export const bytesAChecksum = 4
+export const linkFormat = 1
+export const genesisHash: Uint8Array = new Uint8Array(32)
+export const bytesPerChecksum = 4
 
 /** The hashed fields of a change. They include codes and strings, but never database IDs. */
 export interface ChainedChange {
@@ -65,10 +65,10 @@ export interface LinkHasher {
 
 /** Input is buffered, because each hash update call costs as much as hashing hundreds of bytes. */
 const scratchBytes = 256 * 1024
-const nothing = 0xffffffff
+const nullLength = 0xffffffff
 /** The size of a change's numeric fields and its eight length prefixes. */
 const fixedBytes = 53 + 8 * 4
-const bytesAUtf16Unit = 3
+const bytesPerUtf16Unit = 3
 const shortText = 48
 
 export function createLinkHasher(): LinkHasher {
@@ -82,7 +82,7 @@ export function createLinkHasher(): LinkHasher {
     used = 0
   }
 
-  function makeRoom(bytes: number): void {
+  function ensureCapacity(bytes: number): void {
     if (used + bytes <= scratch.length) return
     flush()
     if (bytes <= scratch.length) return
@@ -96,17 +96,17 @@ export function createLinkHasher(): LinkHasher {
     view.setUint8(used, value)
     used += 1
   }
-  function putSmall(value: number): void {
+  function putUint32(value: number): void {
     if (value >>> 0 !== value) throw new RangeError(`${value} is not a valid 32-bit count`)
     view.setUint32(used, value)
     used += 4
   }
-  function putBig(value: bigint): void {
+  function putInt64(value: bigint): void {
     view.setBigInt64(used, value)
     used += 8
   }
   function putBytes(value: Uint8Array | null): void {
-    putSmall(value === null ? nothing : value.length)
+    putUint32(value === null ? nullLength : value.length)
     if (value === null) return
     scratch.set(value, used)
     used += value.length
@@ -126,23 +126,23 @@ export function createLinkHasher(): LinkHasher {
     const at = used
     used += 4
     if (text !== null && !putShortAscii(text)) used += scratch.write(text, used, 'utf8')
-    view.setUint32(at, text === null ? nothing : used - at - 4)
+    view.setUint32(at, text === null ? nullLength : used - at - 4)
   }
 
   function putFields(change: ChainedChange): void {
     putByte(1)
-    putBig(change.revision)
-    putSmall(change.ordinal)
+    putInt64(change.revision)
+    putUint32(change.ordinal)
     putByte(change.op)
     putByte(change.significance)
     putByte(change.origin)
     putByte(change.atSource)
     view.setFloat64(used, change.atMs)
     used += 8
-    putBig(change.createRevision)
-    putBig(change.version)
-    putBig(change.leaseId)
-    putSmall(change.valueBytes)
+    putInt64(change.createRevision)
+    putInt64(change.version)
+    putInt64(change.leaseId)
+    putUint32(change.valueBytes)
     putBytes(change.key)
     putBytes(change.fingerprint)
     putText(change.resource)
@@ -150,7 +150,7 @@ export function createLinkHasher(): LinkHasher {
     putText(change.name)
     putText(change.manager)
     putText(change.summary)
-    putSmall(change.value === null ? nothing : change.value.length)
+    putUint32(change.value === null ? nullLength : change.value.length)
   }
 
   return {
@@ -158,10 +158,10 @@ export function createLinkHasher(): LinkHasher {
       hash = createHash(algorithm)
       used = 0
       hash.update(previous)
-      putByte(formatOfLinks)
+      putByte(linkFormat)
     },
     add(change) {
-      makeRoom(roomOf(change))
+      ensureCapacity(maxEncodedSize(change))
       const start = used
       putFields(change)
       const seed = change.valueHash === null ? 0 : Number(BigInt.asUintN(32, change.valueHash))
@@ -178,13 +178,13 @@ export function createLinkHasher(): LinkHasher {
       return checksum
     },
     end(end) {
-      makeRoom(64 + (end.body?.length ?? 0) * bytesAUtf16Unit)
+      ensureCapacity(64 + (end.body?.length ?? 0) * bytesPerUtf16Unit)
       putByte(0)
       putByte(end.kind)
-      putSmall(end.epoch)
-      putBig(end.throughRevision)
-      putBig(BigInt(end.throughOrdinal ?? -1))
-      putSmall(end.changes)
+      putUint32(end.epoch)
+      putInt64(end.throughRevision)
+      putInt64(BigInt(end.throughOrdinal ?? -1))
+      putUint32(end.changes)
       putText(end.body)
       flush()
       return hash.digest()
@@ -192,14 +192,14 @@ export function createLinkHasher(): LinkHasher {
   }
 }
 
-function roomOf(change: ChainedChange): number {
+function maxEncodedSize(change: ChainedChange): number {
   const units =
     lengthOf(change.resource) +
     lengthOf(change.namespace) +
     lengthOf(change.name) +
     lengthOf(change.manager) +
     lengthOf(change.summary)
-  return fixedBytes + change.key.length + (change.fingerprint?.length ?? 0) + units * bytesAUtf16Unit
+  return fixedBytes + change.key.length + (change.fingerprint?.length ?? 0) + units * bytesPerUtf16Unit
 }
 
 function lengthOf(text: string | null): number {

@@ -1,4 +1,4 @@
-import { bytesAChecksum } from './linkHasher'
+import { bytesPerChecksum } from './linkHasher'
 
 /** Finds the altered change in a link that failed verification, using the link's per-change checksums. */
 
@@ -9,7 +9,7 @@ export interface LinkedRow {
   readonly key: Uint8Array
 }
 
-export interface Located {
+export interface Mismatch {
   readonly revision: bigint
   readonly toRevision: bigint
   readonly key: Uint8Array | null
@@ -17,14 +17,14 @@ export interface Located {
 }
 
 /** Returns the first difference, or null if all checksums match. `bounds` limit the range reported as missing. */
-export function locate(
+export function locateMismatch(
   checksums: Uint8Array,
   rows: readonly LinkedRow[],
   bounds: { from: bigint; through: bigint },
-): Located | null {
+): Mismatch | null {
   const view = new DataView(checksums.buffer, checksums.byteOffset, checksums.byteLength)
-  const count = Math.floor(checksums.byteLength / bytesAChecksum)
-  const stored = (at: number) => (at < count ? view.getUint32(at * bytesAChecksum) : null)
+  const count = Math.floor(checksums.byteLength / bytesPerChecksum)
+  const stored = (at: number) => (at < count ? view.getUint32(at * bytesPerChecksum) : null)
   let at = 0
   while (at < count && rows[at]?.checksum === stored(at)) at++
   const row = rows[at]
@@ -39,7 +39,7 @@ function missing(
   before: LinkedRow | undefined,
   after: LinkedRow | undefined,
   bounds: { from: bigint; through: bigint },
-): Located {
+): Mismatch {
   const from = before?.revision ?? bounds.from
   const expected = before !== undefined && before.revision === after?.revision ? before.ordinal + 1 : 0
   if (after !== undefined && after.ordinal !== expected) {

@@ -1,4 +1,4 @@
-import { createLinkHasher, firstPrevious } from './linkHasher'
+import { createLinkHasher, genesisHash } from './linkHasher'
 
 /** The hashed fields of an operator log entry. `before` and `after` are the stored JSON texts. */
 export interface LogEntry {
@@ -20,7 +20,7 @@ export function nextLogEntry(previous: { seq: number; hash: Uint8Array } | null,
   const { atMs, by, kind, name, note, before, after } = entry
   const seq = (previous?.seq ?? 0) + 1
   const body = JSON.stringify([atMs, by, kind, name, note, before, after])
-  hasher.begin(previous?.hash ?? firstPrevious)
+  hasher.begin(previous?.hash ?? genesisHash)
   const hash = hasher.end({
     kind: linkKind,
     epoch: 0,

@@ -16,7 +16,7 @@ const clusterSubject = (id: number, note?: string): Subject => ({
   },
 })
 
-const refusal = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const badRequest = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
 
 async function checkExists(db: Models, { id, name }: ClusterRef) {
   const row = await db.cluster.findFirst({ where: { id, name } })
@@ -31,7 +31,7 @@ async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Prom
   const leases = [...(await db.alertLease.findMany({ where })), ...(await db.lease.findMany({ where }))]
   const user = leases.find(({ owner }) => !isOwnerGone(owner))
   if (user === undefined) return
-  throw refusal(
+  throw badRequest(
     `Cluster "${cluster.name}" is in use by ${user.owner}. Remove it from the configuration of every instance, and try again in a few seconds.`,
     'cluster',
   )
@@ -58,7 +58,7 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
         if ((await db.cluster.count({ where: others })) > 0) throw nameTaken('A cluster', name)
         const gaining = await grantsNaming(db, groups, name, oldName)
         if (gaining.length > 0) {
-          throw refusal(
+          throw badRequest(
             `The rename would give ${gaining.join(', ')} access to this cluster's history. Remove "${name}" from their clusters, or add "${oldName}".`,
             'name',
           )

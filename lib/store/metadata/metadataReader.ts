@@ -3,7 +3,7 @@ import { nextLogEntry } from '../chain/operatorLogChain'
 import type { Channel, Silence } from '../generated/sqlite/client'
 import type { ChannelRow, SilenceRow } from '../notify'
 import { operatorKinds } from '../operatorLog'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 import { type MetadataClient, withTimes } from './client'
 
 export const metadataReads = [
@@ -19,7 +19,7 @@ export const metadataReads = [
   'verifyOperatorLog',
 ] as const
 
-export type MetadataReader = Pick<RecordReader, (typeof metadataReads)[number]>
+export type MetadataReader = Pick<StoreReader, (typeof metadataReads)[number]>
 
 const ruleSources = ['builtin', 'database', 'settings'] as const
 const memberStates = ['leader', 'follower', 'learner', 'no-leader', 'down'] as const

@@ -1,30 +1,30 @@
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemClock } from '../../core/clock'
-import { copyTables, holdsRecord } from './copyTables'
+import { copyTables, notEmptyError } from './copyTables'
 import {
   databasePath,
+  displayLocation,
   engineOf,
   openForReading,
   openForWriting,
-  shownLocation,
   storeError,
 } from './engine/openDatabase'
-import { openWriter, upgradeRecord } from './writer'
+import { openWriter, upgradeDatabase } from './writer'
 
 /**
  * Copies a consistent snapshot of the database into a new or empty one, while other processes keep writing. It blocks
  * until it is done, so run it in its own process.
  */
-export async function copyRecord({ databaseUrl, to }: { readonly databaseUrl: string; readonly to: string }) {
+export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: string; readonly to: string }) {
   const [source, target] = [databasePath(databaseUrl), databasePath(to)]
   if (engineOf(source) === 'sqlite' && engineOf(target) === 'sqlite') return copyFile(source, target)
   // Migrates both databases to the current schema.
-  await upgradeRecord({ databaseUrl, clock: systemClock })
+  await upgradeDatabase({ databaseUrl, clock: systemClock })
   await (await openWriter({ databaseUrl: to, clock: systemClock })).close()
   const [from, into] = [openForReading(source), openForWriting(target)]
   try {
-    copyTables(from, into, shownLocation(target))
+    copyTables(from, into, displayLocation(target))
     // Leaves a single file without a write-ahead log.
     if (into.engine === 'sqlite') into.exec('PRAGMA journal_mode = DELETE')
   } catch (error) {
@@ -37,7 +37,7 @@ export async function copyRecord({ databaseUrl, to }: { readonly databaseUrl: st
 
 /** `VACUUM INTO` omits unused pages. */
 function copyFile(path: string, to: string): void {
-  if ((statSync(to, { throwIfNoEntry: false })?.size ?? 0) > 0) throw holdsRecord(to)
+  if ((statSync(to, { throwIfNoEntry: false })?.size ?? 0) > 0) throw notEmptyError(to)
   // The copy is as confidential as the clusters that it records.
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 })
   const db = openForReading(path)

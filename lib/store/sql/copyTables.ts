@@ -9,18 +9,18 @@ import type { Cell, Database, Row } from './engine/database'
  */
 
 /** Copied first, because other tables refer to them. */
-const first = ['cluster', 'epoch']
+const parentTables = ['cluster', 'epoch']
 /** The largest tables. A resumed copy keeps their rows, which only change in ways that {@link stampOf} detects. */
-const lasting = ['value', 'change']
+const appendOnlyTables = ['value', 'change']
 /** Also bounds a page's size in bytes, because links and packed pages take several kilobytes each. */
-const rowsAPage = 500
+const rowsPerPage = 500
 /** A resumed copy compares row counts over ID ranges of this size. */
-const numbersASpan = 20_000
+const idsPerRange = 20_000
 const marker = 'copying'
 
 type Table = ReturnType<Database['tables']>[number]
 
-export function holdsRecord(name: string): ScopeError {
+export function notEmptyError(name: string): ScopeError {
   return new ScopeError('BAD_REQUEST', `${name} already contains etcdscope data. Specify an empty database.`, {
     subject: 'to',
   })
@@ -32,27 +32,28 @@ export function copyTables(from: Database, to: Database, name: string): void {
     .sort((a, b) => rank(a.table) - rank(b.table))
   const unfinished = to.prepare('SELECT value FROM upkeep WHERE name = ?').get(marker)
   if (unfinished === undefined && to.prepare('SELECT 1 FROM cluster').get() !== undefined) {
-    throw holdsRecord(name)
+    throw notEmptyError(name)
   }
   from.exec('BEGIN')
   const stamp = stampOf(from)
-  const goesOn = unfinished?.[0] === stamp
-  to.immediately(() => {
+  const isResuming = unfinished?.[0] === stamp
+  to.writeTransaction(() => {
     // Staged resync rows that were copied earlier may have been deleted since.
-    if (goesOn) to.prepare(`DELETE FROM change WHERE revision > ${cursorOf('change')}`).run()
+    if (isResuming) to.prepare(`DELETE FROM change WHERE revision > ${cursorOf('change')}`).run()
     for (const { table } of tables.toReversed()) {
-      if (!goesOn || !lasting.includes(table)) to.prepare(`DELETE FROM "${table}"`).run()
+      if (!isResuming || !appendOnlyTables.includes(table)) to.prepare(`DELETE FROM "${table}"`).run()
     }
     to.prepare('INSERT INTO upkeep (name, value) VALUES (?, ?)').run(marker, stamp)
   })
-  for (const table of tables) copyTable(from, to, table, goesOn && lasting.includes(table.table))
-  to.immediately(() => {
+  for (const table of tables) copyTable(from, to, table, isResuming && appendOnlyTables.includes(table.table))
+  to.writeTransaction(() => {
     to.prepare('DELETE FROM upkeep WHERE name = ?').run(marker)
-    to.continueIds()
+    to.syncSequences()
   })
 }
 
-const rank = (table: string): number => (first.includes(table) ? first.indexOf(table) : first.length)
+const rank = (table: string): number =>
+  parentTables.includes(table) ? parentTables.indexOf(table) : parentTables.length
 const cursorOf = (table: string) => `(SELECT cursor_revision FROM epoch WHERE id = ${table}.epoch_id)`
 
 /** A checksum that changes whenever history is modified in any way other than by appending. */
@@ -63,33 +64,33 @@ function stampOf(db: Database): number {
   return crc32(JSON.stringify([Number(others?.[0] ?? 0), retention]))
 }
 
-function copyTable(from: Database, to: Database, { table, columns, primaryKey }: Table, goesOn: boolean): void {
+function copyTable(from: Database, to: Database, { table, columns, primaryKey }: Table, isResuming: boolean): void {
   const names = columns.map(quoted).join(', ')
   const key = primaryKey.map(quoted).join(', ')
   const keyAt = primaryKey.map((column) => columns.indexOf(column))
-  const insert = to.prepare(`INSERT INTO "${table}" (${names}) VALUES (${places(columns)})`)
+  const insert = to.prepare(`INSERT INTO "${table}" (${names}) VALUES (${placeholders(columns)})`)
 
   /** Copies the rows after the primary key `last`, page by page. `only` restricts the rows. */
-  function copyBehind(last: Row | undefined, only?: { readonly sql: string; readonly value: Cell }): void {
+  function copyAfter(last: Row | undefined, only?: { readonly sql: string; readonly value: Cell }): void {
     const [own, value] = only === undefined ? [[], []] : [[only.sql], [only.value]]
     const page = (terms: readonly string[]) => {
       const where = terms.length === 0 ? '' : `WHERE ${terms.join(' AND ')}`
-      return from.prepare(`SELECT ${names} FROM "${table}" ${where} ORDER BY ${key} LIMIT ${rowsAPage}`, true)
+      return from.prepare(`SELECT ${names} FROM "${table}" ${where} ORDER BY ${key} LIMIT ${rowsPerPage}`, true)
     }
-    const next = page([...own, `(${key}) > (${places(primaryKey)})`])
+    const next = page([...own, `(${key}) > (${placeholders(primaryKey)})`])
     let rows = last === undefined ? page(own).all(...value) : next.all(...value, ...last)
     while (rows.length > 0) {
       const batch = rows
-      to.immediately(() => {
+      to.writeTransaction(() => {
         for (const row of batch) insert.run(...row)
       })
       const end = batch.at(-1) ?? []
-      rows = batch.length < rowsAPage ? [] : next.all(...value, ...keyAt.map((at): Cell => end[at] ?? null))
+      rows = batch.length < rowsPerPage ? [] : next.all(...value, ...keyAt.map((at): Cell => end[at] ?? null))
     }
   }
 
-  if (!goesOn) {
-    copyBehind(undefined)
+  if (!isResuming) {
+    copyAfter(undefined)
     return
   }
   const newest = (where: string) => {
@@ -100,29 +101,29 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
     // Each epoch may have grown independently since the interrupted copy.
     const ofEpoch = newest('WHERE epoch_id = ?')
     for (const [epoch = null] of from.prepare('SELECT id FROM epoch ORDER BY id', true).all()) {
-      copyBehind(ofEpoch.get(epoch), { sql: 'epoch_id = ?', value: epoch })
+      copyAfter(ofEpoch.get(epoch), { sql: 'epoch_id = ?', value: epoch })
     }
     return
   }
   const last = newest('').get()?.[0]
   const through = typeof last === 'bigint' ? last : 0n
   copyMissing()
-  copyBehind([through])
+  copyAfter([through])
 
   /** PostgreSQL writers reserve IDs before they use them, so rows below the highest copied ID may be new. */
   function copyMissing(): void {
     const within = `FROM "${table}" WHERE ${key} > ? AND ${key} <= ?`
     const counts = [from, to].map((db) => db.prepare(`SELECT count(*) ${within}`))
     const remove = to.prepare(`DELETE ${within}`)
-    for (let low = 0n; low < through; low += BigInt(numbersASpan)) {
-      const high = low + BigInt(numbersASpan) < through ? low + BigInt(numbersASpan) : through
+    for (let low = 0n; low < through; low += BigInt(idsPerRange)) {
+      const high = low + BigInt(idsPerRange) < through ? low + BigInt(idsPerRange) : through
       const [wanted, there] = counts.map((count) => Number(count.get(low, high)?.[0]))
       if (wanted === there) continue
-      to.immediately(() => remove.run(low, high))
-      copyBehind([low], { sql: `${key} <= ?`, value: high })
+      to.writeTransaction(() => remove.run(low, high))
+      copyAfter([low], { sql: `${key} <= ?`, value: high })
     }
   }
 }
 
 const quoted = (column: string) => `"${column}"`
-const places = (of: readonly string[]) => of.map(() => '?').join(', ')
+const placeholders = (of: readonly string[]) => of.map(() => '?').join(', ')

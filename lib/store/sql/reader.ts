@@ -3,7 +3,7 @@ import { type Clock, systemClock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import { createMetadataClient } from '../metadata/client'
 import { createMetadataReader, type MetadataReader } from '../metadata/metadataReader'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 import { createAlertReader } from './alerts/alertReader'
 import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
@@ -22,27 +22,27 @@ import { createLabelReader } from './clusters/labels'
 import { int, text } from './engine/columns'
 import { createCommitWatch } from './engine/commitWatch'
 import type { Database } from './engine/database'
-import { madeAnew } from './engine/madeAnew'
+import { recreateOnFailover } from './engine/madeAnew'
 import {
   appliedMigrations,
+  checkCompatible,
   findMigrations,
   pendingMigrations,
   readMigrations,
-  refuseForeign,
 } from './engine/migrations'
 import {
   databaseExists,
   databasePath,
+  displayLocation,
   engineOf,
-  guarded,
-  lockTroubleAt,
   openForReading,
-  shownLocation,
-  writeTroubleAt,
+  probeLock,
+  probeWrite,
+  withStoreErrors,
 } from './engine/openDatabase'
 import { createStatements } from './engine/statements'
 import { createRetentionReader } from './retention/retentionReader'
-import { createThinnedState } from './retention/thinnedState'
+import { createPrunedState } from './retention/thinnedState'
 import { createSeriesReader } from './samples/seriesReader'
 import { createValueAt } from './values/valueAtReader'
 import { createValueReader } from './values/valueReader'
@@ -65,7 +65,7 @@ const valueCacheBytes = 16 * 1024 * 1024
  * Opens the database for reading, concurrently with a writer. Waits for a database that is being created. Rejects with
  * UNREACHABLE if none appears, and with STORE_NEWER if a newer version wrote it.
  */
-export async function openReader(options: ReaderOptions): Promise<RecordReader> {
+export async function openReader(options: ReaderOptions): Promise<StoreReader> {
   const path = databasePath(options.databaseUrl)
   const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
   const clock = options.clock ?? systemClock
@@ -74,9 +74,9 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
     const db = databaseExists(path) ? openForReading(path) : null
     if (db !== null) {
       try {
-        const applied = guarded(path, () => appliedMigrations(db))
+        const applied = withStoreErrors(path, () => appliedMigrations(db))
         // Fails immediately, because waiting for migrations cannot make an incompatible database usable.
-        refuseForeign(path, applied, migrations)
+        checkCompatible(path, applied, migrations)
         if (pendingMigrations(applied, migrations).length === 0) return createReader(db, path, clock)
       } catch (error) {
         db.close()
@@ -87,7 +87,7 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
     if (clock.nowMs() >= giveUpAtMs) {
       throw new ScopeError(
         'UNREACHABLE',
-        `There is no etcdscope database at ${shownLocation(path)} yet. Start the collector, or check DATABASE_URL.`,
+        `There is no etcdscope database at ${displayLocation(path)} yet. Start the collector, or check DATABASE_URL.`,
         { subject: 'DATABASE_URL' },
       )
     }
@@ -95,13 +95,12 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
   }
 }
 
-function createReader(db: Database, path: string, clock: Clock): RecordReader {
+function createReader(db: Database, path: string, clock: Clock): StoreReader {
   const metadata = createMetadataClient(path)
   return Object.assign(
-    madeAnew(db, () => createQueries(db)),
+    recreateOnFailover(db, () => createQueries(db)),
     {
-      writeTrouble: async (check?: 'locks') =>
-        (await writeTroubleAt(path)) ?? (check === 'locks' ? lockTroubleAt(path) : null),
+      writeError: async (check?: 'locks') => (await probeWrite(path)) ?? (check === 'locks' ? probeLock(path) : null),
       ...createMetadataReader(metadata),
       verify: createVerify(path),
       nextCommit: createCommitWatch(db, clock),
@@ -113,18 +112,18 @@ function createReader(db: Database, path: string, clock: Clock): RecordReader {
   )
 }
 
-type Queries = Omit<RecordReader, 'writeTrouble' | keyof MetadataReader | 'verify' | 'nextCommit' | 'close'>
+type Queries = Omit<StoreReader, 'writeError' | keyof MetadataReader | 'verify' | 'nextCommit' | 'close'>
 
 function createQueries(db: Database): Queries {
   const statements = createStatements(db)
   const labels = createLabelReader(statements)
   const epochs = createEpochReader(statements)
-  const words = { labels, summaries: createSummaryReader(statements) }
+  const strings = { labels, summaries: createSummaryReader(statements) }
   const values = createValueReader(statements, valueCacheBytes)
-  const thinned = createThinnedState(statements)
-  const valueAt = createValueAt({ statements, words, values, thinned })
-  const { differences, valueIdOf } = createCompareReader({ statements, epochs, words, values, thinned })
-  const { changes } = createChangesReader({ statements, epochs, words })
+  const pruned = createPrunedState(statements)
+  const valueAt = createValueAt({ statements, strings, values, pruned })
+  const { differences, valueIdOf } = createCompareReader({ statements, epochs, strings, values, pruned })
+  const { changes } = createChangesReader({ statements, epochs, strings })
 
   return {
     engine: db.engine,
@@ -141,7 +140,7 @@ function createQueries(db: Database): Queries {
     },
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
-    ...createKeysReader({ statements, epochs, labels, thinned }),
+    ...createKeysReader({ statements, epochs, labels, pruned }),
     valueAt,
     differences,
     async valueWritten(cluster, change) {

@@ -1,11 +1,11 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import { isOwnerGone } from '../../core/ownerName'
-import type { ClusterRef, RecordWriter, SnapshotInput } from '../store'
-import { adoptRecord, epochEntry, namedBody } from './chain/chainActions'
+import type { ClusterRef, SnapshotInput, StoreWriter } from '../store'
+import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
 import { createActivityTally } from './changes/activityWriter'
-import { appendInTransaction, dropDrafts, type WriteParts } from './changes/append'
+import { appendInTransaction, dropStagedRows, type WriteParts } from './changes/append'
 import { createChangeRowWriter } from './changes/changeRows'
 import { finishResync } from './changes/finishResync'
 import { createKeyWriter } from './changes/keys'
@@ -19,27 +19,27 @@ import { createEpochTable, cursorOf } from './clusters/epochs'
 import { eraseDeletedClusters } from './clusters/eraseClusters'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
-import { createPulseWriter } from './clusters/pulses'
+import { createChangeCounterWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { databaseErrorKindOf } from './engine/databaseError'
-import { madeAnew } from './engine/madeAnew'
+import { recreateOnFailover } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
-import { refuseWithoutLocks } from './engine/postgresql/heldLocks'
+import { checkAdvisoryLocks } from './engine/postgresql/heldLocks'
 import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
 import { createMemberWriter } from './samples/memberWriter'
 import { createMetricImporter } from './samples/metricImport'
-import { createSampleUpkeep } from './samples/rollups'
+import { createSampleMaintenance } from './samples/rollups'
 import { createSampleWriter } from './samples/sampleWriter'
 import { createSharedCommits } from './sharedCommits'
 import { createValueReader } from './values/valueReader'
 import { createValueWriter } from './values/valueWriter'
 import { createDerivationReader } from './workloads/derivationReader'
 import { writeDerivedInTransaction } from './workloads/derivedWriter'
-import { stepBackInTransaction } from './workloads/stepBack'
+import { rewindDerivedInTransaction } from './workloads/stepBack'
 
 export interface WriterOptions {
   readonly databaseUrl: string
@@ -49,15 +49,15 @@ export interface WriterOptions {
 }
 
 /** Opens the database for writing. Creates it if necessary, and applies pending migrations. */
-export async function openWriter(options: WriterOptions): Promise<RecordWriter> {
+export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
   const path = databasePath(options.databaseUrl)
   const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
   const db = openForWriting(path)
   try {
-    if (db.engine === 'postgresql') refuseWithoutLocks(path, () => openForWriting(path))
+    if (db.engine === 'postgresql') checkAdvisoryLocks(path, () => openForWriting(path))
     migrate(db, path, migrations, options.clock.nowMs)
-    continueBehindAll(db)
-    return madeAnew(db, () => createWriter(db, path, options.clock))
+    syncSequences(db)
+    return recreateOnFailover(db, () => createWriter(db, path, options.clock))
   } catch (error) {
     db.close()
     throw storeError(path, error)
@@ -65,7 +65,7 @@ export async function openWriter(options: WriterOptions): Promise<RecordWriter> 
 }
 
 /** Applies pending migrations, so that any command can be the first to run after an upgrade. */
-export async function upgradeRecord(options: WriterOptions): Promise<void> {
+export async function upgradeDatabase(options: WriterOptions): Promise<void> {
   const path = databasePath(options.databaseUrl)
   const db = openForReading(path)
   let isOld: boolean
@@ -81,33 +81,33 @@ export async function upgradeRecord(options: WriterOptions): Promise<void> {
 }
 
 /** The name prefix of the `upkeep` rows that contain collector heartbeats. */
-const presence = 'collector '
+const heartbeatPrefix = 'collector '
 const keyCheck = 'fingerprint key'
 
 /** Caches the values that derivation has just read, because a key's next version is encoded against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
 
 /** Creates the writer on an open, migrated database. Every method that writes is one transaction. */
-export function createWriter(db: Database, path: string, clock: Clock): RecordWriter {
+export function createWriter(db: Database, path: string, clock: Clock): StoreWriter {
   const statements = createStatements(db)
   const labels = createLabelWriter(statements)
   const chain = createChainWriter(statements)
   const keys = createKeyWriter(statements, labels, chain.keepDescription)
   const values = createValueWriter(statements)
   const summaries = createSummaryWriter(statements)
-  const pulses = createPulseWriter(statements)
+  const counters = createChangeCounterWriter(statements)
   const epochs = createEpochTable(statements)
   let purges = 0
   const owners = createOwnershipTable(statements, (sweep) => {
-    values.meetSweep(sweep)
+    values.applySweepState(sweep)
     if (sweep.purges !== purges) summaries.forgetAll()
     purges = sweep.purges
   })
   const tokens = new Map<number, bigint>()
   const resources = createResourceCursorTable(statements, epochs, owners)
-  const members = createMemberWriter(statements, pulses)
-  const samples = createSampleWriter(statements, pulses)
-  const upkeep = createSampleUpkeep(statements, write)
+  const members = createMemberWriter(statements, counters)
+  const samples = createSampleWriter(statements, counters)
+  const maintenance = createSampleMaintenance(statements, write)
   const derivation = createDerivationReader({
     statements,
     labels: createLabelReader(statements),
@@ -115,12 +115,12 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   })
 
   /** Converts a local time to the database server's clock, which leases use because host clocks differ. */
-  const agreed = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
+  const toServerTime = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
   /** A rollback clears the caches, because they can contain its rows. For `scope`, see `Database.writeTransaction`. */
   function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
-      return db.immediately(() => {
+      return db.writeTransaction(() => {
         keys.begin()
         values.begin()
         return work()
@@ -132,8 +132,8 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       summaries.forgetAll()
       samples.forgetAll()
       chain.forget()
-      if (databaseErrorKindOf(error) === 'constraint') continueBehindAll(db)
-      throw storeError(path, withoutSql(error))
+      if (databaseErrorKindOf(error) === 'constraint') syncSequences(db)
+      throw storeError(path, wrapConstraintError(error))
     }
   }
 
@@ -151,7 +151,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       tally,
       epochs,
       owners,
-      pulses,
+      counters,
       chain,
     }
   }
@@ -161,10 +161,10 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     chain,
     keys,
     owners,
-    pulses,
+    counters,
     values,
     write,
-    nowMs: () => agreed(clock.nowMs()),
+    nowMs: () => toServerTime(clock.nowMs()),
   })
 
   /** A collector that holds an outdated reference must look the cluster up again. */
@@ -176,7 +176,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   return {
     ...retention,
     applyClusterList: async (list, previousId) =>
-      write(() => applyClusterList({ statements, pulses }, list, previousId, clock.nowMs())),
+      write(() => applyClusterList({ statements, counters }, list, previousId, clock.nowMs())),
     eraseDeletedClusters: (pause, signal) =>
       eraseDeletedClusters(
         { statements, write, tables: () => db.tables(), sweepValues: retention.sweepValues },
@@ -184,13 +184,13 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       ),
     ensureCluster: async (name, source, demo) => write(() => ({ id: ensureCluster(name, source, demo), name })),
     renew: (cluster, ownership, ttlMs, nowMs) =>
-      writeStatus(() => owners.renew(cluster.id, ownership, agreed(nowMs) + ttlMs), cluster),
+      writeStatus(() => owners.renew(cluster.id, ownership, toServerTime(nowMs) + ttlMs), cluster),
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
       // A standby must not wait for the owner's transactions.
-      if (!owners.isAvailable(cluster.id, owner, agreed(nowMs), isGone)) return null
+      if (!owners.isAvailable(cluster.id, owner, toServerTime(nowMs), isGone)) return null
       const taken = write(() => {
         checkName(cluster)
-        return owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone)
+        return owners.acquire(cluster.id, owner, ttlMs, toServerTime(nowMs), isGone)
       }, cluster)
       if (taken === null || taken.token === tokens.get(cluster.id)) return taken
       // Another owner may have changed or deleted keys in the meantime.
@@ -201,7 +201,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       tokens.set(cluster.id, taken.token)
       return taken
     },
-    async isKeyOfRecord(check) {
+    async matchesFingerprintKey(check) {
       if (db.engine === 'sqlite') return true
       return write(() => {
         statements.run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING').run(keyCheck, check)
@@ -212,10 +212,10 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       if (db.engine === 'sqlite') return 1
       return write(
         () => {
-          const now = agreed(nowMs)
-          const group = `${presence}${listId} `
+          const now = toServerTime(nowMs)
+          const group = `${heartbeatPrefix}${listId} `
           statements.upsert('upkeep', 'name', 'value').run(`${group}${owner}`, now + ttlMs)
-          const ours = `substr(name, 1, ${presence.length}) = '${presence}'`
+          const ours = `substr(name, 1, ${heartbeatPrefix.length}) = '${heartbeatPrefix}'`
           statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
           return (
             statements.select(int('count(*)')).from('upkeep WHERE instr(name, CAST(? AS TEXT)) = 1').get(group) ?? 0
@@ -234,17 +234,17 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
         const { changes } = statements
           .run('UPDATE epoch SET etcd_cluster_id = ? WHERE id = ? AND etcd_cluster_id IS NULL')
           .run(etcdClusterId, state.id)
-        if (changes > 0) chain.act(cluster.id, state, 'named', namedBody(etcdClusterId))
+        if (changes > 0) chain.recordAction(cluster.id, state, 'named', namedBody(etcdClusterId))
       }),
     openEpoch: async (cluster, ownership, epoch) =>
       write(() => {
         owners.check(cluster.id, ownership)
         const ended = epochs.newest(cluster.id)
-        if (ended.resyncOpen) dropDrafts(writeParts(), ended)
+        if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
         const next = ended.epoch + 1
         insertEpoch(cluster, next, epoch.etcdClusterId, epoch.atMs, epoch.reason)
         if (ended.scope !== null) epochs.setScope(cluster.id, ended.scope, null)
-        pulses.bump(cluster.id, 'changes', `${next}:0`)
+        counters.bump(cluster.id, 'changes', `${next}:0`)
         return cursorOf(epochs.newest(cluster.id))
       }),
 
@@ -252,12 +252,12 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       write(() => {
         owners.check(cluster.id, ownership)
         const ended = epochs.newest(cluster.id)
-        if (ended.resyncOpen) dropDrafts(writeParts(), ended)
+        if (ended.resyncOpen) dropStagedRows(writeParts(), ended)
         const isEmpty = ended.cursor === 0n
         if (!isEmpty) insertEpoch(cluster, ended.epoch + 1, ended.etcdClusterId, atMs, reason)
         epochs.setScope(cluster.id, scope, isEmpty ? ended.resumesAfter : ended.cursor)
         const cursor = cursorOf(epochs.newest(cluster.id))
-        pulses.bump(cluster.id, 'changes', `${cursor.epoch}:0`)
+        counters.bump(cluster.id, 'changes', `${cursor.epoch}:0`)
         return cursor
       }),
 
@@ -273,11 +273,11 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
         end,
       ),
     liveKeys: async (cluster, epoch, fromKey, toKey) =>
-      liveKeys(statements, cluster.id, epochs.present(cluster.id, epoch).id, fromKey, toKey),
+      liveKeys(statements, cluster.id, epochs.current(cluster.id, epoch).id, fromKey, toKey),
     lastChanged: async (cluster, epoch, through, count) =>
-      lastChanged({ statements, values }, epochs.present(cluster.id, epoch), through, count),
+      lastChanged({ statements, values }, epochs.current(cluster.id, epoch), through, count),
     newest: async (cluster, epoch, wanted) =>
-      newestVersions({ statements, keys, values }, cluster.id, epochs.present(cluster.id, epoch).id, wanted),
+      newestVersions({ statements, keys, values }, cluster.id, epochs.current(cluster.id, epoch).id, wanted),
 
     resourceCursors: async (cluster, epoch) => resources.read(cluster.id, epoch),
     saveResourceCursors: async (cluster, epoch, ownership, cursors) =>
@@ -293,21 +293,21 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       writeStatus(() => members.observe(cluster.id, states, atMs, pausedAfterMs), cluster),
     recordLeaderChange: (cluster, change) => writeStatus(() => members.recordLeaderChange(cluster.id, change), cluster),
     newestLeader: async (cluster) => members.newestLeader(cluster.id),
-    writeSamples: (cluster, atMs, scraped, isNews) =>
-      writeStatus(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
-    ...createMetricImporter({ statements, samples, upkeep, pulses, write }),
+    writeSamples: (cluster, atMs, scraped, shouldNotify) =>
+      writeStatus(() => samples.write(cluster.id, atMs, scraped, shouldNotify), cluster),
+    ...createMetricImporter({ statements, samples, upkeep: maintenance, counters, write }),
     snapshotDocument: async (cluster) =>
       statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,
     writeSnapshot: (cluster, snapshot) => writeStatus(() => writeSnapshot(cluster, snapshot), cluster),
-    maintainSamples: upkeep.maintain,
+    maintainSamples: maintenance.maintain,
     async maintainSummaries() {
       while (write(() => addFilters(statements))) await new Promise(setImmediate)
     },
     usage: async () => db.usage(),
     ...derivation,
     writeDerived: async (batch) =>
-      write(() => writeDerivedInTransaction({ statements, labels, owners, pulses }, batch), batch.cluster),
-    stepBackDerived: async (to) => write(() => stepBackInTransaction({ statements, owners, pulses }, to)),
+      write(() => writeDerivedInTransaction({ statements, labels, owners, counters }, batch), batch.cluster),
+    rewindDerived: async (to) => write(() => rewindDerivedInTransaction({ statements, owners, counters }, to)),
     async close() {
       if (db.open) db.close()
     },
@@ -318,7 +318,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     if (found !== undefined) {
       const id = found
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
-      if (chain.isEmpty(id)) adoptRecord(statements, chain, { id, name })
+      if (chain.isEmpty(id)) adoptHistory(statements, chain, { id, name })
       return id
     }
     const renamed = statements.select(text('name')).from('cluster WHERE renamed_from = ?').get(name)
@@ -331,7 +331,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     const insert = statements.run('INSERT INTO cluster (name, source, demo) VALUES (?, ?, ?)')
     const id = Number(insert.run(name, source, demo ? 1 : 0).lastInsertRowid)
     insertEpoch({ id, name }, 1, null, clock.nowMs(), null)
-    pulses.bump(id, 'state')
+    counters.bump(id, 'state')
     return id
   }
 
@@ -340,24 +340,24 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       .run('INSERT INTO epoch (cluster_id, epoch, etcd_cluster_id, started_ms, reason) VALUES (?, ?, ?, ?, ?)')
       .run(cluster.id, epoch, etcdId, atMs, reason)
     const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason })
-    chain.act(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
+    chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 
   function writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): void {
     statements
       .upsert('snapshot', 'cluster_id', 'state, document, at_ms')
       .run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)
-    if (snapshot.isNews !== false) pulses.bump(cluster.id, 'state')
+    if (snapshot.shouldNotify !== false) counters.bump(cluster.id, 'state')
   }
 }
 
 /** A collector of an older version that shares the database allocates IDs without using the sequences. */
-function continueBehindAll(db: Database): void {
-  if (db.engine === 'postgresql') db.immediately(() => db.continueIds())
+function syncSequences(db: Database): void {
+  if (db.engine === 'postgresql') db.writeTransaction(() => db.syncSequences())
 }
 
 /** A constraint violation means that a row already exists. That is a bug in etcdscope, never a user error. */
-function withoutSql(error: unknown): unknown {
+function wrapConstraintError(error: unknown): unknown {
   if (!(error instanceof Error) || databaseErrorKindOf(error) !== 'constraint') return error
   return new ScopeError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })
 }

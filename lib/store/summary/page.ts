@@ -17,9 +17,9 @@ export interface SummaryPage {
 }
 
 /** Keeps a corrupt page from exhausting memory. */
-const largestPageBytes = 64 * 1024 * 1024
+const maxPageBytes = 64 * 1024 * 1024
 /** The expected compression ratio. A buffer of that size lets a page inflate in one chunk. */
-const usualGrowth = 10
+const expectedRatio = 10
 const newline = 0x0a
 
 /** `texts` must be sorted by ID. */
@@ -39,8 +39,8 @@ export function packSummaries(texts: readonly (readonly [id: number, text: strin
 /** Throws if the bytes are corrupt. */
 export function unpackSummaries(packed: Uint8Array): SummaryPage {
   const bytes = inflateRawSync(packed, {
-    maxOutputLength: largestPageBytes,
-    chunkSize: 64 + usualGrowth * packed.length,
+    maxOutputLength: maxPageBytes,
+    chunkSize: 64 + expectedRatio * packed.length,
   })
   const count = readVarint(bytes, 0)
   const ids: number[] = []
@@ -49,10 +49,10 @@ export function unpackSummaries(packed: Uint8Array): SummaryPage {
   let at = count.end
   let [id, start] = [0, 0]
   for (let i = 0; i < count.value; i++) {
-    const step = readVarint(bytes, at)
-    const length = readVarint(bytes, step.end)
+    const delta = readVarint(bytes, at)
+    const length = readVarint(bytes, delta.end)
     at = length.end
-    id += step.value
+    id += delta.value
     ids.push(id)
     starts.push(start)
     start += length.value + 1

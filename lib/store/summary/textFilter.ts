@@ -6,7 +6,7 @@
  */
 
 /** With this density, a five-letter word has a false positive rate of about 1 in 300. */
-const bitsAnEntry = 6
+const bitsPerEntry = 6
 const hashes = 2 ** 17
 
 export function packFilter(texts: readonly Uint8Array[]): Buffer {
@@ -21,11 +21,11 @@ export function packFilter(texts: readonly Uint8Array[]): Buffer {
     let last = 0
     for (let at = 0; at < text.length; at++) {
       last = (last << 8) | (folded[text[at] ?? 0] ?? 0)
-      if (at >= 1) add(ofTwo(last))
-      if (at >= 2) add(ofThree(last))
+      if (at >= 1) add(bigramHash(last))
+      if (at >= 2) add(trigramHash(last))
     }
   }
-  const filter = Buffer.alloc(1 + ((entries.length * bitsAnEntry) >> 3))
+  const filter = Buffer.alloc(1 + ((entries.length * bitsPerEntry) >> 3))
   for (const entry of entries) {
     const at = entry % (filter.length * 8)
     filter[at >> 3] = (filter[at >> 3] ?? 0) | (1 << (at & 7))
@@ -47,8 +47,8 @@ export function filterBits(needle: string): FilterBit[] {
   let last = 0
   for (let at = 0; at < needle.length; at++) {
     last = (last << 8) | needle.charCodeAt(at)
-    if (at === 1 && needle.length === 2) entries.add(ofTwo(last))
-    if (at >= 2) entries.add(ofThree(last))
+    if (at === 1 && needle.length === 2) entries.add(bigramHash(last))
+    if (at >= 2) entries.add(trigramHash(last))
   }
   return [...entries].reverse().map((entry) => ({
     byte: entry >> 3,
@@ -57,8 +57,8 @@ export function filterBits(needle: string): FilterBit[] {
 }
 
 /** These hash the last two or three bytes of a rolling four-byte window. */
-const ofTwo = (last: number) => Math.imul((last & 0xffff) | 0x1000000, 0x9e3779b1) >>> 15
-const ofThree = (last: number) => Math.imul((last & 0xffffff) | 0x2000000, 0x9e3779b1) >>> 15
+const bigramHash = (last: number) => Math.imul((last & 0xffff) | 0x1000000, 0x9e3779b1) >>> 15
+const trigramHash = (last: number) => Math.imul((last & 0xffffff) | 0x2000000, 0x9e3779b1) >>> 15
 
 const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte)
 /** Maps each byte to its case-folded form, as `needleOf` does. */

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import type { AuditStore } from '../audit'
 import type { ClusterRef } from '../identity'
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
-import type { AsyncReader, RecordWriter } from '../store'
+import type { AsyncReader, StoreWriter } from '../store'
 import { type Caller, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
 import type { ThreadWriter } from './threadWriter'
@@ -12,7 +12,7 @@ import type { ThreadWriter } from './threadWriter'
 const maxHistoryThreads = 4
 
 /** With many clusters, leases would expire while these calls queue behind metric samples. */
-const leaseMethods = new Set<string | null>(['renew', 'presentCollectors'] satisfies (keyof RecordWriter)[])
+const leaseMethods = new Set<string | null>(['renew', 'presentCollectors'] satisfies (keyof StoreWriter)[])
 
 /** Short calls that must continue while a cluster's history is in a long transaction. */
 const statusMethods = new Set<string | null>([
@@ -23,7 +23,7 @@ const statusMethods = new Set<string | null>([
   'writeSamples',
   'writeSnapshot',
   'snapshotDocument',
-] satisfies (keyof RecordWriter)[])
+] satisfies (keyof StoreWriter)[])
 
 /** The stores of the collector, which run in threads (ADR 0025). */
 export function openCollectorStores(databaseUrl: string) {
@@ -76,7 +76,7 @@ function clusterIn(first: unknown): ClusterRef | null {
   return 'id' in first ? (first as ClusterRef) : null
 }
 
-function writerOf(remote: ThreadWriter): RecordWriter {
+function writerOf(remote: ThreadWriter): StoreWriter {
   return {
     ...remote,
     retain: (cluster, { ownership, cutoffs, pause, signal }) =>

@@ -1,5 +1,5 @@
 import { systemClock } from '../../core/clock'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 import type { StoreThread } from './storeThread'
 
 const probeEveryMs = 2_000
@@ -10,7 +10,7 @@ const hungAfterMs = 10_000
 /** Loading a store takes seconds of CPU, which a throttled container does not get at once. */
 const openingMs = 60_000
 
-export interface DatabaseMonitor extends Pick<RecordReader, 'version' | 'nextCommit' | 'close'> {
+export interface DatabaseMonitor extends Pick<StoreReader, 'version' | 'nextCommit' | 'close'> {
   isHung(): boolean
 }
 

@@ -1,6 +1,6 @@
 import { traced } from '../../core/tracing'
 import { databasePath, engineOf } from '../sql/engine/openDatabase'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 import type { DatabaseMonitor } from './databaseMonitor'
 import type { StoreName, Target } from './messages'
 
@@ -30,8 +30,8 @@ export async function remoteReader(
   databaseUrl: string,
   caller: Caller,
   monitor: DatabaseMonitor,
-): Promise<RecordReader> {
-  const proxy = await remoteStore<RecordReader>(databaseUrl, 'reader', caller)
+): Promise<StoreReader> {
+  const proxy = await remoteStore<StoreReader>(databaseUrl, 'reader', caller)
   const { version, nextCommit } = monitor
   return { ...proxy(), engine: engineOf(databasePath(databaseUrl)), version, nextCommit }
 }

@@ -6,7 +6,7 @@ import { metadataReads } from '../metadata/metadataReader'
 import type { OperatorWriter } from '../operator'
 import { type DatabaseErrorKind, databaseErrorKindOf } from '../sql/engine/databaseError'
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
-import type { RecordReader } from '../store'
+import type { StoreReader } from '../store'
 import { monitorDatabase } from './databaseMonitor'
 import { type Caller, remoteReader, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
@@ -14,7 +14,7 @@ import { ThreadPool, unavailable } from './threadPool'
 
 /** The stores of the main process, which run in threads (ADR 0025). */
 export interface ServerStores {
-  readonly reader: RecordReader
+  readonly reader: StoreReader
   /** Cancels the history reads of `work` when the signal aborts or the deadline passes. */
   cancellable<T>(signal: AbortSignal, deadlineMs: number | null, work: () => Promise<T>): Promise<T>
   /** A process that only records does not need these. */

@@ -1,7 +1,7 @@
 import type { ClusterRef, Ownership } from '../identity'
 import type { Cutoffs } from '../retention'
 import { openWriter, type WriterOptions } from '../sql/writer'
-import type { RecordWriter } from '../store'
+import type { StoreWriter } from '../store'
 import type { ObjectRow } from '../workloadStore'
 
 export type ThreadWriter = Awaited<ReturnType<typeof openThreadWriter>>
@@ -22,7 +22,7 @@ export async function openThreadWriter(options: WriterOptions) {
       writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
     sweepValues: (pause: Pause, signal: AbortSignal) => writer.sweepValues({ pause, signal }),
     async objectsAt(
-      query: Parameters<RecordWriter['objectsAt']>,
+      query: Parameters<StoreWriter['objectsAt']>,
       take: (page: readonly ObjectRow[]) => Promise<void>,
       signal: AbortSignal,
     ) {
@@ -37,5 +37,5 @@ export async function openThreadWriter(options: WriterOptions) {
     name,
     (...args: unknown[]) => Reflect.get(writer, name)(...args),
   ])
-  return { ...(Object.fromEntries(forwarded) as Omit<RecordWriter, keyof typeof adapted>), ...adapted }
+  return { ...(Object.fromEntries(forwarded) as Omit<StoreWriter, keyof typeof adapted>), ...adapted }
 }

@@ -24,7 +24,7 @@ export interface EncodedValue {
   readonly usesAid: boolean
 }
 
-const nothing = new Uint8Array(0)
+const noBytes = new Uint8Array(0)
 /** The size of deflate's window. Only this much of the end of a base served as the dictionary. */
 const windowBytes = 32 * 1024
 /** For smaller values, the references to the sources cost more than they save. */
@@ -36,12 +36,12 @@ const sampledBytes = 512
 /** Random bytes show about 221 distinct values in 512; text and protobuf stay below 170. */
 const randomDistinct = 200
 /** Random bytes show about 100 distinct values in the first 128, so most text is recognized early. */
-const [glancedBytes, glancedDistinct] = [128, 70]
+const [earlyCheckBytes, earlyCheckDistinct] = [128, 70]
 /** A splice up to this fraction of the value's size is accepted directly. A longer one is compared with deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
 /** Deflate wins unless it is this many times larger, because its output needs no source and starts a new chain. */
-const independence = 1.5
+const deflatePreference = 1.5
 
 /**
  * The length and CRC-32 in one int64. It finds candidates for deduplication and detects corruption on disk. It is eight
@@ -64,8 +64,8 @@ export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array
     usesAid: splice.usesAid,
   }
   if (spliced !== null && spliced.bytes.length <= value.length * goodShare) return spliced
-  const bytes = deflateRawSync(value, effortFor(value.length))
-  if (spliced !== null && spliced.bytes.length * independence < bytes.length) return spliced
+  const bytes = deflateRawSync(value, deflateOptionsFor(value.length))
+  if (spliced !== null && spliced.bytes.length * deflatePreference < bytes.length) return spliced
   return bytes.length >= value.length ? raw : { ...raw, encoding: DEFLATE, bytes }
 }
 
@@ -77,7 +77,7 @@ export function decodeValue(
   { base, aid }: Sources<Uint8Array>,
 ): Uint8Array {
   if (encoding === RAW) return bytes
-  if (encoding === SPLICE) return applySplice(bytes, base ?? nothing, aid, length)
+  if (encoding === SPLICE) return applySplice(bytes, base ?? noBytes, aid, length)
   // Allows one extra byte, so that a wrong length is detected and cannot exhaust memory.
   const options = { chunkSize: Math.max(64, length + 1), maxOutputLength: length + 1 }
   if (encoding === DEFLATE) return inflateRawSync(bytes, options)
@@ -93,7 +93,7 @@ function dictionaryOf(base: Uint8Array): Uint8Array {
 }
 
 /** For small values, zlib's setup costs more than the compression, so the window is sized to just cover the value. */
-function effortFor(length: number) {
+function deflateOptionsFor(length: number) {
   const reach = length + 300
   const windowBits = Math.min(15, Math.max(9, 32 - Math.clz32(reach - 1)))
   const memLevel = reach <= 4096 ? 4 : reach <= 16_384 ? 6 : 8
@@ -116,7 +116,7 @@ function looksRandom(value: Uint8Array): boolean {
     const byte = value[start + at] ?? 0
     distinct += 1 - (seen[byte] ?? 0)
     seen[byte] = 1
-    if (at === glancedBytes && distinct < glancedDistinct) return false
+    if (at === earlyCheckBytes && distinct < earlyCheckDistinct) return false
   }
   return distinct > randomDistinct
 }

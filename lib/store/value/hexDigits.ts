@@ -92,7 +92,7 @@ export class PackedWriter {
   }
 
   /** Copies the output into Node's buffer pool, because a separate allocation costs more than the splice itself. */
-  taken(): Uint8Array {
+  toBytes(): Uint8Array {
     const copy = Buffer.allocUnsafe(this.length)
     for (let at = 0; at < this.length; at++) copy[at] = this.#bytes[at] ?? 0
     return copy

@@ -22,28 +22,28 @@ const PACKED = 1
 const FROM_BASE = 2
 const FROM_AID = 5
 /** The copy modes, which are added to FROM_BASE or FROM_AID. */
-const ALONG = 0
-const BEHIND = 1
-const ELSEWHERE = 2
+const ALIGNED = 0
+const CONTINUED = 1
+const DISTANT = 2
 
 /** Shorter copies cost as much as literal bytes. */
-const shortest = 4
+const minMatch = 4
 /** A copy with an explicit distance costs a few more bytes. */
-const shortestElsewhere = 5
+const minDistantMatch = 5
 /** An aligned match of this length is accepted without searching for a better one. */
-const plainlyAlong = 16
+const goodAlignedMatch = 16
 /** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
 const smallestTable = 8
 const largestTable = 16
 const empty = -1
 
-const nothing = new Uint8Array(0)
-const noWords = new DataView(nothing.buffer)
+const noBytes = new Uint8Array(0)
+const emptyView = new DataView(noBytes.buffer)
 
 interface Source {
   readonly bytes: Uint8Array
-  readonly words: DataView
+  readonly view: DataView
   readonly table: Int32Array
   bits: number
   /** The offset in the source minus the offset in the value, as of the previous copy. */
@@ -71,7 +71,7 @@ export function spliceOf(
   limitBytes: number,
 ): Splice | null {
   const a = sourceOf(base, baseTable)
-  const b = sourceOf(aid ?? nothing, aidTable)
+  const b = sourceOf(aid ?? noBytes, aidTable)
   const own = sourceOf(value, ownTable)
   const ownStart = b.bytes.length
   const ownBits = bitsFor(value.length)
@@ -88,15 +88,15 @@ export function spliceOf(
     let from = at + a.shift
     let length = matchLength(own, at, a, from)
     let back = 0
-    if (length < shortest) {
+    if (length < minMatch) {
       const aidLength = matchLength(own, at, b, at + b.shift)
-      if (aidLength >= shortest) {
+      if (aidLength >= minMatch) {
         source = b
         from = at + b.shift
         length = aidLength
       }
     }
-    if (length < plainlyAlong && at + gramBytes <= end && (indexed || !goesOnSoon(own, at + length, a))) {
+    if (length < goodAlignedMatch && at + gramBytes <= end && (indexed || !matchResumesSoon(own, at + length, a))) {
       if (!indexed) {
         index(a)
         index(b)
@@ -104,29 +104,29 @@ export function spliceOf(
         indexed = true
       }
       for (; ownIndexed + gramBytes <= at; ownIndexed += gramBytes) {
-        ownTable[hashAt(own.words, ownIndexed) >>> (32 - ownBits)] = ownIndexed
+        ownTable[hashAt(own.view, ownIndexed) >>> (32 - ownBits)] = ownIndexed
       }
-      const hash = hashAt(own.words, at)
-      const room = at - literalFrom
-      let least = length < shortest ? shortestElsewhere : length + 3
+      const hash = hashAt(own.view, at)
+      const available = at - literalFrom
+      let minLength = length < minMatch ? minDistantMatch : length + 3
       for (let which = 0; which < 3; which++) {
         const other = which === 0 ? a : which === 1 ? b : own
         const { bytes, table } = other
         const bits = which === 0 ? a.bits : which === 1 ? b.bits : ownBits
         const candidate = table[hash >>> (32 - bits)] ?? empty
         if (candidate < 0) continue
-        const forth = matchLength(own, at, other, candidate)
-        if (forth < gramBytes) continue
-        const behind = backLength(value, at, bytes, candidate, room)
-        if (forth + behind < least) continue
-        least = forth + behind + 1
-        back = behind
-        length = forth + behind
+        const forward = matchLength(own, at, other, candidate)
+        if (forward < gramBytes) continue
+        const backward = backLength(value, at, bytes, candidate, available)
+        if (forward + backward < minLength) continue
+        minLength = forward + backward + 1
+        back = backward
+        length = forward + backward
         source = which === 0 ? a : b
-        from = candidate - behind + (which === 2 ? ownStart : 0)
+        from = candidate - backward + (which === 2 ? ownStart : 0)
       }
     }
-    if (length < shortest) {
+    if (length < minMatch) {
       at++
       continue
     }
@@ -144,37 +144,44 @@ export function spliceOf(
   }
   if (out.length + ((end - literalFrom) >> 1) > limitBytes) return null
   putLiterals(value, literalFrom, end)
-  return out.length > limitBytes ? null : { bytes: out.taken(), usesBase, usesAid }
+  return out.length > limitBytes ? null : { bytes: out.toBytes(), usesBase, usesAid }
 }
 
 function sourceOf(bytes: Uint8Array, table: Int32Array): Source {
-  const words = bytes.length === 0 ? noWords : new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  return { bytes, words, table, bits: 0, shift: 0, end: 0 }
+  const view = bytes.length === 0 ? emptyView : new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  return { bytes, view, table, bits: 0, shift: 0, end: 0 }
 }
 
 /** Whether the aligned match resumes after a few bytes, as after a counter or timestamp. A search cannot beat that. */
-function goesOnSoon(value: Source, at: number, base: Source): boolean {
-  const behind = at + shortestElsewhere
-  const most = Math.min(plainlyAlong, value.bytes.length - behind)
-  return matchLength(value, behind, base, behind + base.shift, most) >= most
+function matchResumesSoon(value: Source, at: number, base: Source): boolean {
+  const resumeAt = at + minDistantMatch
+  const maxLength = Math.min(goodAlignedMatch, value.bytes.length - resumeAt)
+  return matchLength(value, resumeAt, base, resumeAt + base.shift, maxLength) >= maxLength
 }
 
 /** Returns 0 if `from` is outside the source. */
-function matchLength(value: Source, at: number, source: Source, from: number, most = value.bytes.length - at): number {
+function matchLength(
+  value: Source,
+  at: number,
+  source: Source,
+  from: number,
+  maxLength = value.bytes.length - at,
+): number {
   if (from < 0) return 0
-  const room = Math.min(most, source.bytes.length - from)
-  const { words: mine } = value
-  const { words: theirs } = source
+  const available = Math.min(maxLength, source.bytes.length - from)
+  const { view: mine } = value
+  const { view: theirs } = source
   let length = 0
-  while (length + 4 <= room && mine.getInt32(at + length, true) === theirs.getInt32(from + length, true)) length += 4
-  while (length < room && value.bytes[at + length] === source.bytes[from + length]) length++
+  while (length + 4 <= available && mine.getInt32(at + length, true) === theirs.getInt32(from + length, true))
+    length += 4
+  while (length < available && value.bytes[at + length] === source.bytes[from + length]) length++
   return length
 }
 
-function backLength(value: Uint8Array, at: number, source: Uint8Array, from: number, room: number): number {
-  const most = Math.min(room, from)
+function backLength(value: Uint8Array, at: number, source: Uint8Array, from: number, available: number): number {
+  const maxLength = Math.min(available, from)
   let length = 0
-  while (length < most && value[at - 1 - length] === source[from - 1 - length]) length++
+  while (length < maxLength && value[at - 1 - length] === source[from - 1 - length]) length++
   return length
 }
 
@@ -185,24 +192,24 @@ function bitsFor(length: number): number {
 const spread = 0x9e3779b1
 
 /** The upper bits of the result are the index in the hash table. */
-function hashAt(words: DataView, at: number): number {
-  return Math.imul(words.getInt32(at, true), spread)
+function hashAt(view: DataView, at: number): number {
+  return Math.imul(view.getInt32(at, true), spread)
 }
 
 function index(source: Source): void {
-  const { words, table } = source
+  const { view, table } = source
   const { length } = source.bytes
   source.bits = bitsFor(length)
   const shift = 32 - source.bits
   table.fill(empty, 0, 1 << source.bits)
-  for (let at = 0; at + gramBytes <= length; at += gramBytes) table[hashAt(words, at) >>> shift] = at
+  for (let at = 0; at + gramBytes <= length; at += gramBytes) table[hashAt(view, at) >>> shift] = at
 }
 
-function putCopy(code: number, length: number, distance: number, behind: boolean): void {
-  if (distance === 0) out.number(length * 8 + code + ALONG)
-  else if (behind) out.number(length * 8 + code + BEHIND)
+function putCopy(code: number, length: number, distance: number, isContinued: boolean): void {
+  if (distance === 0) out.number(length * 8 + code + ALIGNED)
+  else if (isContinued) out.number(length * 8 + code + CONTINUED)
   else {
-    out.number(length * 8 + code + ELSEWHERE)
+    out.number(length * 8 + code + DISTANT)
     out.number(distance < 0 ? -distance * 2 - 1 : distance * 2)
   }
 }
@@ -234,9 +241,9 @@ function putPlain(value: Uint8Array, from: number, to: number): void {
 
 /** Reverses {@link spliceOf}. Throws RangeError if the splice does not match its sources or `length`. */
 export function applySplice(splice: Uint8Array, base: Uint8Array, aid: Uint8Array | null, length: number): Uint8Array {
-  const help = aid ?? nothing
+  const aidBytes = aid ?? noBytes
   const value = new Uint8Array(length)
-  let made = 0
+  let written = 0
   const shifts = [0, 0]
   const ends = [0, 0]
   for (let at = 0; at < splice.length; ) {
@@ -245,29 +252,29 @@ export function applySplice(splice: Uint8Array, base: Uint8Array, aid: Uint8Arra
     const code = operation.value & 7
     let count = Math.floor(operation.value / 8)
     if (code === PACKED && count === 0) count = uidLength
-    if (made + count > length) throw unfit()
+    if (written + count > length) throw mismatchError()
     if (code === LITERAL) {
-      if (at + count > splice.length) throw unfit()
-      value.set(splice.subarray(at, at + count), made)
+      if (at + count > splice.length) throw mismatchError()
+      value.set(splice.subarray(at, at + count), written)
       at += count
     } else if (code === PACKED) {
-      at = readPacked(splice, at, value, made, count, operation.value < 8)
+      at = readPacked(splice, at, value, written, count, operation.value < 8)
     } else {
       const which = code < FROM_AID ? 0 : 1
       const how = code - (which === 0 ? FROM_BASE : FROM_AID)
-      let from = how === BEHIND ? (ends[which] ?? 0) : made + (shifts[which] ?? 0)
-      if (how === ELSEWHERE) {
+      let from = how === CONTINUED ? (ends[which] ?? 0) : written + (shifts[which] ?? 0)
+      if (how === DISTANT) {
         const zigzag = readVarint(splice, at)
         at = zigzag.end
         from += zigzag.value % 2 === 1 ? -(zigzag.value + 1) / 2 : zigzag.value / 2
       }
-      copy(which === 0 ? base : help, which === 0 ? null : value, from, made, count, value)
-      shifts[which] = from - made
+      copy(which === 0 ? base : aidBytes, which === 0 ? null : value, from, written, count, value)
+      shifts[which] = from - written
       ends[which] = from + count
     }
-    made += count
+    written += count
   }
-  if (made !== length) throw unfit()
+  if (written !== length) throw mismatchError()
   return value
 }
 
@@ -276,21 +283,21 @@ function copy(
   source: Uint8Array,
   own: Uint8Array | null,
   from: number,
-  made: number,
+  written: number,
   count: number,
   value: Uint8Array,
 ): void {
-  if (from < 0) throw unfit()
+  if (from < 0) throw mismatchError()
   if (from + count <= source.length) {
-    value.set(source.subarray(from, from + count), made)
+    value.set(source.subarray(from, from + count), written)
     return
   }
   const start = from - source.length
-  if (own === null || start < 0 || start >= made) throw unfit()
+  if (own === null || start < 0 || start >= written) throw mismatchError()
   // Copies byte by byte, because the range can overlap its own output.
-  for (let i = 0; i < count; i++) value[made + i] = own[start + i] ?? 0
+  for (let i = 0; i < count; i++) value[written + i] = own[start + i] ?? 0
 }
 
-function unfit(): RangeError {
+function mismatchError(): RangeError {
   return new RangeError('the splice does not match its source values')
 }

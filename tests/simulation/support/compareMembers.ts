@@ -1,5 +1,5 @@
 import { hexOfId } from '@/lib/core/int64'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { recordedCluster } from '../../support/recordReading'
 import type { Witness } from './witness'
 
@@ -14,7 +14,7 @@ const lookMs = 4_000
 const plainlyAwayMs = 12_000
 
 export async function compareMembers(
-  reader: RecordReader,
+  reader: StoreReader,
   name: string,
   { absences, elections, lives }: Witness,
 ): Promise<string[]> {

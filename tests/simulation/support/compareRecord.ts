@@ -1,4 +1,4 @@
-import type { ClusterRow, GapRow, RecordReader } from '@/lib/store'
+import type { ClusterRow, GapRow, StoreReader } from '@/lib/store'
 import type { WitnessEvent } from '../../support/etcdOracle'
 import { allChanges, recordedCluster, recordedEvents, recordedState } from '../../support/recordReading'
 import type { Life, Witness } from './witness'
@@ -8,7 +8,7 @@ import type { Life, Witness } from './witness'
  * recorded once and in order, unless it is in a gap. A gap must run from the last recorded revision to a compaction,
  * and the state after it must be exact. Each incarnation of the cluster must have one epoch.
  */
-export async function compareRecord(reader: RecordReader, name: string, { lives }: Witness): Promise<string[]> {
+export async function compareRecord(reader: StoreReader, name: string, { lives }: Witness): Promise<string[]> {
   const cluster = await recordedCluster(reader, name)
   const faults: string[] = []
   if (cluster.epochs.length !== lives.length) {
@@ -35,7 +35,7 @@ export async function compareRecord(reader: RecordReader, name: string, { lives 
 const observedWithinMs = 5_000
 
 async function compareLife(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRow,
   epoch: number,
   life: Life,
@@ -90,7 +90,7 @@ function textOfEvent(event: WitnessEvent | undefined): string {
 }
 
 async function compareState(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRow,
   epoch: number,
   life: Life,

@@ -6,7 +6,7 @@ import type { ClusterSettings } from '@/lib/config/settings'
 import { systemClock } from '@/lib/core/clock'
 import { ScopeError } from '@/lib/core/errors'
 import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
-import { openReader, openWriter, type RecordReader, type RecordWriter } from '@/lib/store'
+import { openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { seededRandom } from '../../support/seededRandom'
 import { Hostility } from './hostility'
@@ -43,7 +43,7 @@ export interface WorldPlan {
   readonly configured?: readonly string[]
   readonly settings?: Partial<ClusterSettings>
   /** Injects a bug into the recorder, to verify that the checks detect it. */
-  readonly breakWriter?: (writer: RecordWriter, etcd: SimulatedEtcd) => RecordWriter
+  readonly breakWriter?: (writer: StoreWriter, etcd: SimulatedEtcd) => StoreWriter
 }
 
 export interface PlayedWorld<T> {
@@ -55,8 +55,8 @@ export interface PlayedWorld<T> {
 
 /** A database that many simulations share, one cluster each, because opening one takes longer than a simulation. */
 export interface Shelf {
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   close(): Promise<void>
 }
 
@@ -146,8 +146,8 @@ export async function runWorld<T>(
 }
 
 function createRecorder(
-  store: RecordWriter,
-  writer: RecordWriter,
+  store: StoreWriter,
+  writer: StoreWriter,
   name: string,
   log: (message: string) => void,
   settings: ClusterSettings,
@@ -183,7 +183,7 @@ function createRecorder(
 }
 
 /** Simulates a slow or full disk. Only history writes are affected, so that the status can still report the problem. */
-function troubled(writer: RecordWriter, trouble: StoreTrouble): RecordWriter {
+function troubled(writer: StoreWriter, trouble: StoreTrouble): StoreWriter {
   const suffer = async () => {
     if (trouble.slowMs > 0) await systemClock.sleep(trouble.slowMs)
     if (trouble.isFull) throw new ScopeError('STORE_UNWRITABLE', 'The disk of the record is full.')
@@ -192,8 +192,8 @@ function troubled(writer: RecordWriter, trouble: StoreTrouble): RecordWriter {
 }
 
 /** Uses a proxy and not a copy, because the writer is recreated in place after a failover. */
-export function beforeWrites(writer: RecordWriter, before: () => Promise<void> | void): RecordWriter {
-  const own: Pick<RecordWriter, 'append' | 'appendResync'> = {
+export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | void): StoreWriter {
+  const own: Pick<StoreWriter, 'append' | 'appendResync'> = {
     async append(batch) {
       await before()
       return await writer.append(batch)

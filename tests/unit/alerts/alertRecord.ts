@@ -1,6 +1,6 @@
 import { healthOfStatus } from '@/lib/kubernetes/kinds/health/builtInHealth'
 import type { StoredSample, StoredSeries } from '@/lib/store'
-import type { LeaderChangeInput, RecordReader } from '@/lib/store/store'
+import type { LeaderChangeInput, StoreReader } from '@/lib/store/store'
 import type { RolloutRow, StatusLane, StepStatus } from '@/lib/store/workloadStore'
 import { clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
 
@@ -111,7 +111,7 @@ export class FakeHistory {
     return this
   }
 
-  reader(): RecordReader {
+  reader(): StoreReader {
     return {
       ...fakeReader(this.record),
       samples: async (_cluster, { metrics, afterMs, toMs }) =>

@@ -6,7 +6,7 @@ import { openClusterView } from '@/lib/alerts/evaluation/recordView'
 import type { RuleState } from '@/lib/alerts/evaluation/ruleState'
 import { maxStepOf } from '@/lib/alerts/evaluation/step'
 import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { changeRow } from '../../support/fakeReader'
 import { seededRandom } from '../../support/seededRandom'
 import { testRecord } from '../store/recordFixture'
@@ -20,7 +20,7 @@ const sizeRule: AlertRuleInput = alertRuleInput.parse({
   labels: { team: 'storage' },
 })
 
-async function run(reader: RecordReader, rule: AlertRuleInput, options: Partial<Parameters<typeof backtest>[0]> = {}) {
+async function run(reader: StoreReader, rule: AlertRuleInput, options: Partial<Parameters<typeof backtest>[0]> = {}) {
   return await backtest({
     reader,
     cluster,
@@ -137,7 +137,7 @@ describe('the live engine and the backtest', () => {
     const prepared = prepareRule(rule)
     const clock = { nowMs: start }
     const full = record.reader()
-    const reader: RecordReader = {
+    const reader: StoreReader = {
       ...full,
       samples: (of, query, signal) => full.samples(of, { ...query, toMs: Math.min(query.toMs, clock.nowMs) }, signal),
       changes: async (of, filter, page) =>

@@ -115,7 +115,7 @@ export async function engineHarness(): Promise<EngineHarness> {
       }
     },
     async transitions() {
-      const all = await record.reader.alertStepsAfter(0, 1_000)
+      const all = await record.reader.alertTransitionsAfter(0, 1_000)
       return all.map(({ kind, alert }) => `${kind} ${Object.values(alert.labels).join(' ')}`.trim())
     },
   }

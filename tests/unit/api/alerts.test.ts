@@ -9,7 +9,7 @@ import {
   type ClusterRef,
   openAlertStore,
   openOperatorWriter,
-  type RecordWriter,
+  type StoreWriter,
 } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore } from './recordedStore'
@@ -20,7 +20,7 @@ import { ask } from './routes'
 const nowMs = Date.now()
 const undo: (() => Promise<void> | void)[] = []
 let store: AlertStore
-let writer: RecordWriter
+let writer: StoreWriter
 let prod: ClusterRef
 
 const alertOf = (id: string, given: Partial<AlertInput> = {}): AlertInput => ({

@@ -2,14 +2,14 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type EndpointName, endpoints } from '@/lib/contract'
 import { provideServerContext } from '@/lib/query/service/serving'
-import type { ClusterRef, Ownership, RecordWriter } from '@/lib/store'
+import type { ClusterRef, Ownership, StoreWriter } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, scenario, startMs } from './recordedStore'
 import { ask } from './routes'
 
 /** Tests endpoints against a real database, and validates each response against its schema. */
 
-let writer: RecordWriter
+let writer: StoreWriter
 let prod: ClusterRef
 let owner: Ownership
 const undo: (() => Promise<void> | void)[] = []

@@ -2,12 +2,12 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { deletions } from '@/lib/query/changes/deletions'
 import { provideServerContext } from '@/lib/query/service/serving'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
 import { ask } from './routes'
 
-let reader: RecordReader
+let reader: StoreReader
 const undo: (() => Promise<void> | void)[] = []
 afterAll(async () => {
   for (const step of undo) await step()

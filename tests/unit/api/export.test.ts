@@ -3,7 +3,7 @@ import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
 import { restorableObject } from '@/lib/kubernetes/restore/restorableObject'
 import { provideServerContext } from '@/lib/query/service/serving'
-import type { ChangeInput, RecordReader } from '@/lib/store'
+import type { ChangeInput, StoreReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
 import { ask } from './routes'
@@ -184,7 +184,7 @@ beforeAll(async () => {
   const ownership = await store.writer.acquire(prod, 'test', 600_000, Date.now())
   if (!ownership) throw new Error('the lease of a new cluster was refused')
   await store.writer.append({ cluster: prod, epoch: 1, ownership, changes, through: 25n })
-  const counted: RecordReader = {
+  const counted: StoreReader = {
     ...store.reader,
     valueAt: (...input) => {
       reads += 1

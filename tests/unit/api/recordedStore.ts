@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@/lib/core/clock'
-import { type ChangeInput, openReader, openWriter, type RecordReader, type RecordWriter } from '@/lib/store'
+import { type ChangeInput, openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
 import { createDatabase } from '../../support/postgresServer'
 
 /** Opens a new database: PostgreSQL after `usePostgresql`, and a SQLite file otherwise. */
 export async function openTemporaryStore(): Promise<{
-  writer: RecordWriter
-  reader: RecordReader
+  writer: StoreWriter
+  reader: StoreReader
   databaseUrl: string
   close: () => Promise<void>
 }> {

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { systemClock } from '@/lib/core/clock'
-import { type AuditRequest, openAuditStore, openReader, upgradeRecord } from '@/lib/store'
+import { type AuditRequest, openAuditStore, openReader, upgradeDatabase } from '@/lib/store'
 import { configMapRequest } from '../../support/auditEvents'
 import { openTables } from '../../support/recordTables'
 import { unpackRecord } from '../../support/releasedRecord'
@@ -56,7 +56,7 @@ it.each<[string, Step[]]>([
 
 it('evaluates the authors in a format 5 database again, and leaves both hash chains intact', async () => {
   const { databaseUrl, folder } = unpackRecord('5', temporaryFolder())
-  await upgradeRecord({ databaseUrl, clock: systemClock })
+  await upgradeDatabase({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   const tables = openTables(`${folder}/etcdscope.db`)

@@ -47,20 +47,20 @@ const alertOf = (record: TestRecord, given: Partial<AlertInput> = {}): AlertInpu
   ...given,
 })
 
-async function owned(store: AlertStore): Promise<Ownership> {
+async function acquireLease(store: AlertStore): Promise<Ownership> {
   const ownership = await store.acquireAlerts('one', 10_000)
   if (ownership === null) throw new Error('the free lease was refused')
   return ownership
 }
 
-const step = (kind: 'pending' | 'firing' | 'resolved' | 'cancelled', atMs: number, alertId = 'f1-1') => ({
+const transition = (kind: 'pending' | 'firing' | 'resolved' | 'cancelled', atMs: number, alertId = 'f1-1') => ({
   alertId,
   kind,
   atMs,
   value: 0,
   summary: `${kind} now`,
 })
-const outcome = (alerts: AlertInput[], steps: ReturnType<typeof step>[] = []) => ({
+const outcome = (alerts: AlertInput[], steps: ReturnType<typeof transition>[] = []) => ({
   alerts,
   steps,
   faults: null,
@@ -69,8 +69,8 @@ const outcome = (alerts: AlertInput[], steps: ReturnType<typeof step>[] = []) =>
 describe('stored alerts', () => {
   it('round-trips an alert with its int64 fields and state, and notifies readers', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
-    await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('firing', startMs + 60_000)]))
+    const ownership = await acquireLease(store)
+    await store.writeEvaluation(ownership, outcome([alertOf(record)], [transition('firing', startMs + 60_000)]))
     const { state, ...rest } = alertOf(record)
     expect(await record.reader.alerts({}, { limit: 10, after: null })).toEqual([
       { ...rest, acknowledged: null, newestChange: null },
@@ -83,7 +83,7 @@ describe('stored alerts', () => {
 
   it('updates an alert that is written twice instead of duplicating it', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     await store.writeEvaluation(ownership, outcome([alertOf(record)]))
     await store.writeEvaluation(ownership, outcome([alertOf(record, { phase: 'resolved', endsMs: startMs + 90_000 })]))
     expect(await record.reader.alerts({}, { limit: 10, after: null })).toMatchObject([{ phase: 'resolved' }])
@@ -92,7 +92,7 @@ describe('stored alerts', () => {
 
   it('pages newest first without skipping alerts that have the same start time', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     const all = ['a', 'b', 'c', 'd'].map((id) => alertOf(record, { id, fingerprint: id }))
     await store.writeEvaluation(ownership, outcome([...all, alertOf(record, { id: 'old', activeMs: startMs - 1 })]))
     const first = await record.reader.alerts({}, { limit: 3, after: null })
@@ -110,7 +110,7 @@ describe('stored alerts', () => {
     [{ clusterId: 999 }, []],
   ])('filters by %j', async (filter, ids) => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     const second = alertOf(record, { id: 'f2-1', phase: 'pending', severity: 'warning', startsMs: null })
     await store.writeEvaluation(ownership, outcome([alertOf(record), second]))
     const found = await record.reader.alerts(filter, { limit: 10, after: null })
@@ -121,34 +121,37 @@ describe('stored alerts', () => {
 describe('alert transitions', () => {
   it('numbers transitions in order, so that a reader can resume from its last one', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
-    await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('pending', 1), step('firing', 2)]))
-    const first = await record.reader.alertStepsAfter(0, 10)
+    const ownership = await acquireLease(store)
+    await store.writeEvaluation(
+      ownership,
+      outcome([alertOf(record)], [transition('pending', 1), transition('firing', 2)]),
+    )
+    const first = await record.reader.alertTransitionsAfter(0, 10)
     expect(first.map(({ kind, alert }) => [kind, alert.labels])).toEqual([
       ['pending', { member: 'a' }],
       ['firing', { member: 'a' }],
     ])
     const taken = first.at(-1)?.seq ?? 0
-    await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('resolved', 3)]))
-    expect((await record.reader.alertStepsAfter(taken, 10)).map(({ kind }) => kind)).toEqual(['resolved'])
+    await store.writeEvaluation(ownership, outcome([alertOf(record)], [transition('resolved', 3)]))
+    expect((await record.reader.alertTransitionsAfter(taken, 10)).map(({ kind }) => kind)).toEqual(['resolved'])
   })
 
   it('never reuses a sequence number after old alerts are deleted', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     const over = alertOf(record, { phase: 'resolved', endsMs: 5 })
-    await store.writeEvaluation(ownership, outcome([over], [step('resolved', 5)]))
-    const [last] = await record.reader.alertStepsAfter(0, 10)
+    await store.writeEvaluation(ownership, outcome([over], [transition('resolved', 5)]))
+    const [last] = await record.reader.alertTransitionsAfter(0, 10)
     expect(await store.dropAlerts(ownership, { resolvedMs: 5, cancelledMs: 5 })).toBe(0)
     expect(await store.dropAlerts(ownership, { resolvedMs: 6, cancelledMs: 0 })).toBe(1)
     expect(await record.reader.alertHistory({}, { limit: 10, beforeSeq: null })).toEqual([])
-    await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('firing', 9)]))
-    expect((await record.reader.alertStepsAfter(0, 10))[0]?.seq).toBeGreaterThan(last?.seq ?? 0)
+    await store.writeEvaluation(ownership, outcome([alertOf(record)], [transition('firing', 9)]))
+    expect((await record.reader.alertTransitionsAfter(0, 10))[0]?.seq).toBeGreaterThan(last?.seq ?? 0)
   })
 
   it('records each acknowledgement with its author and note, and shows the last one on the alert', async () => {
     const { record, store, operator, advance } = await fixture()
-    await store.writeEvaluation(await owned(store), outcome([alertOf(record)], [step('firing', startMs)]))
+    await store.writeEvaluation(await acquireLease(store), outcome([alertOf(record)], [transition('firing', startMs)]))
     advance(1_000)
     expect(await operator.acknowledgeAlert('f1-1', { by: 'ada', note: 'on it' })).toBe(true)
     expect(await operator.acknowledgeAlert('f1-1', { by: 'bob', note: 'me now' })).toBe(true)
@@ -167,7 +170,7 @@ describe('alert transitions', () => {
 describe('the evaluation lease', () => {
   it('passes to another process when it expires or its owner is gone, and then rejects the old owner', async () => {
     const { record, store, advance } = await fixture()
-    const old = await owned(store)
+    const old = await acquireLease(store)
     expect(await store.acquireAlerts('two', 10_000)).toBeNull()
     expect((await store.acquireAlerts('one', 10_000))?.token).toBe(old.token)
     // PostgreSQL uses its own clock, so the lease is expired with a negative TTL.
@@ -213,7 +216,7 @@ describe('stored rules', () => {
 
   it('syncs the rules of the configuration file only when they change, and does not let users delete them', async () => {
     const { record, store, operator } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     const names = async () => (await record.reader.alertRules()).map(({ name }) => name)
     await operator.saveAlertRule(rule)
     await store.replaceSettingsRules(ownership, [
@@ -234,7 +237,7 @@ describe('stored rules', () => {
 
   it('keeps the error of a rule until the list of errors is replaced', async () => {
     const { record, store } = await fixture()
-    const ownership = await owned(store)
+    const ownership = await acquireLease(store)
     const fault = { ruleId: 'r1', clusterId: record.cluster.id, error: 'No such metric.', sinceMs: 5 }
     await store.writeEvaluation(ownership, { ...outcome([]), faults: [fault] })
     await store.writeEvaluation(ownership, outcome([]))
@@ -254,7 +257,7 @@ describe('the outbox', () => {
       return { channelId: 'hook', groupKey, key, createdMs: startMs, document: {}, alertIds: [] }
     })
     const plan = { fromCursor: 0, cursor: 0, groups: [], removedGroups: [], notifications }
-    await outbox.commitPlan({ ...plan, ownership: await owned(store) })
+    await outbox.commitPlan({ ...plan, ownership: await acquireLease(store) })
     const waiting = async () => (await outbox.waiting('hook', 10)).map(({ key }) => key)
     const fail = async (key: string) => {
       const row = (await outbox.waiting('hook', 10)).find((one) => one.key === key)

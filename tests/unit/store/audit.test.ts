@@ -12,7 +12,7 @@ beforeAll(() => {
   requests = readAuditRequests()
 })
 
-async function world() {
+async function setup() {
   const record = await testRecord()
   const store = await openAuditStore({ databaseUrl: record.databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
@@ -23,7 +23,7 @@ const all = { fromMs: 0, toMs: 4e12, limit: 1_000, before: null }
 
 describe('stored audit requests', () => {
   it('round-trips requests in less space than the gzipped log', async () => {
-    const { store, cluster, path } = await world()
+    const { store, cluster, path } = await setup()
     expect(await store.append(cluster, requests)).toEqual({ stored: requests.length, doubles: 0 })
     const db = openTables(path)
     onTestFinished(db.close)
@@ -41,7 +41,7 @@ describe('stored audit requests', () => {
   })
 
   it('attributes requests to the right clients after a failed transaction', async () => {
-    const [failed, usual] = [await world(), await world()]
+    const [failed, usual] = [await setup(), await setup()]
     const some = requests.slice(0, 200)
     const db = openTables(failed.path)
     onTestFinished(db.close)
@@ -56,7 +56,7 @@ describe('stored audit requests', () => {
   })
 
   it('deduplicates requests regardless of batch order and size', async () => {
-    const { store, cluster, reader } = await world()
+    const { store, cluster, reader } = await setup()
     let stored = 0
     for (let from = requests.length - 300; from > -300; from -= 200) {
       stored += (await store.append(cluster, requests.slice(Math.max(0, from), from + 300))).stored
@@ -67,7 +67,7 @@ describe('stored audit requests', () => {
   })
 
   it('stores every request when a client reuses an audit ID', async () => {
-    const { store, cluster } = await world()
+    const { store, cluster } = await setup()
     const [first] = requests
     const reused = [first, { ...first, verb: 'delete' }, { ...first, name: 'other' }, { ...first, user: 'other' }]
     expect(await store.append(cluster, [...reused, ...reused])).toEqual({ stored: 4, doubles: 4 })
@@ -75,17 +75,17 @@ describe('stored audit requests', () => {
   })
 
   it('reports the busiest clients, denied requests, sessions and Secret reads', async () => {
-    const { store, cluster, reader } = await world()
+    const { store, cluster, reader } = await setup()
     await store.append(cluster, requests)
-    const [most] = (await reader.clientLoads(cluster, 0, 4e12)).filter(({ everywhere }) => everywhere)
-    expect(most).toMatchObject({
+    const [busiest] = (await reader.clientLoads(cluster, 0, 4e12)).filter(({ everywhere }) => everywhere)
+    expect(busiest).toMatchObject({
       agent: 'pod-exporter/0.3.1',
       verb: 'list',
       resource: 'pods',
       requests: 210,
       failed: 0,
     })
-    expect(most?.minutes.reduce((sum, [, count]) => sum + count, 0)).toBe(210)
+    expect(busiest?.minutes.reduce((sum, [, count]) => sum + count, 0)).toBe(210)
     const refused = await reader.notableRequests(cluster, { ...all, kind: 'refused' })
     expect(refused).toHaveLength(11)
     expect(refused.map(({ request }) => request.code).every((code) => code === 401 || code === 403)).toBe(true)
@@ -100,7 +100,7 @@ describe('stored audit requests', () => {
   })
 
   it('verifies pages after retention, and detects altered or deleted pages', async () => {
-    const { store, cluster, reader, path } = await world()
+    const { store, cluster, reader, path } = await setup()
     for (let from = 0; from < requests.length; from += 500)
       await store.append(cluster, requests.slice(from, from + 500))
     const whole = await reader.verifyAudit(cluster)

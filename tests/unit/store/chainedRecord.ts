@@ -11,7 +11,7 @@ const clock = { ...(await import('@/lib/core/clock')).systemClock, nowMs: () => 
  * A seeded history that exercises the chain. It has appends, a progress-only batch, a named epoch, a resync with a gap
  * and a late change, a changed key description, a restarted writer and a second epoch.
  */
-export async function chainedRecord(seed: number): Promise<TestRecord> {
+export async function chainedHistory(seed: number): Promise<TestRecord> {
   const record = await testRecord(clock)
   const random = seededRandom(seed)
   const { cluster, ownership, databaseUrl } = record

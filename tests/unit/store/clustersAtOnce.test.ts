@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
-import type { RecordReader } from '@/lib/store'
+import type { StoreReader } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { freshDatabase, noEnd, testRecord, text } from './recordFixture'
 import { sharedChange } from './sharingModel'
 
 const revisions = 250n
 
-function record(databaseUrl: string, name: string, seed: number): ChildProcess {
+function startWriter(databaseUrl: string, name: string, seed: number): ChildProcess {
   const script = fileURLToPath(new URL('./sharingWriter.ts', import.meta.url))
   const args = ['--import', 'tsx', script, databaseUrl, name, String(seed), String(revisions)]
   const child = spawn(process.execPath, args, { stdio: 'inherit' })
@@ -18,7 +18,7 @@ function record(databaseUrl: string, name: string, seed: number): ChildProcess {
 }
 
 /** Returns the counter updates that committed with a sequence number that the reader had already passed. */
-async function missedPulses(reader: RecordReader, isOver: () => boolean): Promise<string[]> {
+async function missedUpdates(reader: StoreReader, isOver: () => boolean): Promise<string[]> {
   const missed: string[] = []
   const cursors = new Map<string, string>()
   for (let seen = 0; !isOver(); ) {
@@ -37,9 +37,9 @@ async function missedPulses(reader: RecordReader, isOver: () => boolean): Promis
 it('keeps values, labels and IDs consistent when several processes write different clusters at once', async () => {
   const { databaseUrl, reader } = await testRecord()
   const names = ['one', 'two', 'three']
-  const processes = names.map((name, at) => record(databaseUrl, name, at + 1))
+  const processes = names.map((name, at) => startWriter(databaseUrl, name, at + 1))
   const ends = Promise.all(processes.map((each) => once(each, 'exit')))
-  const missed = await missedPulses(reader, () => processes.every(({ exitCode }) => exitCode !== null))
+  const missed = await missedUpdates(reader, () => processes.every(({ exitCode }) => exitCode !== null))
   expect(await ends).toEqual(names.map(() => [0, null]))
   expect(missed).toEqual([])
   for (const [at, name] of names.entries()) {
@@ -60,7 +60,7 @@ it('succeeds on retry after an older version has taken the next IDs', async () =
   const { databaseUrl, reader, cluster, append } = await testRecord()
   await append([sharedChange(1, 1n)])
   const other = openForWriting(databasePath(databaseUrl))
-  other.immediately(() => {
+  other.writeTransaction(() => {
     const next = Number(other.prepare('SELECT max(id) + 1 FROM value').get()?.[0])
     const insert = other.prepare('INSERT INTO value (id, hash, encoding, lookup, bytes) VALUES (?, ?, ?, ?, ?)')
     for (let at = 0; at < 5_000; at++) insert.run(next + at, 1, 0, 0, Uint8Array.of(1))
@@ -82,20 +82,20 @@ it('blocks only its own cluster in a scoped transaction, and all clusters in an 
   other.exec(isServer ? 'SET lock_timeout = 20' : 'PRAGMA busy_timeout = 20')
   const isFree = (cluster?: number): boolean => {
     try {
-      other.immediately(() => other.prepare('SELECT 1').get(), cluster)
+      other.writeTransaction(() => other.prepare('SELECT 1').get(), cluster)
       return true
     } catch {
       return false
     }
   }
-  const seen = one.immediately(() => {
+  const seen = one.writeTransaction(() => {
     // A query waits for the pipelined statements, so the locks are taken after it.
     one.prepare('SELECT 1').get()
     return [isFree(1), isFree(2), isFree()]
   }, 1)
   expect(seen).toEqual([false, isServer, false])
   expect(
-    one.immediately(() => {
+    one.writeTransaction(() => {
       one.prepare('SELECT 1').get()
       return isFree(1)
     }),

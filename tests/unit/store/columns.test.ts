@@ -23,7 +23,7 @@ it('returns rows with the declared names and types', () => {
 
 it('keeps the row type of each batched query', () => {
   const statements = leases()
-  const results = statements.together([
+  const results = statements.batch([
     [statements.select(optional({ expiresMs: int, owner: text })).from('lease')],
     [statements.returning(text('owner'), 'DELETE FROM lease WHERE owner = ?'), 'a'],
   ])

@@ -9,7 +9,7 @@ import { temporaryFolder } from './recordFixture'
 const never = new AbortController().signal
 
 /** Simulates a commit: the log file grows, and the version changes shortly afterwards. */
-function world(file = 'log') {
+function setup(file = 'log') {
   const log = join(temporaryFolder(), 'log')
   writeFileSync(log, 'a')
   const seen = { version: 1, looks: 0 }
@@ -32,7 +32,7 @@ function world(file = 'log') {
 
 describe('waiting for a commit', () => {
   it('rarely polls while idle, and resolves soon after each of many commits', async () => {
-    const { seen, watch, commit } = world()
+    const { seen, watch, commit } = setup()
     const waiters = [1, 2].map(async () => {
       for (let version = 1; version <= 20; version++) await watch(version, 60_000, never)
     })
@@ -52,7 +52,7 @@ describe('waiting for a commit', () => {
   })
 
   it('polls if the file system sends no events', async () => {
-    const { seen, watch, commit } = world('missing')
+    const { seen, watch, commit } = setup('missing')
     const over = { value: false }
     void watch(1, 60_000, never).then(() => {
       over.value = true
@@ -63,7 +63,7 @@ describe('waiting for a commit', () => {
   })
 
   it('resolves at its timeout, and immediately on abort', async () => {
-    const { watch } = world()
+    const { watch } = setup()
     await watch(1, 10, never)
     const abort = new AbortController()
     const waiting = watch(1, 60_000, abort.signal)

@@ -9,7 +9,7 @@ import { change, freshDatabase, type TestRecord, testRecord } from './recordFixt
 const many = 1_800
 
 /** Appends the same revisions to the test cluster and to a second cluster. */
-async function goOn(record: TestRecord, from: number, to: number): Promise<void> {
+async function appendToBoth(record: TestRecord, from: number, to: number): Promise<void> {
   const changes = Array.from({ length: to - from }, (_, at) => change({ revision: BigInt(from + at) }))
   await record.append(changes)
   const other = await record.writer.ensureCluster('other', 'etcd', false)
@@ -19,7 +19,7 @@ async function goOn(record: TestRecord, from: number, to: number): Promise<void>
 }
 
 /** Counts the rows inserted into each table, and throws after `maxChanges` changes. */
-function watched(db: Database, mostChanges: number) {
+function instrumented(db: Database, maxChanges: number) {
   const inserted = new Map<string, number>()
   const to: Database = {
     ...db,
@@ -33,7 +33,7 @@ function watched(db: Database, mostChanges: number) {
         iterate: (...values) => statement.iterate(...values),
         run(...values) {
           inserted.set(table, (inserted.get(table) ?? 0) + 1)
-          if (table === 'change' && (inserted.get(table) ?? 0) > mostChanges) throw new Error('the cable was pulled')
+          if (table === 'change' && (inserted.get(table) ?? 0) > maxChanges) throw new Error('the cable was pulled')
           return statement.run(...values)
         },
       }
@@ -42,15 +42,15 @@ function watched(db: Database, mostChanges: number) {
   return { to, inserted }
 }
 
-async function emptyRecord(): Promise<string> {
+async function emptyDatabase(): Promise<string> {
   const databaseUrl = await freshDatabase()
   await (await openWriter({ databaseUrl, clock: systemClock })).close()
   return databaseUrl
 }
 
-async function copied(from: string, target: string, mostChanges = Number.POSITIVE_INFINITY) {
+async function copied(from: string, target: string, maxChanges = Number.POSITIVE_INFINITY) {
   const [source, into] = [openForReading(databasePath(from)), openForWriting(databasePath(target))]
-  const { to, inserted } = watched(into, mostChanges)
+  const { to, inserted } = instrumented(into, maxChanges)
   try {
     copyTables(source, to, 'the copy')
   } finally {
@@ -73,10 +73,10 @@ async function headsOf(databaseUrl: string) {
 
 it('resumes an interrupted copy, even if the source has grown since', async () => {
   const record = await testRecord()
-  await goOn(record, 1, many)
-  const target = await emptyRecord()
+  await appendToBoth(record, 1, many)
+  const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
-  await goOn(record, many, many + 300)
+  await appendToBoth(record, many, many + 300)
   const inserted = await copied(record.databaseUrl, target)
   // The first copy had stored all changes of the first cluster and one page of the second.
   expect(inserted.get('change')).toBeLessThan(many + 700)
@@ -86,8 +86,8 @@ it('resumes an interrupted copy, even if the source has grown since', async () =
 
 it('copies rows that were stored later under a previously reserved ID', async () => {
   const record = await testRecord()
-  await goOn(record, 1, many)
-  const target = await emptyRecord()
+  await appendToBoth(record, 1, many)
+  const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
   const into = openForWriting(databasePath(target))
   const late = into.prepare('DELETE FROM value WHERE id IN (5, 6, 900)').run().changes
@@ -99,8 +99,8 @@ it('copies rows that were stored later under a previously reserved ID', async ()
 
 it('starts over if the source changed in any way other than by appends', async () => {
   const record = await testRecord()
-  await goOn(record, 1, many)
-  const target = await emptyRecord()
+  await appendToBoth(record, 1, many)
+  const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
   await record.writer.openEpoch(record.cluster, record.ownership, { etcdClusterId: 'b', reason: 'restored', atMs: 1 })
   const inserted = await copied(record.databaseUrl, target)

@@ -61,11 +61,12 @@ describe.each(seeds)('differences compared with an in-memory model (seed %i)', (
       // Close revisions take their candidates from the changes, and distant ones from the keys.
       const to = random() < 0.5 ? some() : from + BigInt(Math.floor(random() * 12))
       const prefix = prefixes[Math.floor(random() * prefixes.length)] ?? ''
-      const ask = { from, to, prefix, limit: 1 + Math.floor(random() * 40) }
-      const expected = differencesOf(model, { ...ask, to: to > model.last ? model.last : to })
-      expect((await allOf(record, ask)).map(facts), JSON.stringify({ ...ask, from: `${from}`, to: `${to}` })).toEqual(
-        expected,
-      )
+      const query = { from, to, prefix, limit: 1 + Math.floor(random() * 40) }
+      const expected = differencesOf(model, { ...query, to: to > model.last ? model.last : to })
+      expect(
+        (await allOf(record, query)).map(facts),
+        JSON.stringify({ ...query, from: `${from}`, to: `${to}` }),
+      ).toEqual(expected)
       found += expected.length
     }
     expect(found).toBeGreaterThan(500)

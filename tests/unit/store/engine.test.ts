@@ -52,12 +52,12 @@ describe('the SQLite engine', () => {
     const [one, other] = [opened(path), opened(path)]
     one.exec('CREATE TABLE row (id INTEGER PRIMARY KEY)')
     const write = (db: Database) => db.prepare('INSERT INTO row VALUES (1)').run()
-    one.immediately(() => {
-      expect(kindOf(() => other.immediately(() => write(other)))).toBe('busy')
+    one.writeTransaction(() => {
+      expect(kindOf(() => other.writeTransaction(() => write(other)))).toBe('busy')
     })
     expect(
       kindOf(() =>
-        one.immediately(() => {
+        one.writeTransaction(() => {
           write(one)
           write(one)
         }),

@@ -14,7 +14,7 @@ describe('buffered inserts', () => {
   it('makes all rows visible to the next query of the transaction, and after the commit', async () => {
     const { db, add, ids } = await opened()
     const many = Array.from({ length: 6_131 }, (_, at) => at + 1)
-    db.immediately(() => {
+    db.writeTransaction(() => {
       for (const id of many) add(id)
       expect(ids()).toEqual(many)
       add(9_999)
@@ -27,21 +27,21 @@ describe('buffered inserts', () => {
     const names = [null, 'NULL', '', ' a,b ', '"}', '\\', '\\"', "'); --", 'a\0b', 'ü\n😀', '$&']
     const rows = names.map((name, at) => [BigInt(at), 1n, Uint8Array.of(0, 0x5c, 0x22, 0xff, at), name])
     rows.push([2n ** 63n - 1n, 1n, new Uint8Array(0), null])
-    db.immediately(() => rows.forEach(insert))
+    db.writeTransaction(() => rows.forEach(insert))
     const read = db.prepare('SELECT id, cluster_id, key, name FROM key ORDER BY id', true).all()
     expect(read.map(([id, cluster, key, name]) => [id, cluster, new Uint8Array(key as Uint8Array), name])).toEqual(rows)
   })
 
   it('discards the rows when the transaction fails, including when one of them causes the failure', async () => {
     const { db, add, ids } = await opened()
-    expect(() => db.immediately(() => [1, 2, 3, 2].forEach(add))).toThrow(/unique/i)
+    expect(() => db.writeTransaction(() => [1, 2, 3, 2].forEach(add))).toThrow(/unique/i)
     expect(() =>
-      db.immediately(() => {
+      db.writeTransaction(() => {
         add(4)
         throw new Error('given up')
       }),
     ).toThrow('given up')
-    db.immediately(() => add(5))
+    db.writeTransaction(() => add(5))
     expect(ids()).toEqual([5])
   })
 
@@ -52,7 +52,7 @@ describe('buffered inserts', () => {
       columns: ['name', 'value'],
       update: 'value = upkeep.value + excluded.value',
     })
-    for (const value of [2, 3]) db.immediately(() => count(['counted', value]))
+    for (const value of [2, 3]) db.writeTransaction(() => count(['counted', value]))
     expect(db.prepare("SELECT value FROM upkeep WHERE name = 'counted'").get()).toEqual([5])
   })
 })

@@ -44,7 +44,7 @@ export function historyModel(seed: number, revisions: number): HistoryModel {
       touched.add(text(key))
       const before = live.get(text(key))
       const deletes = before !== undefined && random() < 0.25
-      const made = change({
+      const next = change({
         revision,
         ordinal: touched.size - 1,
         key,
@@ -61,9 +61,9 @@ export function historyModel(seed: number, revisions: number): HistoryModel {
         significance: pick(significances),
         summary: random() < 0.3 ? `Image moved to v${step}` : null,
       })
-      changes.push(made)
+      changes.push(next)
       if (deletes) live.delete(text(key))
-      else live.set(text(key), made)
+      else live.set(text(key), next)
     }
   }
   const newestOf = (key: Uint8Array, at: bigint) =>

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
-import { type ChangeFilter, openReader, openWriter, type RecordReader } from '@/lib/store'
-import { copyRecord } from '@/lib/store/sql/copyRecord'
+import { type ChangeFilter, openReader, openWriter, type StoreReader } from '@/lib/store'
+import { copyDatabase } from '@/lib/store/sql/copyRecord'
 import { change, freshDatabase, noEnd, temporaryFolder, testRecord } from './recordFixture'
 
 /** PostgreSQL compresses index entries, so the bytes must not be compressible. */
@@ -34,7 +34,7 @@ async function recorded() {
   return record
 }
 
-async function expectComplete(reader: RecordReader, cluster: Parameters<RecordReader['verify']>[0]) {
+async function expectComplete(reader: StoreReader, cluster: Parameters<StoreReader['verify']>[0]) {
   expect(names(await reader.keysAt(cluster, 1, last, everyKey, firstPage))).toEqual(sorted.map(nameOf))
   expect(await reader.verify(cluster)).toMatchObject({ checkedChanges: keys.length, firstBad: null })
 }
@@ -120,8 +120,8 @@ describe('keys that exceed the size of an index entry', () => {
   it('copies them to a SQLite file and back', async () => {
     const { cluster, databaseUrl } = await recorded()
     const [file, copy] = [`file:${temporaryFolder()}/copy.db`, await freshDatabase()]
-    await copyRecord({ databaseUrl, to: file })
-    await copyRecord({ databaseUrl: file, to: copy })
+    await copyDatabase({ databaseUrl, to: file })
+    await copyDatabase({ databaseUrl: file, to: copy })
     const reader = await openReader({ databaseUrl: copy })
     onTestFinished(() => reader.close())
     await expectComplete(reader, cluster)

@@ -63,7 +63,7 @@ describe('a database from before spliced values and summary pages', () => {
       const read = (await reader.valueAt(cluster, 1, row.key, row.revision))?.value ?? null
       expect(read === null ? null : Buffer.compare(read, value ?? Buffer.of(0))).toBe(value === null ? null : 0)
     }
-    const described = await describedAnew(events)
+    const described = await expectedSummaries(events)
     // Stored summaries never change, and the fixture is older than the summaries that name RBAC grants.
     const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
     expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
@@ -72,7 +72,7 @@ describe('a database from before spliced values and summary pages', () => {
 })
 
 /** The summaries that a describer produces from the complete history. */
-async function describedAnew(events: ReturnType<typeof readRecordedHistory>): Promise<(string | null)[]> {
+async function expectedSummaries(events: ReturnType<typeof readRecordedHistory>): Promise<(string | null)[]> {
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 7) })
   const previous = new Map<string, ReturnType<typeof describer.describe>>()
   return events.map(({ op, key, value, version, leaseId }) => {

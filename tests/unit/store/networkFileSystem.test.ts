@@ -1,7 +1,7 @@
 import { existsSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { refuseNetworkFileSystem } from '@/lib/store/sql/engine/networkFileSystem'
+import { rejectNetworkFileSystem } from '@/lib/store/sql/engine/networkFileSystem'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { temporaryFolder } from './recordFixture'
 
@@ -14,15 +14,15 @@ describe('the network file system check', () => {
     ['CIFS', cifs, /\(CIFS\)/],
     ['CIFS as a signed number', BigInt.asIntN(32, cifs), /\(CIFS\)/],
     ['9p', 0x01021997n, /\(9p\)/],
-  ])('rejects %s', (_, type, sentence) => {
-    expect(() => refuseNetworkFileSystem('/data/record.db', () => type, 'linux')).toThrow(sentence)
+  ])('rejects %s', (_, type, message) => {
+    expect(() => rejectNetworkFileSystem('/data/record.db', () => type, 'linux')).toThrow(message)
   })
 
   it('rejects a new database on CephFS, but opens an existing one', () => {
     const path = join(temporaryFolder(), 'record.db')
-    expect(() => refuseNetworkFileSystem(path, () => 0x00c36400n, 'linux')).toThrow(/CephFS/)
+    expect(() => rejectNetworkFileSystem(path, () => 0x00c36400n, 'linux')).toThrow(/CephFS/)
     writeFileSync(path, '')
-    expect(() => refuseNetworkFileSystem(path, () => 0x00c36400n, 'linux')).not.toThrow()
+    expect(() => rejectNetworkFileSystem(path, () => 0x00c36400n, 'linux')).not.toThrow()
   })
 
   it.each([
@@ -31,32 +31,32 @@ describe('the network file system check', () => {
     ['tmpfs', 0x01021994n],
     ['FUSE, which may be local', 0x65735546n],
   ])('allows %s', (_, type) => {
-    expect(() => refuseNetworkFileSystem('/data/record.db', () => type, 'linux')).not.toThrow()
+    expect(() => rejectNetworkFileSystem('/data/record.db', () => type, 'linux')).not.toThrow()
   })
 
   it.each([
     ['\\\\server\\share\\record.db', /Windows share/],
     ['C:\\data\\record.db', null],
     ['\\\\?\\C:\\data\\record.db', null],
-  ])('rejects only UNC paths on Windows: %s', (path, sentence) => {
-    const open = () => refuseNetworkFileSystem(path, () => 0n, 'win32')
-    if (sentence === null) expect(open).not.toThrow()
-    else expect(open).toThrow(sentence)
+  ])('rejects only UNC paths on Windows: %s', (path, message) => {
+    const open = () => rejectNetworkFileSystem(path, () => 0n, 'win32')
+    if (message === null) expect(open).not.toThrow()
+    else expect(open).toThrow(message)
   })
 
   it('checks the folder or the existing file before anything is written', () => {
     const folder = temporaryFolder()
     const [target, link] = [join(folder, 'on-the-share.db'), join(folder, 'record.db')]
-    const asked: string[] = []
+    const checked: string[] = []
     const onShare = (path: string) => {
-      asked.push(path)
+      checked.push(path)
       return 0x6969n
     }
     expect(() => openForWriting(link, onShare)).toThrow(/DATABASE_URL/)
     writeFileSync(target, '')
     symlinkSync(target, link)
     expect(() => openForWriting(link, onShare)).toThrow(/DATABASE_URL/)
-    expect(asked).toEqual([folder, link])
+    expect(checked).toEqual([folder, link])
     expect(existsSync(`${link}-wal`)).toBe(false)
   })
 

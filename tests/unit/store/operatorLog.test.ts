@@ -44,11 +44,11 @@ async function changeAll() {
 it('logs every change with its user, old state and new state, but no secrets', async () => {
   const { reader } = await changeAll()
   const rows = (await reader.operatorLog({ limit: 100, beforeSeq: null })).reverse()
-  const did = rows.map(({ kind, name, note, before, after }) => {
+  const entries = rows.map(({ kind, name, note, before, after }) => {
     const verb = before === null ? 'made' : after === null ? 'gone' : 'changed'
     return [verb, kind, name, ...(note === null ? [] : [note])].join(' ')
   })
-  expect(did).toEqual([
+  expect(entries).toEqual([
     'made alert rule Ours',
     'changed alert rule Ours',
     'gone alert rule Ours',
@@ -73,9 +73,9 @@ it('logs every change with its user, old state and new state, but no secrets', a
 
 it('detects an entry that was altered or deleted by hand', async () => {
   const { reader, path } = await changeAll()
-  const sound = await reader.verifyOperatorLog()
-  expect(sound).toMatchObject({ entries: 17, firstBad: null, holdsKnownHead: null })
-  expect((await reader.verifyOperatorLog(sound.head)).holdsKnownHead).toBe(true)
+  const intact = await reader.verifyOperatorLog()
+  expect(intact).toMatchObject({ entries: 17, firstBad: null, holdsKnownHead: null })
+  expect((await reader.verifyOperatorLog(intact.head)).holdsKnownHead).toBe(true)
   const db = openTables(path)
   onTestFinished(db.close)
   for (const [sql, seq] of [

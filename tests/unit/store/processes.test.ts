@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
-import { openReader, openWriter, type RecordReader } from '@/lib/store'
+import { openReader, openWriter, type StoreReader } from '@/lib/store'
 import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
 import { until } from '../../support/until'
@@ -38,7 +38,7 @@ describe('a writer in a separate process', () => {
     const seed = 41
     const random = seededRandom(seed)
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
-    let reader: RecordReader | null = null
+    let reader: StoreReader | null = null
     onTestFinished(() => reader?.close())
     for (let kill = 0; kill < kills; kill++) {
       const child = startWriter(databaseUrl, seed + kill)
@@ -48,7 +48,7 @@ describe('a writer in a separate process', () => {
       child.process.kill('SIGKILL')
       await once(child.process, 'close')
       reader ??= await openReader({ databaseUrl })
-      await everythingIsThere(databaseUrl, reader, child.acknowledged())
+      await expectCompleteHistory(databaseUrl, reader, child.acknowledged())
     }
   })
 
@@ -59,7 +59,7 @@ describe('a writer in a separate process', () => {
     const reader = await opening
     onTestFinished(() => reader.close())
     await until('a change counter', async () => (await reader.pulses()).some((one) => one.topic === 'changes'), 60_000)
-    for (let look = 0; look < 5; look++) {
+    for (let attempt = 0; attempt < 5; attempt++) {
       const version = reader.version()
       const seen = async () => (await reader.pulses()).find((one) => one.topic === 'changes')
       const before = await seen()
@@ -78,7 +78,7 @@ describe('a writer in a separate process', () => {
   })
 })
 
-async function everythingIsThere(databaseUrl: string, reader: RecordReader, acknowledged: bigint): Promise<void> {
+async function expectCompleteHistory(databaseUrl: string, reader: StoreReader, acknowledged: bigint): Promise<void> {
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   try {
     const cluster = await writer.ensureCluster('prod', 'etcd', false)

@@ -24,7 +24,7 @@ const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact }]
 const text = 'The values resemble each other, so that they are stored as deltas. '.repeat(3)
 
 /** A history without redaction. It has sealed and fresh summaries, and clean values that are deltas of secret ones. */
-async function recordedInClear() {
+async function unredactedHistory() {
   const record = await testRecord()
   const versions = new Map<string, { createRevision: bigint; version: bigint }>()
   let revision = 0n
@@ -56,7 +56,7 @@ async function recordedInClear() {
     purgeHistory({ settings: { databaseUrl: record.databaseUrl, clusters }, fingerprintKey, apply, signal })
   return { ...record, put, purge }
 }
-type Recorded = Awaited<ReturnType<typeof recordedInClear>>
+type Recorded = Awaited<ReturnType<typeof unredactedHistory>>
 
 async function everythingRead(reader: Recorded['reader'], { cluster }: Recorded) {
   const rows = await reader.changes(cluster, {}, { order: 'asc', limit: 5_000, after: null })
@@ -91,7 +91,7 @@ const everythingStored = (record: Recorded) =>
 const leaks = (texts: readonly unknown[]) => [...new Set(texts.flat().map(String))].filter((one) => hasCanary(one))
 
 it('hides credentials on read, and a purge stores exactly what was shown', async () => {
-  const record = await recordedInClear()
+  const record = await unredactedHistory()
   const { reader, cluster } = record
   const masked = maskedReader(reader, clusters, fingerprintKey)
   const [original, shown] = [await everythingRead(reader, record), await everythingRead(masked, record)]
@@ -147,7 +147,7 @@ it('finds no difference between a value from before a rule and the same value st
 })
 
 it('resumes an interrupted purge, and works before and after retention', async () => {
-  const record = await recordedInClear()
+  const record = await unredactedHistory()
   const { reader, writer, cluster, ownership } = record
   const retain = (revision: number) =>
     writer.retain(cluster, {
@@ -171,7 +171,7 @@ it('resumes an interrupted purge, and works before and after retention', async (
 })
 
 it('does not make an altered change look authentic, and detects an edit after a purge', async () => {
-  const record = await recordedInClear()
+  const record = await unredactedHistory()
   const shift = (by: number) =>
     withDatabase(record, (statements) =>
       statements.run('UPDATE change SET version = version + ? WHERE revision = 1').run(by),

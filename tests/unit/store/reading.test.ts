@@ -24,7 +24,7 @@ async function recorded(seed: number, revisions = 300): Promise<TestRecord & { m
   return { ...record, model }
 }
 
-const place = (one: ChangeInput | ChangeRow) => `${one.revision}.${one.ordinal}`
+const position = (one: ChangeInput | ChangeRow) => `${one.revision}.${one.ordinal}`
 
 describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) => {
   it('returns values, keys and trees at any revision', async () => {
@@ -42,8 +42,8 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
       const some = model.changes[Math.floor(random() * model.changes.length)]
       const expected = some === undefined ? undefined : model.newestOf(some.key, revision)
       const value = some === undefined ? null : await reader.valueAt(cluster, 1, some.key, revision)
-      expect(value && { place: place(value), value: value.value && text(value.value) }).toEqual(
-        expected === undefined ? null : { place: place(expected), value: expected.value && text(expected.value) },
+      expect(value && { place: position(value), value: value.value && text(value.value) }).toEqual(
+        expected === undefined ? null : { place: position(expected), value: expected.value && text(expected.value) },
       )
     }
   })
@@ -87,9 +87,9 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
       const [before, now] = [model.liveAt(from), model.liveAt(model.last)]
       const rows = await reader.growth(cluster, { by, epoch: 1, from, to: model.last })
       expect(new Set(rows.map(({ label }) => label))).toEqual(new Set([...before, ...now].map(labelOf)))
-      for (const { label, ...figures } of rows) {
+      for (const { label, ...totals } of rows) {
         const [was, is] = [before, now].map((live) => live.filter((one) => labelOf(one) === label))
-        expect(figures).toEqual({
+        expect(totals).toEqual({
           keys: is?.length,
           bytes: sizeOf(is ?? []),
           keysBefore: was?.length,
@@ -140,7 +140,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
         after = last
       }
       const expected = model.changes.filter((one) => text(one.key) === key).toReversed()
-      expect(found.map(place)).toEqual(expected.map(place))
+      expect(found.map(position)).toEqual(expected.map(position))
     }
   })
 
@@ -183,12 +183,12 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
     const { reader, cluster, model } = await recorded(seed)
     for (const [name, filter, matches] of filters) {
       for (const order of ['asc', 'desc'] as const) {
-        const expected = model.changes.filter(matches).map(place)
+        const expected = model.changes.filter(matches).map(position)
         if (order === 'desc') expected.reverse()
         const found: string[] = []
         for (let after: ChangePosition | null = null; ; ) {
           const page: ChangeRow[] = await reader.changes(cluster, filter, { order, limit: 37, after })
-          found.push(...page.map(place))
+          found.push(...page.map(position))
           after = page.at(-1) ?? null
           if (page.length < 37) break
         }
@@ -208,7 +208,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
       const toMs = atMs + Math.floor(random() * 60_000)
       const within = await reader.changes(cluster, { fromMs: atMs, toMs }, { order: 'asc', limit: 1000, after: null })
       const walked = model.changes.filter((one) => one.atMs >= atMs && one.atMs <= toMs)
-      expect(within.map(place)).toEqual(walked.map(place))
+      expect(within.map(position)).toEqual(walked.map(position))
       const revision = BigInt(Math.floor(random() * Number(model.last)))
       const newest = model.changes.findLast((one) => one.revision <= revision)
       expect(await reader.timeOf(cluster, 1, revision)).toBe(newest?.atMs ?? null)

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { type Clock, systemClock } from '@/lib/core/clock'
-import type { ChangeInput, ClusterRef, Ownership, RecordReader, RecordWriter } from '@/lib/store'
+import type { ChangeInput, ClusterRef, Ownership, StoreReader, StoreWriter } from '@/lib/store'
 import { openReader, openWriter } from '@/lib/store'
 import { createDatabase } from '../../support/postgresServer'
 
 /** A temporary database with one leased cluster. It is deleted when the test ends. */
 export interface TestRecord {
-  readonly writer: RecordWriter
-  readonly reader: RecordReader
+  readonly writer: StoreWriter
+  readonly reader: StoreReader
   readonly cluster: ClusterRef
   readonly ownership: Ownership
   readonly path: string

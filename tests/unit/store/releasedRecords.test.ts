@@ -7,7 +7,7 @@ import { systemClock } from '@/lib/core/clock'
 import { clusterItem } from '@/lib/query/service/clusters'
 import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
-import { openAccessStore, openReader, openWriter, upgradeRecord } from '@/lib/store'
+import { openAccessStore, openReader, openWriter, upgradeDatabase } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { releasedRecords, unpackRecord } from '../../support/releasedRecord'
 import { change, temporaryFolder } from './recordFixture'
@@ -81,7 +81,7 @@ describe('databases written by released versions', () => {
     'upgrades format %s without losing data, and accepts new changes',
     async (version, expected) => {
       const { folder, databaseUrl } = unpackRecord(version, temporaryFolder())
-      await upgradeRecord({ databaseUrl, clock: systemClock })
+      await upgradeDatabase({ databaseUrl, clock: systemClock })
       const reader = await openReader({ databaseUrl, waitMs: 0 })
       onTestFinished(() => reader.close())
       const [cluster] = await reader.clusters()
@@ -148,7 +148,7 @@ describe('databases written by released versions', () => {
 
   it('keeps the Secret type, the author candidates and the purge of format 6', async () => {
     const { databaseUrl } = unpackRecord('6', temporaryFolder())
-    await upgradeRecord({ databaseUrl, clock: systemClock })
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
     onTestFinished(() => reader.close())
     const [cluster] = await reader.clusters()
@@ -162,7 +162,7 @@ describe('databases written by released versions', () => {
 
   it('keeps the scopes, the former name and the archived state of format 7', async () => {
     const { databaseUrl } = unpackRecord('7', temporaryFolder())
-    await upgradeRecord({ databaseUrl, clock: systemClock })
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
     onTestFinished(() => reader.close())
     const cluster = await reader.cluster('renamed-patroni')
@@ -199,8 +199,8 @@ describe('databases written by released versions', () => {
     const db = openTables(databaseUrl)
     db.run("UPDATE _prisma_migrations SET checksum = 'of another text' WHERE migration_name LIKE '%_record'")
     db.close()
-    const sentence = /was written by an unreleased version of etcdscope.*Move it aside/
-    await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toThrow(sentence)
-    await expect(openWriter({ databaseUrl, clock: systemClock })).rejects.toThrow(sentence)
+    const message = /was written by an unreleased version of etcdscope.*Move it aside/
+    await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toThrow(message)
+    await expect(openWriter({ databaseUrl, clock: systemClock })).rejects.toThrow(message)
   })
 })

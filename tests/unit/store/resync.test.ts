@@ -20,9 +20,9 @@ async function beforeTheGap(): Promise<TestRecord> {
   return record
 }
 
-const draft = (revision: bigint, key: string, given: Partial<ChangeInput> = {}) =>
+const staged = (revision: bigint, key: string, given: Partial<ChangeInput> = {}) =>
   change({ revision, key: bytes(key), origin: 'resync', atSource: 'bound', version: 4n, createRevision: 2n, ...given })
-const removed = (revision: bigint, key: string) => draft(revision, key, { op: 'delete', value: null, version: 0n })
+const removed = (revision: bigint, key: string) => staged(revision, key, { op: 'delete', value: null, version: 0n })
 
 async function resync(record: TestRecord, changes: ChangeInput[]): Promise<number> {
   const { writer, cluster, ownership } = record
@@ -40,7 +40,7 @@ describe('resync', () => {
   it('becomes visible only when it finishes, together with its gap', async () => {
     const record = await beforeTheGap()
     expect(
-      await resync(record, [draft(20n, 'a', { atMs: 5 }), removed(30n, 'b'), draft(18n, 'd', { atMs: 8000 })]),
+      await resync(record, [staged(20n, 'a', { atMs: 5 }), removed(30n, 'b'), staged(18n, 'd', { atMs: 8000 })]),
     ).toBe(3)
     expect(await rows(record)).toEqual(recordedBefore)
     expect((await record.writer.cursor(record.cluster)).revision).toBe(10n)
@@ -79,10 +79,10 @@ describe('resync', () => {
 
   it('can be interrupted and repeated, at a later revision and with different ordinals', async () => {
     const record = await beforeTheGap()
-    await resync(record, [draft(20n, 'a'), draft(20n, 'x', { ordinal: 1 })])
-    expect(await resync(record, [draft(20n, 'a'), draft(20n, 'x', { ordinal: 1 })])).toBe(0)
+    await resync(record, [staged(20n, 'a'), staged(20n, 'x', { ordinal: 1 })])
+    expect(await resync(record, [staged(20n, 'a'), staged(20n, 'x', { ordinal: 1 })])).toBe(0)
     // In the second run, `a` has a newer revision, so `x` and `y` get other ordinals. `b` is reported deleted twice.
-    expect(await resync(record, [draft(20n, 'x'), draft(20n, 'y', { ordinal: 1 }), draft(25n, 'a')])).toBe(2)
+    expect(await resync(record, [staged(20n, 'x'), staged(20n, 'y', { ordinal: 1 }), staged(25n, 'a')])).toBe(2)
     expect(await resync(record, [removed(26n, 'b')])).toBe(1)
     expect(await resync(record, [removed(30n, 'b')])).toBe(0)
     await record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap })
@@ -99,7 +99,7 @@ describe('resync', () => {
 
   it('discards staged rows when the watch covers their revisions after all', async () => {
     const record = await beforeTheGap()
-    await resync(record, [draft(20n, 'a'), removed(30n, 'b')])
+    await resync(record, [staged(20n, 'a'), removed(30n, 'b')])
     await record.append([
       change({ revision: 11n, key: bytes('a'), op: 'update', version: 2n, createRevision: 2n }),
       change({ revision: 20n, key: bytes('a'), op: 'update', version: 3n, createRevision: 2n }),
@@ -114,7 +114,7 @@ describe('resync', () => {
     const live = async (from: Uint8Array, to: Uint8Array) =>
       (await writer.liveKeys(cluster, 1, from, to)).map((one) => `${text(one.key)}@${one.modRevision}`)
     expect(await live(noEnd, noEnd)).toEqual(['a@2', 'b@3'])
-    await resync(record, [draft(20n, 'a'), removed(30n, 'b'), draft(21n, 'new')])
+    await resync(record, [staged(20n, 'a'), removed(30n, 'b'), staged(21n, 'new')])
     expect(await live(noEnd, noEnd)).toEqual(['a@20', 'new@21'])
     expect(await live(bytes('b'), noEnd)).toEqual(['new@21'])
     expect(await live(noEnd, bytes('b'))).toEqual(['a@20'])
@@ -122,7 +122,7 @@ describe('resync', () => {
 
   it('assigns non-decreasing times, even if the objects have inconsistent timestamps', async () => {
     const record = await beforeTheGap()
-    const told: [bigint, number][] = [
+    const timestamps: [bigint, number][] = [
       [12n, 4000],
       [13n, 9000],
       [14n, 0],
@@ -132,8 +132,8 @@ describe('resync', () => {
       [18n, 7000],
     ]
     // Pages arrive in key order, not in revision order.
-    await resync(record, told.map(([revision, atMs]) => draft(revision, `k${revision}`, { atMs })).reverse())
-    await resync(record, [draft(3n, 'older than the cursor', { atMs: 0 })])
+    await resync(record, timestamps.map(([revision, atMs]) => staged(revision, `k${revision}`, { atMs })).reverse())
+    await resync(record, [staged(3n, 'older than the cursor', { atMs: 0 })])
     await record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap })
     const rows = await record.reader.changes(record.cluster, {}, everything)
     const times = rows.filter((row) => row.origin === 'resync').map((row) => [row.revision, row.atMs])
@@ -153,10 +153,10 @@ describe('resync', () => {
   it('allows other writes while it finishes, including links of the same chain', async () => {
     const record = await beforeTheGap()
     const large = (seed: number) => Buffer.alloc(400_000, `${seed} of a value that takes long to prove `)
-    const drafts = Array.from({ length: 200 }, (_, i) =>
-      draft(BigInt(11 + (i % 20)), `key-${i}`, { value: large(i), valueBytes: 400_000, ordinal: Math.floor(i / 20) }),
+    const stagedChanges = Array.from({ length: 200 }, (_, i) =>
+      staged(BigInt(11 + (i % 20)), `key-${i}`, { value: large(i), valueBytes: 400_000, ordinal: Math.floor(i / 20) }),
     )
-    await resync(record, drafts)
+    await resync(record, stagedChanges)
     let isEnded = false
     const ending = record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap }).then(() => {
       isEnded = true
@@ -166,13 +166,13 @@ describe('resync', () => {
     expect(isEnded).toBe(false)
     expect(await rows(record)).toEqual(recordedBefore)
     await ending
-    expect(await rows(record)).toHaveLength(recordedBefore.length + drafts.length)
+    expect(await rows(record)).toHaveLength(recordedBefore.length + stagedChanges.length)
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
   it('does not count as write activity', async () => {
     const record = await beforeTheGap()
-    await resync(record, [draft(20n, 'a', { atMs: 8000 })])
+    await resync(record, [staged(20n, 'a', { atMs: 8000 })])
     await record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap })
     for (const stepMs of [10_000, 1_000]) {
       const query = { metric: 'changes', by: 'op', fromMs: 0, toMs: 20_000, stepMs, top: 9 } as const

@@ -5,7 +5,7 @@ import type { ChangeInput, Cutoffs } from '@/lib/store'
 import { byRun } from '../../support/longRun'
 import { openTables, type RecordTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
-import { chainedRecord } from './chainedRecord'
+import { chainedHistory } from './chainedRecord'
 import { type HistoryModel, historyModel } from './historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from './recordFixture'
 
@@ -31,7 +31,7 @@ function opened({ path }: TestRecord): RecordTables {
   return db
 }
 
-async function recordOf(model: HistoryModel, random = seededRandom(7)): Promise<TestRecord> {
+async function storeHistory(model: HistoryModel, random = seededRandom(7)): Promise<TestRecord> {
   const record = await testRecord()
   const { changes } = model
   for (let start = 0; start < changes.length; ) {
@@ -55,7 +55,7 @@ describe('retention', () => {
     'prunes only what the policy allows, and keeps every state from the horizon on (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 400)
-      const record = await recordOf(model, seededRandom(seed))
+      const record = await storeHistory(model, seededRandom(seed))
       const random = seededRandom(seed + 100)
       const timeAt = (share: number) => model.changes[Math.floor(share * (model.changes.length - 1))]?.atMs ?? 0
       let last: Partial<Cutoffs> = {}
@@ -102,7 +102,7 @@ describe('retention', () => {
 
   it('removes the summaries of pruned changes and keeps all others', async () => {
     const record = await testRecord()
-    const said = (at: number) => `${at % 3 === 0 ? 'kept' : 'removed'} step ${at}`
+    const summaryOf = (at: number) => `${at % 3 === 0 ? 'kept' : 'removed'} step ${at}`
     const put = (at: number) =>
       change({
         revision: BigInt(at) + 2n,
@@ -111,19 +111,19 @@ describe('retention', () => {
         createRevision: at % 3 === 0 ? BigInt(at) + 2n : 3n,
         version: at % 3 === 0 ? 1n : BigInt(at - Math.floor(at / 3)),
         significance: at % 3 === 0 ? 'spec' : 'heartbeat',
-        summary: said(at),
+        summary: summaryOf(at),
       })
     for (let at = 0; at < 3_000; at += 500) await record.append(Array.from({ length: 500 }, (_, i) => put(at + i)))
     const cutoff = put(2_400).atMs
     expect((await retain(record, { heartbeats: cutoff })).removedChanges).toBeGreaterThan(1_000)
     const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 3_000, after: null })
-    for (const row of rows) expect(row.summary).toBe(said(Number(row.revision) - 2))
+    for (const row of rows) expect(row.summary).toBe(summaryOf(Number(row.revision) - 2))
     const db = opened(record)
     const pages = db.rows<{ texts: Uint8Array }>('SELECT texts FROM summary_page')
-    const words = pages.map(({ texts }) => inflateRawSync(texts).toString()).join('\n')
-    expect(words).toContain('kept step 300')
+    const summaries = pages.map(({ texts }) => inflateRawSync(texts).toString()).join('\n')
+    expect(summaries).toContain('kept step 300')
     expect(
-      words
+      summaries
         .match(/removed step (\d+)\n/g)
         ?.map((one) => Number(one.slice(13)))
         .filter((at) => at < 1_500),
@@ -135,7 +135,7 @@ describe('retention', () => {
     'returns either the correct state or NOT_COVERED, never a wrong state (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 300)
-      const record = await recordOf(model, seededRandom(seed))
+      const record = await storeHistory(model, seededRandom(seed))
       const cutoff = model.changes[Math.floor(model.changes.length * 0.8)]?.atMs ?? 0
       await retain(record, { heartbeats: cutoff, status: cutoff })
       const keys = [...new Map(model.changes.map((one) => [text(one.key), one.key])).values()]
@@ -161,7 +161,7 @@ describe('retention', () => {
   )
 
   it('keeps a history with resyncs, gaps and epochs verifiable across repeated runs', async () => {
-    const record = await chainedRecord(4_711)
+    const record = await chainedHistory(4_711)
     const before = await verified(record)
     for (const atMs of [1_700_000_050_000, 1_700_000_100_000, 1_700_000_100_000, 1_800_000_000_000]) {
       await retain(record, { heartbeats: atMs, status: atMs, configuration: atMs - 40_000, events: atMs })
@@ -201,7 +201,7 @@ describe('retention', () => {
 
   it('prunes nothing if the changes were tampered with', async () => {
     const model = historyModel(31, 200)
-    const record = await recordOf(model)
+    const record = await storeHistory(model)
     const db = opened(record)
     db.exec(
       'UPDATE change SET version = version + 1 WHERE revision = (SELECT max(revision) FROM change WHERE revision < 60)',
@@ -222,29 +222,29 @@ describe('retention', () => {
 })
 
 describe('verification of pruned history', () => {
-  async function thinned(): Promise<{ record: TestRecord; db: RecordTables }> {
+  async function prunedHistory(): Promise<{ record: TestRecord; db: RecordTables }> {
     const model = historyModel(41, 400)
-    const record = await recordOf(model)
+    const record = await storeHistory(model)
     const at = (share: number) => model.changes[Math.floor(share * model.changes.length)]?.atMs ?? 0
     await retain(record, { heartbeats: at(0.5), status: at(0.4) })
     await retain(record, { heartbeats: at(0.7), status: at(0.6) })
     expect((await verified(record)).firstBad).toBeNull()
     return { record, db: opened(record) }
   }
-  const inThinned =
+  const retainedChangeSql =
     'SELECT revision, ordinal FROM change WHERE epoch_id = 1 AND revision > 60 AND ordinal = 0 ORDER BY revision LIMIT 1'
 
   it.each([
     [
       'an altered retained change',
-      `UPDATE change SET version = version + 1 WHERE (revision, ordinal) = (${inThinned})`,
+      `UPDATE change SET version = version + 1 WHERE (revision, ordinal) = (${retainedChangeSql})`,
       /altered/,
     ],
-    ['a deleted retained change', `DELETE FROM change WHERE (revision, ordinal) = (${inThinned})`, /missing/],
+    ['a deleted retained change', `DELETE FROM change WHERE (revision, ordinal) = (${retainedChangeSql})`, /missing/],
     [
       'an inserted copy of a change',
       `INSERT INTO change SELECT epoch_id, revision, 900, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint
-       FROM change WHERE (revision, ordinal) = (${inThinned})`,
+       FROM change WHERE (revision, ordinal) = (${retainedChangeSql})`,
       /not written by etcdscope/,
     ],
     [
@@ -274,16 +274,16 @@ describe('verification of pruned history', () => {
       /accounts for|before retention/,
     ],
   ])('detects %s', async (_, sql, reason) => {
-    const { record, db } = await thinned()
+    const { record, db } = await prunedHistory()
     expect(db.run(sql)).toBeGreaterThan(0)
     const { firstBad } = await verified(record)
     expect(firstBad?.reason).toMatch(reason)
   })
 
   it('identifies the exact change that was altered in a pruned range', async () => {
-    const { record, db } = await thinned()
-    const [victim] = db.rows<{ revision: number }>(inThinned)
-    db.exec(`UPDATE change SET kind = kind + 64 - (kind & 64) * 2 WHERE (revision, ordinal) = (${inThinned})`)
+    const { record, db } = await prunedHistory()
+    const [victim] = db.rows<{ revision: number }>(retainedChangeSql)
+    db.exec(`UPDATE change SET kind = kind + 64 - (kind & 64) * 2 WHERE (revision, ordinal) = (${retainedChangeSql})`)
     expect((await verified(record)).firstBad).toMatchObject({ revision: BigInt(victim?.revision ?? 0) })
   })
 })

@@ -117,21 +117,21 @@ describe('series', () => {
 })
 
 describe('rollups', () => {
-  const questions: [string, Agg[]][] = [
+  const queries: [string, Agg[]][] = [
     ['db', ['min', 'max', 'avg', 'sum', 'last']],
     ['ops', ['rate', 'sum']],
     ['fsync', ['p50', 'p90', 'p99', 'rate', 'avg']],
   ]
 
-  async function answers(record: TestRecord, stepMs: number, fromMs: number, toMs: number) {
+  async function results(record: TestRecord, stepMs: number, fromMs: number, toMs: number) {
     const all: Record<string, (readonly [number, number])[]> = {}
-    for (const [metric, aggs] of questions) {
+    for (const [metric, aggs] of queries) {
       for (const agg of aggs) all[`${metric} ${agg}`] = await read(record, metric, agg, stepMs, fromMs, toMs)
     }
     return all
   }
 
-  const rounded = (all: Awaited<ReturnType<typeof answers>>) =>
+  const rounded = (all: Awaited<ReturnType<typeof results>>) =>
     JSON.parse(JSON.stringify(all, (_, value) => (typeof value === 'number' ? Number(value.toPrecision(10)) : value)))
 
   async function scrapedFor(durationMs: number): Promise<TestRecord> {
@@ -154,12 +154,12 @@ describe('rollups', () => {
     const record = await scrapedFor(hour)
     const end = start + hour
     const steps = [30_000, minute, 5 * minute, 10 * minute, 20 * minute]
-    const before = await Promise.all(steps.map((stepMs) => answers(record, stepMs, start, end)))
+    const before = await Promise.all(steps.map((stepMs) => results(record, stepMs, start, end)))
     for (const nowMs of [start + 12 * minute, start + 40 * minute, end + minute]) {
       const done = await record.writer.maintainSamples(nowMs)
       expect(done.rolledUp).toBeGreaterThan(0)
       expect(done.dropped).toBe(0)
-      const after = await Promise.all(steps.map((stepMs) => answers(record, stepMs, start, end)))
+      const after = await Promise.all(steps.map((stepMs) => results(record, stepMs, start, end)))
       expect(rounded(after as never)).toEqual(rounded(before as never))
     }
     expect((await record.writer.maintainSamples(end + minute)).rolledUp).toBe(0)
@@ -168,14 +168,14 @@ describe('rollups', () => {
   it('replaces raw samples that expire after a day, until the rollups expire too', async () => {
     const record = await scrapedFor(hour)
     const end = start + hour
-    const before = await answers(record, 10 * minute, start, end)
-    const perMinute = await answers(record, minute, start, end)
+    const before = await results(record, 10 * minute, start, end)
+    const perMinute = await results(record, minute, start, end)
     const nextDay = await record.writer.maintainSamples(end + day)
     expect(nextDay.dropped).toBeGreaterThan(0)
-    expect(rounded(await answers(record, 10 * minute, start, end))).toEqual(rounded(before))
-    expect(rounded(await answers(record, minute, start, end))).toEqual(rounded(perMinute))
+    expect(rounded(await results(record, 10 * minute, start, end))).toEqual(rounded(before))
+    expect(rounded(await results(record, minute, start, end))).toEqual(rounded(perMinute))
     await record.writer.maintainSamples(end + 15 * day)
-    expect(rounded(await answers(record, 10 * minute, start, end))).toEqual(rounded(before))
+    expect(rounded(await results(record, 10 * minute, start, end))).toEqual(rounded(before))
     expect((await read(record, 'db', 'max', minute, start, end)).length).toBe(before['db max']?.length)
     await record.writer.maintainSamples(end + 401 * day)
     expect(await read(record, 'db', 'max', 10 * minute, start, end)).toEqual([])
@@ -224,7 +224,7 @@ describe('sample pages', () => {
 })
 
 describe('reading exact samples', () => {
-  const given = async (record: TestRecord, afterMs: number, toMs: number) =>
+  const samplesOf = async (record: TestRecord, afterMs: number, toMs: number) =>
     (await record.reader.samples(record.cluster, { metrics: ['db', 'ops', 'fsync'], afterMs, toMs })).map(
       ({ metric, samples }) => [metric, samples],
     )
@@ -235,11 +235,11 @@ describe('reading exact samples', () => {
       const other: SampleInput = { ...gauge(1), metric: 'other' }
       await record.writer.writeSamples(record.cluster, start + at, [gauge(at), counter(at), other])
     }
-    expect(await given(record, start, start + 5_000)).toEqual([
+    expect(await samplesOf(record, start, start + 5_000)).toEqual([
       ['db', [{ atMs: start + 5_000, value: 5_000, spanMs: 0 }]],
       ['ops', [{ atMs: start + 5_000, value: 5_000, spanMs: 5_000 }]],
     ])
-    expect(await given(record, start + 10_000, start + hour)).toEqual([])
+    expect(await samplesOf(record, start + 10_000, start + hour)).toEqual([])
   })
 
   it('replaces expired raw samples with rollups at their bucket end, without duplicates at the boundary', async () => {
@@ -248,7 +248,7 @@ describe('reading exact samples', () => {
       await record.writer.writeSamples(record.cluster, start + at, [gauge(at / 1000), histogram([1, 0, 0, 1], 0.5)])
     }
     await record.writer.maintainSamples(start + day + 2 * minute)
-    const rows = new Map((await given(record, start - 1, start + hour)) as [string, { atMs: number }[]][])
+    const rows = new Map((await samplesOf(record, start - 1, start + hour)) as [string, { atMs: number }[]][])
     const ends = rows.get('db')?.map(({ atMs }) => (atMs - start) / 1000)
     expect(ends).toEqual([60, 120, 120, 140, 160, 180, 200, 220])
     expect(rows.get('db')?.[1]).toEqual({

@@ -26,10 +26,10 @@ describe('splice encoding', () => {
     ['a repeating value', 'abcdefgh'.repeat(20), '', null, 15],
     ['bytes that no source contains', 'zyxw', 'abc', 'def', 5],
   ])('encodes %s compactly', (_, value, base, aid, atMost) => {
-    const help = aid === null ? null : bytes(aid)
-    const splice = spliceOf(bytes(value), bytes(base), help, 1_000)
+    const aidBytes = aid === null ? null : bytes(aid)
+    const splice = spliceOf(bytes(value), bytes(base), aidBytes, 1_000)
     expect(splice?.bytes.byteLength).toBeLessThanOrEqual(atMost)
-    const back = applySplice(splice?.bytes ?? bytes('?'), bytes(base), splice?.usesAid ? help : null, value.length)
+    const back = applySplice(splice?.bytes ?? bytes('?'), bytes(base), splice?.usesAid ? aidBytes : null, value.length)
     expect(Buffer.from(back).toString()).toBe(value)
   })
 
@@ -41,26 +41,29 @@ describe('splice encoding', () => {
     const random = seededRandom(11)
     const below = (end: number) => Math.floor(random() * end)
     const alphabets = ['0123456789abcdef', 'ab', 'the quick brown fox', '\0\u00ff-0f']
-    const stretch = () => {
+    const randomChunk = () => {
       const letters = alphabets[below(alphabets.length)] ?? ''
       return random() < 0.3
         ? bytesOf(random, below(60))
         : Buffer.from(Array.from({ length: below(90) }, () => letters.charCodeAt(below(letters.length))))
     }
     for (let round = 0; round < 3_000; round++) {
-      const [base, aid] = [Buffer.concat([stretch(), stretch(), stretch()]), Buffer.concat([stretch(), stretch()])]
+      const [base, aid] = [
+        Buffer.concat([randomChunk(), randomChunk(), randomChunk()]),
+        Buffer.concat([randomChunk(), randomChunk()]),
+      ]
       const pieces: Buffer[] = []
       for (let piece = below(8); piece > 0; piece--) {
-        const from = [base, aid, Buffer.concat(pieces), bytes(uid), stretch()][below(5)] ?? base
+        const from = [base, aid, Buffer.concat(pieces), bytes(uid), randomChunk()][below(5)] ?? base
         const start = below(from.length)
         pieces.push(from.subarray(start, start + below(from.length - start + 1)))
       }
       const value = Buffer.concat(pieces)
-      const help = random() < 0.3 ? null : aid
-      const splice = spliceOf(value, base, help, value.length * 2 + 50)
+      const aidBytes = random() < 0.3 ? null : aid
+      const splice = spliceOf(value, base, aidBytes, value.length * 2 + 50)
       expect(splice).not.toBeNull()
       if (splice === null) continue
-      const sources = [splice.usesBase ? base : bytes(''), splice.usesAid ? help : null] as const
+      const sources = [splice.usesBase ? base : bytes(''), splice.usesAid ? aidBytes : null] as const
       expect(Buffer.compare(applySplice(splice.bytes, ...sources, value.length), value)).toBe(0)
     }
   })
@@ -70,10 +73,10 @@ describe('splice encoding', () => {
     const base = bytes(`${prose}${digest} ${uid} ${prose}`)
     const splice = spliceOf(bytes(`${prose}${uid} ${digest}${prose}`), base, bytes(prose), 1_000)?.bytes ?? bytes('')
     for (let round = 0; round < 5_000; round++) {
-      const damaged = Buffer.from(splice.subarray(0, 1 + Math.floor(random() * splice.byteLength)))
-      damaged[Math.floor(random() * damaged.length)] = Math.floor(random() * 256)
+      const corrupt = Buffer.from(splice.subarray(0, 1 + Math.floor(random() * splice.byteLength)))
+      corrupt[Math.floor(random() * corrupt.length)] = Math.floor(random() * 256)
       try {
-        expect(applySplice(damaged, base, bytes(prose), 150).byteLength).toBe(150)
+        expect(applySplice(corrupt, base, bytes(prose), 150).byteLength).toBe(150)
       } catch (error) {
         expect(error).toBeInstanceOf(RangeError)
       }

@@ -36,8 +36,8 @@ describe('summary pages', () => {
   it.each([
     ['not deflated', bytes('nonsense')],
     ['truncated', packSummaries(texts).subarray(0, 40)],
-  ])('rejects a page that is %s', (_, damaged) => {
-    expect(() => unpackSummaries(damaged)).toThrow()
+  ])('rejects a page that is %s', (_, corrupt) => {
+    expect(() => unpackSummaries(corrupt)).toThrow()
   })
 
   it('supports an empty page', () => {
@@ -48,7 +48,7 @@ describe('summary pages', () => {
 describe('page filters', () => {
   const name = (at: number) => `web-${(at * 7_919).toString(36)}-${(at * 104_729).toString(36)}`
   const texts = Array.from({ length: 800 }, (_, at) => `Created pod ${name(at)} ÄÖ → ${at}`)
-  const mayHold = (bits: Uint8Array, needle: string) =>
+  const mayContain = (bits: Uint8Array, needle: string) =>
     filterBits(needle).every(({ byte, among }) => among.includes(bits[byte % bits.length] ?? 0))
   const filter = packFilter(texts.map(bytes))
 
@@ -57,19 +57,19 @@ describe('page filters', () => {
     for (const text of texts) {
       const from = Math.floor(random() * text.length)
       const part = text.slice(from, from + 1 + Math.floor(random() * 12))
-      expect(mayHold(filter, needleOf(part.toUpperCase()))).toBe(mayHold(filter, needleOf(part)))
-      expect(mayHold(filter, needleOf(part)), part).toBe(true)
+      expect(mayContain(filter, needleOf(part.toUpperCase()))).toBe(mayContain(filter, needleOf(part)))
+      expect(mayContain(filter, needleOf(part)), part).toBe(true)
     }
   })
 
   it('rules out nearly all absent texts, at less than a quarter of the size of the texts', () => {
     const absent = Array.from({ length: 1_000 }, (_, at) => name(at + 5_000).slice(4))
-    expect(absent.filter((text) => mayHold(filter, needleOf(text))).length).toBeLessThan(50)
+    expect(absent.filter((text) => mayContain(filter, needleOf(text))).length).toBeLessThan(50)
     expect(filter.byteLength).toBeLessThan(texts.join('').length / 4)
   })
 
   it('passes only single characters if the page is empty', () => {
-    expect(['a', 'ab', 'abc'].map((text) => mayHold(packFilter([]), text))).toEqual([true, false, false])
+    expect(['a', 'ab', 'abc'].map((text) => mayContain(packFilter([]), text))).toEqual([true, false, false])
   })
 })
 
@@ -103,7 +103,7 @@ function randomChanges(random: () => number, count: number): ChangeInput[] {
 
 const lower = (text: string) => text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
 const keyText = (one: { key: Uint8Array }) => Buffer.from(one.key).toString()
-const place = (one: Pick<ChangeInput, 'revision' | 'ordinal'>) => `${one.revision}.${one.ordinal}`
+const position = (one: Pick<ChangeInput, 'revision' | 'ordinal'>) => `${one.revision}.${one.ordinal}`
 
 function matches(one: ChangeInput, filter: ChangeFilter): boolean {
   const text = lower(filter.text ?? '')
@@ -119,12 +119,12 @@ function matches(one: ChangeInput, filter: ChangeFilter): boolean {
 }
 
 async function found({ reader, cluster }: TestRecord, filter: ChangeFilter, order: 'asc' | 'desc', limit: number) {
-  const places: string[] = []
+  const positions: string[] = []
   for (let after = null; ; ) {
     const page = await reader.changes(cluster, filter, { order, limit, after })
-    places.push(...page.map(place))
+    positions.push(...page.map(position))
     const last = page.at(-1)
-    if (last === undefined || page.length < limit) return places
+    if (last === undefined || page.length < limit) return positions
     after = { epoch: 1, revision: last.revision, ordinal: last.ordinal } as never
   }
 }
@@ -146,7 +146,7 @@ describe(`stored summaries (seed ${seed})`, () => {
     expect(Number(db.cell('SELECT count(*) FROM summary_fresh'))).toBeLessThan(400)
 
     const all = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10_000, after: null })
-    expect(all.map((one) => [place(one), one.summary])).toEqual(changes.map((one) => [place(one), one.summary]))
+    expect(all.map((one) => [position(one), one.summary])).toEqual(changes.map((one) => [position(one), one.summary]))
 
     const texts = ['web', 'shop', 'api', 'of 12', 'Ünder', '→', 'absent', '-41', 'quota ready', 'registry', 'éé']
     for (const text of texts) {
@@ -161,7 +161,7 @@ describe(`stored summaries (seed ${seed})`, () => {
         { text, keyRange: { from: bytes('/registry/pods/data/m'), to: noEnd } },
       ]
       for (const filter of filters) {
-        const expected = changes.filter((one) => matches(one, filter)).map(place)
+        const expected = changes.filter((one) => matches(one, filter)).map(position)
         expect(await found(record, filter, 'asc', 700), text).toEqual(expected)
         expect(await found(record, filter, 'desc', 130), text).toEqual(expected.toReversed())
       }
@@ -179,7 +179,9 @@ describe(`stored summaries (seed ${seed})`, () => {
     onTestFinished(db.close)
     expect(db.cell('SELECT count(*) FROM summary_fresh')).toBe(0)
     for (const filter of [{ text: 'of 12' }, { text: '-41', significances: ['spec' as const] }]) {
-      expect(await found(record, filter, 'asc', 700)).toEqual(changes.filter((one) => matches(one, filter)).map(place))
+      expect(await found(record, filter, 'asc', 700)).toEqual(
+        changes.filter((one) => matches(one, filter)).map(position),
+      )
     }
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
@@ -207,10 +209,10 @@ describe(`stored summaries (seed ${seed})`, () => {
   it('seals the summaries of a long resync during the following appends', async () => {
     const record = await testRecord()
     const { writer, cluster, ownership } = record
-    const drafts = Array.from({ length: 5_000 }, (_, at) =>
+    const staged = Array.from({ length: 5_000 }, (_, at) =>
       change({ revision: BigInt(at) + 2n, summary: `synced ${at}`, origin: 'resync' }),
     )
-    await writer.appendResync({ cluster, epoch: 1, ownership, changes: drafts })
+    await writer.appendResync({ cluster, epoch: 1, ownership, changes: staged })
     await writer.finishResync(cluster, 1, ownership, { through: 6_000n, gap: null })
     const db = openTables(record.path)
     onTestFinished(db.close)

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type Cutoffs, openWriter } from '@/lib/store'
-import { createMarks } from '@/lib/store/sql/retention/marks'
+import { createBitset } from '@/lib/store/sql/retention/marks'
 import { seededRandom } from '../../support/seededRandom'
 import { bytes, change, noEnd, testRecord, text } from './recordFixture'
 
@@ -38,7 +38,7 @@ describe('value sweeps', () => {
         const at = { revision, op, createRevision: created, version: version + 1n } as const
         await record.append([change({ ...at, key: bytes(key), value: bytes(content) })])
       }
-      const thin = () =>
+      const prune = () =>
         record.writer.retain(record.cluster, {
           ownership: () => record.ownership,
           cutoffs: { ...keepAll, configuration: change({ revision }).atMs },
@@ -48,10 +48,10 @@ describe('value sweeps', () => {
         })
       for (let round = 0; round < 8; round++) {
         for (let i = 0; i < 10; i++) await put()
-        await thin()
+        await prune()
         // Writes happen between the sweep's batches as well as after the last one.
         const pause = async () => {
-          if (random() < 0.3) await thin()
+          if (random() < 0.3) await prune()
           for (let i = 0; i < 2; i++) await put()
         }
         freed += (await sweeper.sweepValues({ pause, signal: new AbortController().signal })).bytes
@@ -167,7 +167,7 @@ describe('a key that another process pruned', () => {
 })
 
 it('marks IDs of more than 32 bits without collisions', () => {
-  const marks = createMarks(2 ** 40)
+  const marks = createBitset(2 ** 40)
   const used = [7, 2 ** 31 + 1, 2 ** 32 + 900_000, 2 ** 40]
   for (const id of used) marks.set(id)
   expect([0, 1, 900_000, 2 ** 32 + 7, ...used].filter(marks.has)).toEqual(used)

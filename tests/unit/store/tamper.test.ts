@@ -3,7 +3,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { hashOf } from '@/lib/store/value/encoding'
 import { openTables, type RecordTables } from '../../support/recordTables'
-import { chainedRecord } from './chainedRecord'
+import { chainedHistory } from './chainedRecord'
 import { bytes, change, type TestRecord, testRecord, text } from './recordFixture'
 
 const seed = 4_711
@@ -40,7 +40,7 @@ function victim(db: RecordTables): Row {
 
 describe(`the hash chain (seed ${seed})`, () => {
   it('verifies, and has the same head for the same inputs in the same batches', async () => {
-    const [one, two, other] = [await chainedRecord(seed), await chainedRecord(seed), await chainedRecord(seed + 5)]
+    const [one, two, other] = [await chainedHistory(seed), await chainedHistory(seed), await chainedHistory(seed + 5)]
     const first = await verified(one)
     expect(first.firstBad).toBeNull()
     expect(first.chain.head).toMatch(/^[0-9a-f]{64}$/)
@@ -52,7 +52,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it.each([1, 2, 3, 4, 5])('verifies for a random history (seed %i)', async (other) => {
-    expect((await verified(await chainedRecord(other))).firstBad).toBeNull()
+    expect((await verified(await chainedHistory(other))).firstBad).toBeNull()
   })
 
   it('verifies partly redacted values, whose length differs from that in etcd', async () => {
@@ -80,7 +80,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('adopts history from before the chain existed when a writer opens it, and then detects edits', async () => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     const db = opened(record)
     db.exec('DELETE FROM chain_link; DELETE FROM late_change; DELETE FROM key_before')
     expect((await verified(record)).firstBad?.reason).toMatch(/no link that starts this epoch/)
@@ -115,7 +115,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('reports no false finding while a writer appends, resyncs and opens epochs', async () => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     const { writer, cluster, ownership } = record
     let done = false
     const reading = (async () => {
@@ -160,7 +160,7 @@ const columns: [string, string][] = [
 
 describe('verification of an edited change', () => {
   it.each(columns)('reports the revision after %s is set to %s', async (column, to) => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     const db = opened(record)
     const { revision, key } = victim(db)
     db.exec(`UPDATE change SET ${column} = ${to} WHERE epoch_id = 1 AND revision = ${revision} AND ordinal = 0`)
@@ -176,7 +176,7 @@ describe('verification of an edited change', () => {
     ['revision', "'no number'"],
     ['at_ms', "'no number'"],
   ])('reports a range around the revision after %s is set to %s', async (column, to) => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     const db = opened(record)
     const { revision } = victim(db)
     db.exec(`UPDATE change SET ${column} = ${to} WHERE epoch_id = 1 AND revision = ${revision} AND ordinal = 0`)
@@ -187,7 +187,7 @@ describe('verification of an edited change', () => {
   })
 })
 
-const deeds: [string, (at: Row) => string, RegExp][] = [
+const tamperings: [string, (at: Row) => string, RegExp][] = [
   [
     'a deleted row',
     (at) => `DELETE FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
@@ -212,7 +212,7 @@ const deeds: [string, (at: Row) => string, RegExp][] = [
 
 describe('verification of tampered history', () => {
   it('detects a forged value that matches its own stored hash', async () => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     const db = opened(record)
     const { revision, key, value_id } = victim(db)
     const length = Number(db.cell('SELECT hash >> 32 FROM value WHERE id = ?', value_id))
@@ -225,14 +225,14 @@ describe('verification of tampered history', () => {
   })
 
   it('detects an emptied summary page', async () => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     opened(record).exec("UPDATE summary_page SET texts = x'630000' WHERE epoch_id = 1")
     const { firstBad } = await verified(record)
     expect(firstBad).toMatchObject({ epoch: 1, reason: expect.stringMatching(/altered/) })
   })
 
-  it.each(deeds)('detects and locates %s', async (_, sql, reason) => {
-    const record = await chainedRecord(seed)
+  it.each(tamperings)('detects and locates %s', async (_, sql, reason) => {
+    const record = await chainedHistory(seed)
     const db = opened(record)
     const at = victim(db)
     db.exec(sql(at))
@@ -282,7 +282,7 @@ describe('verification of tampered history', () => {
     ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 was altered/],
     ["the cluster's name", `UPDATE cluster SET name = 'other'`, /altered after it began/],
   ])('detects tampering: %s', async (_, sql, reason) => {
-    const record = await chainedRecord(seed)
+    const record = await chainedHistory(seed)
     opened(record).exec(sql)
     const [cluster] = await record.reader.clusters()
     const { firstBad } = await record.reader.verify(cluster ?? record.cluster)

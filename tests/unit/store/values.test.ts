@@ -47,9 +47,9 @@ describe('stored values', () => {
     onTestFinished(db.close)
     db.exec('BEGIN; DELETE FROM value')
     for (let id = 1; id <= last; id++) {
-      const made = encodeValue(version(id), { base: id === 1 ? null : version(id - 1), aid: null })
-      expect(made.usesBase).toBe(id > 1)
-      const cells = [id, hashOf(version(id)), made.encoding, made.usesBase ? 1 : null, made.bytes]
+      const encoded = encodeValue(version(id), { base: id === 1 ? null : version(id - 1), aid: null })
+      expect(encoded.usesBase).toBe(id > 1)
+      const cells = [id, hashOf(version(id)), encoded.encoding, encoded.usesBase ? 1 : null, encoded.bytes]
       db.run('INSERT INTO value (id, hash, encoding, base_back, bytes, lookup) VALUES (?, ?, ?, ?, ?, 0)', ...cells)
     }
     db.exec(`UPDATE change SET value_id = ${last}; COMMIT`)
@@ -93,13 +93,13 @@ describe('stored values', () => {
       readAll(row?.base_id)
       readAll(row?.aid_id)
     }
-    let most = 0
+    let maxRows = 0
     for (const id of db.column('SELECT id FROM value')) {
       read.clear()
       readAll(id)
-      most = Math.max(most, read.size)
+      maxRows = Math.max(maxRows, read.size)
     }
-    expect(most).toBe(97)
+    expect(maxRows).toBe(97)
     const stored = db.cell('SELECT sum(length(bytes)) / count(*) FROM value')
     expect(stored).toBeLessThan(40)
   })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
-import type { ChangeInput, GapInput, RecordWriter } from '@/lib/store'
+import type { ChangeInput, GapInput, StoreWriter } from '@/lib/store'
 import { createDeriver, type Deriver } from '@/lib/workloads/deriver'
 import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
@@ -63,7 +63,7 @@ it.each(byRun([12], [1, 12, 14]))(
       const undeclared = [...gaps]
       let failures = 0
       let stepsBack = 0
-      const failing: RecordWriter = {
+      const failing: StoreWriter = {
         ...writer,
         async writeDerived(batch) {
           if (random() < 0.1) {
@@ -72,9 +72,9 @@ it.each(byRun([12], [1, 12, 14]))(
           }
           await writer.writeDerived(batch)
         },
-        async stepBackDerived(to) {
+        async rewindDerived(to) {
           stepsBack++
-          await writer.stepBackDerived(to)
+          await writer.rewindDerived(to)
         },
       }
       let deriver: Deriver | null = null

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
-import type { RecordWriter } from '@/lib/store'
+import type { StoreWriter } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
@@ -25,7 +25,7 @@ it('derives the same rows despite random restarts and failed writes', async () =
       for (let done = false; !done; starts++) {
         const stop = new AbortController()
         let turns = 1 + Math.floor(random() * 12)
-        const writer: RecordWriter = {
+        const writer: StoreWriter = {
           ...broken.writer,
           objectChanges: async (...input) => {
             if (--turns < 0) stop.abort()

@@ -8,7 +8,7 @@ import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
 import { spansWithin } from '@/lib/query/applications/spans'
 import { prefixRange } from '@/lib/query/common/keyBytes'
-import type { ClusterRef, RecordReader } from '@/lib/store'
+import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
 
@@ -36,12 +36,12 @@ const knownAheadMs = 15_000
 const maxCheckResults = { live: 12, backtest: 200 } as const
 
 const cache = new WeakMap<
-  RecordReader,
+  StoreReader,
   Map<string, { readonly atMs: number; readonly subjects: readonly ApplicationHistory[] }>
 >()
 
 async function applicationHistories(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   range: StateRange,
 ): Promise<readonly ApplicationHistory[]> {
@@ -58,7 +58,7 @@ async function applicationHistories(
 }
 
 async function readApplicationHistories(
-  reader: RecordReader,
+  reader: StoreReader,
   { name }: ClusterRef,
   range: StateRange,
 ): Promise<ApplicationHistory[]> {

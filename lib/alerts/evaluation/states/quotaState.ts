@@ -1,5 +1,5 @@
 import { growthOf, sinceLastShrink } from '@/lib/query/members/quota'
-import type { ClusterRef, RecordReader } from '@/lib/store'
+import type { ClusterRef, StoreReader } from '@/lib/store'
 import { lookbackMs } from '../needs'
 import { newestWithin } from './sampledStates'
 import type { RecordedState, StateView } from './state'
@@ -65,7 +65,7 @@ function quotaOf(view: StateView, memberId: string | undefined): number | null {
 }
 
 /** Returns a lookup of the resource, or key prefix outside Kubernetes, with the most bytes written in the last hour. */
-async function topPrefixLookup(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
+async function topPrefixLookup(reader: StoreReader, cluster: ClusterRef, fromMs: number, toMs: number) {
   const { series } = await reader.activity(cluster, {
     metric: 'bytes',
     by: 'resource',

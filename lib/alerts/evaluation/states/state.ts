@@ -1,5 +1,5 @@
 import type { AlertStateName } from '@/lib/contract'
-import type { ClusterRef, RecordReader } from '@/lib/store'
+import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { TallyOptions } from '../changeTally'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
@@ -27,7 +27,7 @@ export interface RecordedState {
   readonly kind: 'record'
   readonly metrics: (windowMs: number) => Readonly<Record<string, number>>
   /** Loads the rows that evaluations within [fromMs, toMs] need. */
-  readonly read: (reader: RecordReader, cluster: ClusterRef, range: StateRange) => Promise<StateEvaluator>
+  readonly read: (reader: StoreReader, cluster: ClusterRef, range: StateRange) => Promise<StateEvaluator>
 }
 
 export interface StateRange {
@@ -50,7 +50,7 @@ export interface ChangesRead {
 export interface ChangeCountState {
   readonly kind: 'changes'
   readonly reads: ChangesRead
-  readonly tally: (reader: RecordReader, cluster: ClusterRef, windowMs: number) => TallyOptions
+  readonly tally: (reader: StoreReader, cluster: ClusterRef, windowMs: number) => TallyOptions
 }
 
 export type StateSource = SampledState | RecordedState | ChangeCountState

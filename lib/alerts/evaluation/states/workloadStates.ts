@@ -4,11 +4,11 @@ import { insightMessage, insightsAt } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/refusals'
 import type {
   ClusterRef,
-  RecordReader,
   RolloutRow,
   StatusLane,
   StatusStepRow,
   StoredInsight,
+  StoreReader,
   TrackedRole,
 } from '@/lib/store'
 import type { Measured } from '../measured'
@@ -77,7 +77,7 @@ export const nodeNotReady: RecordedState = {
 }
 
 async function readEpochStatuses(
-  reader: RecordReader,
+  reader: StoreReader,
   cluster: ClusterRef,
   role: TrackedRole,
   { fromMs, toMs, isNow = false }: StateRange,

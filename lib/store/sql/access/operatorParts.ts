@@ -1,6 +1,6 @@
 import type { Clock } from '@/lib/core/clock'
 import { ScopeError } from '@/lib/core/errors'
-import { createPulseWriter, type PulseWriter } from '../clusters/pulses'
+import { type ChangeCounterWriter, createChangeCounterWriter } from '../clusters/pulses'
 import type { Database } from '../engine/database'
 import { databaseErrorKindOf } from '../engine/databaseError'
 import { storeError } from '../engine/openDatabase'
@@ -9,7 +9,7 @@ import { createStatements, type Statements } from '../engine/statements'
 /** The dependencies that the SQL writers for alerts, notifications and audit events share. */
 export interface OperatorParts {
   readonly statements: Statements
-  readonly pulses: PulseWriter
+  readonly counters: ChangeCounterWriter
   readonly clock: Clock
   /** The current time for leases. It comes from the database server if there is one, because host clocks differ. */
   leaseMs(): number
@@ -21,12 +21,12 @@ export function operatorParts(db: Database, path: string, clock: Clock): Operato
   const statements = createStatements(db)
   return {
     statements,
-    pulses: createPulseWriter(statements),
+    counters: createChangeCounterWriter(statements),
     clock,
     leaseMs: () => db.serverMs() ?? clock.nowMs(),
     write<T>(work: () => T, cluster?: number): T {
       try {
-        return db.immediately(work, cluster)
+        return db.writeTransaction(work, cluster)
       } catch (error) {
         if (isBusy(error)) throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
         throw storeError(path, error)

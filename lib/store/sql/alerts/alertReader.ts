@@ -2,7 +2,7 @@ import type { AlertFilter, AlertReader } from '../../alerts'
 import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { alertColumns, alertTables, stepColumns, stepTables } from './alertRows'
+import { alertColumns, alertTables, transitionColumns, transitionTables } from './alertRows'
 
 /** Reads alerts, their history and the engine status, for the UI and the notifier. */
 export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
@@ -39,12 +39,15 @@ export function createAlertReader(statements: Statements): Omit<AlertReader, key
         values.push(beforeSeq)
       }
       return statements
-        .select(stepColumns)
-        .from(`${stepTables} ${whereOf(where)} ORDER BY step.seq DESC LIMIT ?`)
+        .select(transitionColumns)
+        .from(`${transitionTables} ${whereOf(where)} ORDER BY step.seq DESC LIMIT ?`)
         .all(...values, limit)
     },
-    alertStepsAfter: async (seq, limit) =>
-      statements.select(stepColumns).from(`${stepTables} WHERE step.seq > ? ORDER BY step.seq LIMIT ?`).all(seq, limit),
+    alertTransitionsAfter: async (seq, limit) =>
+      statements
+        .select(transitionColumns)
+        .from(`${transitionTables} WHERE step.seq > ? ORDER BY step.seq LIMIT ?`)
+        .all(seq, limit),
     alertEngine: async () =>
       statements
         .select({

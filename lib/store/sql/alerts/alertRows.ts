@@ -3,10 +3,10 @@ import type { AcknowledgeableAlert, AlertInput } from '../../alerts'
 import { int, int64, json, mapped, ofTable, optional, real, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-function oneOf<const Word extends string>(words: readonly Word[]) {
-  return mapped(text, (word) => {
-    const known = words.find((one) => one === word)
-    if (known === undefined) throw new TypeError(`expected one of ${words.join(', ')}, got ${word}`)
+function oneOf<const Value extends string>(values: readonly Value[]) {
+  return mapped(text, (value) => {
+    const known = values.find((one) => one === value)
+    if (known === undefined) throw new TypeError(`expected one of ${values.join(', ')}, got ${value}`)
     return known
   })
 }
@@ -51,7 +51,7 @@ export const alertColumns = {
 export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
-export const stepColumns = {
+export const transitionColumns = {
   alert: alertColumns,
   ...ofTable('step', {
     alertId: text,
@@ -64,7 +64,7 @@ export const stepColumns = {
     note: text.orNull,
   }),
 }
-export const stepTables = `alert_transition AS step JOIN alert ON alert.id = step.alert_id
+export const transitionTables = `alert_transition AS step JOIN alert ON alert.id = step.alert_id
   JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 

@@ -9,15 +9,15 @@ import { createShareAlerts } from './alertLeases'
 import { alertTables, openAlertColumns, saveAlert } from './alertRows'
 
 /** Limits the alerts deleted per transaction, so that other writers do not wait long. */
-const droppedAtOnce = 500
+const deleteBatchSize = 500
 
 /** The alert engine's writes. Each method is one transaction. */
 export function createAlertWriter(parts: OperatorParts): AlertWriter {
-  const { statements, pulses, clock, leaseMs } = parts
+  const { statements, counters, clock, leaseMs } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
   const lease = statements.select({ owner: text, token: int64, expiresMs: int }).from('alert_engine')
 
-  const held = () => {
+  const currentLease = () => {
     const row = lease.get()
     if (row === undefined) throw new ScopeError('INTERNAL', 'The alert engine row is missing from the database.')
     return row
@@ -26,7 +26,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
   const holds = (ownership: Ownership | AlertLease) => {
     if ('clusterId' in ownership)
       return clusterLease.get(ownership.clusterId, ownership.owner, ownership.token) !== undefined
-    const { owner, token } = held()
+    const { owner, token } = currentLease()
     return owner === ownership.owner && token === ownership.token
   }
   const check = (ownership: Ownership | AlertLease) => {
@@ -38,7 +38,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
     acquireAlerts: async (owner, ttlMs, isGone = isOwnerGone) =>
       write(() => {
         const nowMs = leaseMs()
-        const last = held()
+        const last = currentLease()
         const mine = last.owner === owner
         if (!mine && last.owner !== '' && last.expiresMs > nowMs && !isGone(last.owner)) return null
         const token = mine ? last.token : last.token + 1n
@@ -74,7 +74,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
           const insert = statements.run('INSERT INTO alert_rule_fault VALUES (?, ?, ?, ?)')
           for (const fault of faults) insert.run(fault.ruleId, fault.clusterId, fault.error, fault.sinceMs)
         }
-        for (const clusterId of new Set(alerts.map((alert) => alert.cluster.id))) pulses.bump(clusterId, 'alerts')
+        for (const clusterId of new Set(alerts.map((alert) => alert.cluster.id))) counters.bump(clusterId, 'alerts')
       }),
 
     reportEngine: async (ownership, { evaluatedMs, error, ttlMs }) =>
@@ -102,7 +102,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
         const insert = statements.run(`INSERT INTO alert_rule VALUES (?, ?, 'settings', ?, ?)`)
         for (const [id, name, document] of wanted) insert.run(id, name, document, clock.nowMs())
         statements.run('UPDATE alert_engine SET rules_revision = rules_revision + 1').run()
-        pulses.bumpAll('alerts')
+        counters.bumpAll('alerts')
       }),
 
     dropAlerts: async (ownership, { resolvedMs, cancelledMs }) =>
@@ -112,7 +112,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
           .select(text('id'))
           .from(
             `alert WHERE phase = 'resolved' AND ends_ms < ? OR phase = 'cancelled' AND ends_ms < ?
-             LIMIT ${droppedAtOnce}`,
+             LIMIT ${deleteBatchSize}`,
           )
           .all(resolvedMs, cancelledMs)
         for (const id of ids) {

@@ -28,7 +28,7 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
 
 const inState = (state: NotificationState) => int(`count(CASE WHEN state = '${state}' THEN 1 END)`)
 
-function stateOf(word: string): NotificationState {
-  if (word === 'waiting' || word === 'sent' || word === 'failed') return word
-  throw new TypeError(`unknown notification state: ${word}`)
+function stateOf(value: string): NotificationState {
+  if (value === 'waiting' || value === 'sent' || value === 'failed') return value
+  throw new TypeError(`unknown notification state: ${value}`)
 }

@@ -5,24 +5,24 @@ import { int, json, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
 
 /** Limits the rows deleted per transaction, so that other writers do not wait long. */
-const droppedAtOnce = 500
+const deleteBatchSize = 500
 /** The maximum number of due groups that one planner run processes. */
-const dueAtOnce = 500
+const maxDueGroups = 500
 
 /** Writes the notification outbox for the alerts process. */
 export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
-  const { statements, pulses } = parts
+  const { statements, counters } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
   const { inTexts, jsonField, jsonItems } = statements.dialect
   const groups = statements.select({ channelId: text, groupKey: text, dueMs: int.orNull, document: json })
-  const announce = () => pulses.bumpAll('alerts')
+  const announce = () => counters.bumpAll('alerts')
 
   /** Creates the health row if it is missing, so that each outcome can update only its own columns. */
-  const health = (channelId: string) =>
+  const ensureHealthRow = (channelId: string) =>
     statements
       .run(`INSERT INTO channel_health (channel_id, failures) VALUES (?, 0) ON CONFLICT DO NOTHING`)
       .run(channelId)
-  const endOf = (id: number, state: string, atMs: number, error: string | null) =>
+  const finishNotification = (id: number, state: string, atMs: number, error: string | null) =>
     statements
       .run('UPDATE notification SET state = ?, attempts = attempts + 1, ended_ms = ?, error = ? WHERE id = ?')
       .run(state, atMs, error, id)
@@ -30,7 +30,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   return {
     dueGroups: async (channelIds, nowMs) =>
       groups
-        .from(`notify_group WHERE due_ms <= ? AND channel_id ${inTexts} ORDER BY due_ms LIMIT ${dueAtOnce}`)
+        .from(`notify_group WHERE due_ms <= ? AND channel_id ${inTexts} ORDER BY due_ms LIMIT ${maxDueGroups}`)
         .all(nowMs, JSON.stringify(channelIds)),
     groupsOf: async (channelId) => groups.from('notify_group WHERE channel_id = ?').all(channelId),
     group: async (channelId, groupKey) =>
@@ -44,11 +44,11 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     commitPlan: async ({ ownership, fromCursor, cursor, groups, removedGroups, notifications }) =>
       write(() => {
         const owns = statements.select(int('1')).from('alert_engine WHERE owner = ? AND token = ?')
-        if (owns.get(ownership.owner, ownership.token) === undefined) throw foreign()
+        if (owns.get(ownership.owner, ownership.token) === undefined) throw notOwnerError()
         const { changes } = statements
           .run('UPDATE notify_state SET cursor = ? WHERE cursor = ?')
           .run(cursor, fromCursor)
-        if (changes !== 1) throw foreign()
+        if (changes !== 1) throw notOwnerError()
         for (const { channelId, groupKey } of removedGroups) {
           statements.run('DELETE FROM notify_group WHERE channel_id = ? AND group_key = ?').run(channelId, groupKey)
         }
@@ -97,7 +97,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
 
     recordSent: async ({ id, channelId, groupKey }, atMs) =>
       write(() => {
-        endOf(id, 'sent', atMs, null)
+        finishNotification(id, 'sent', atMs, null)
         // Older notifications must not be delivered after this one.
         statements
           .run(
@@ -105,7 +105,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
              WHERE channel_id = ? AND group_key = ? AND state = 'waiting' AND id < ?`,
           )
           .run(atMs, channelId, groupKey, id)
-        health(channelId)
+        ensureHealthRow(channelId)
         statements
           .run('UPDATE channel_health SET failures = 0, last_sent_ms = ?, next_try_ms = NULL WHERE channel_id = ?')
           .run(atMs, channelId)
@@ -113,9 +113,9 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
       }),
     recordFailure: async ({ id, channelId }, { atMs, error, giveUp, failures, nextTryMs }) =>
       write(() => {
-        if (giveUp) endOf(id, 'failed', atMs, error)
+        if (giveUp) finishNotification(id, 'failed', atMs, error)
         else statements.run('UPDATE notification SET attempts = attempts + 1, error = ? WHERE id = ?').run(error, id)
-        health(channelId)
+        ensureHealthRow(channelId)
         statements
           .run(
             `UPDATE channel_health SET failures = ?, last_error_ms = ?, last_error = ?, next_try_ms = ?
@@ -143,7 +143,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
           .from(
             `notification WHERE ended_ms < ?
                OR ended_ms < ? AND state = 'sent' AND ${jsonField('document', 'reason')} = 'repeat'
-             LIMIT ${droppedAtOnce}`,
+             LIMIT ${deleteBatchSize}`,
           )
           .all(notificationsMs, repeatsMs)
         for (const id of ids) {
@@ -155,6 +155,6 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   }
 }
 
-function foreign(): ScopeError {
+function notOwnerError(): ScopeError {
   return new ScopeError('NOT_OWNER', 'Another process has taken over sending notifications.')
 }

@@ -3,9 +3,9 @@ import { certaintyCodes, codeOf } from '../../codes'
 import { findEpochId } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { matchColumns, type PageReader, whoText } from './pages'
+import { authorText, matchColumns, type PageReader } from './pages'
 
-type AttributionVerbs = Pick<
+type AttributionMethods = Pick<
   AuditStore,
   'openPages' | 'closePages' | 'requestsOf' | 'requestsWithin' | 'saveAttributions'
 >
@@ -14,14 +14,14 @@ interface Parts {
   readonly statements: Statements
   readonly pageOf: PageReader
   write<T>(work: () => T): T
-  wordId(text: string): number
+  internString(text: string): number
 }
 
 /** The API server's default request timeout. Pages are indexed by the time at which their requests ended. */
-const longestWriteMs = 60_000
+const maxWriteDurationMs = 60_000
 const rowsPerTransaction = 1_000
 
-export function createAttributionWriter({ statements, pageOf, write, wordId }: Parts): AttributionVerbs {
+export function createAttributionWriter({ statements, pageOf, write, internString }: Parts): AttributionMethods {
   const { dialect } = statements
   async function requestsOf(pages: readonly { id: number }[]): Promise<StoredRequest[]> {
     const found: StoredRequest[] = []
@@ -41,7 +41,7 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
       return
     }
     // A search for any of the candidates finds the change.
-    const whoId = wordId(candidates.map(({ request }) => whoText(request)).join('\t'))
+    const whoId = internString(candidates.map(({ request }) => authorText(request)).join('\t'))
     statements
       .upsert('audit_match', 'epoch_id, revision', 'page_id, place, certainty, who_id, alternatives')
       .run(
@@ -74,7 +74,7 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
       const rows = statements
         .select({ id: int })
         .from('audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL')
-        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs) + longestWriteMs)
+        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs) + maxWriteDurationMs)
       const found = await requestsOf(rows)
       return found.filter(({ request }) => request.atMs <= toMs && request.atMs + request.tookMs >= fromMs)
     },

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
 import { type AuditReader, maxClientLoads, notableKinds } from '../../audit'
-import { certaintyCodes, wordOf } from '../../codes'
+import { certaintyCodes, fromCode } from '../../codes'
 import { blob, int, int64, mapped, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { clientOf, createPageReader, firstHash, hashOfPage, matchColumns } from './pages'
+import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns } from './pages'
 
 /** Only this many of the busiest clients get per-minute counts. The others get totals only. */
-const chartedMost = 10
+const maxChartedClients = 10
 const minuteMs = 60_000
-const pagesATurn = 50
+const pagesPerBatch = 50
 
 export function createAuditReader(statements: Statements): AuditReader {
   const pageOf = createPageReader(statements)
@@ -35,9 +35,9 @@ export function createAuditReader(statements: Statements): AuditReader {
         const request = row === undefined ? undefined : pageOf(row.page)[row.place]
         if (row === undefined || request === undefined) return []
         // attributionWriter.ts wrote this JSON.
-        const places = JSON.parse(row.alternatives ?? '[]') as [page: number, place: number][]
-        const alternatives = places.flatMap(([page, place]) => pageOf(page)[place] ?? [])
-        return [{ epoch, revision, certainty: wordOf(certaintyCodes, row.certainty), request, alternatives }]
+        const positions = JSON.parse(row.alternatives ?? '[]') as [page: number, place: number][]
+        const alternatives = positions.flatMap(([page, place]) => pageOf(page)[place] ?? [])
+        return [{ epoch, revision, certainty: fromCode(certaintyCodes, row.certainty), request, alternatives }]
       })
     },
     async notableRequests(cluster, { kind, fromMs, toMs, limit, before }) {
@@ -76,7 +76,7 @@ export function createAuditReader(statements: Statements): AuditReader {
       return totals.map(({ clientId, client, ...sums }, at) => ({
         ...clientOf(client),
         ...sums,
-        minutes: at >= chartedMost ? [] : minutes.all(cluster.id, from, to, clientId),
+        minutes: at >= maxChartedClients ? [] : minutes.all(cluster.id, from, to, clientId),
       }))
     },
     async verifyAudit(cluster) {
@@ -90,9 +90,9 @@ export function createAuditReader(statements: Statements): AuditReader {
           ids: blob.orNull,
           packed: blob.orNull,
         })
-        .from(`audit_page WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesATurn}`)
-      let [head, seq]: [Uint8Array, number] = [firstHash, 0]
-      const answer = (firstBad: number | null) => ({
+        .from(`audit_page WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesPerBatch}`)
+      let [head, seq]: [Uint8Array, number] = [auditGenesisHash, 0]
+      const result = (firstBad: number | null) => ({
         pages: seq,
         head: seq === 0 ? '' : Buffer.from(head).toString('hex'),
         firstBad,
@@ -101,13 +101,13 @@ export function createAuditReader(statements: Statements): AuditReader {
         const rows = select.all(cluster.id, seq)
         for (const page of rows) {
           const { content, hash, ids, packed } = page
-          const isWhole =
+          const isIntact =
             ids === null || packed === null || createHash('sha256').update(ids).update(packed).digest().equals(content)
-          if (page.seq !== seq + 1 || !isWhole || !hashOfPage(head, page).equals(hash)) return answer(seq + 1)
+          if (page.seq !== seq + 1 || !isIntact || !hashOfPage(head, page).equals(hash)) return result(seq + 1)
           head = hash
           seq++
         }
-        if (rows.length < pagesATurn) return answer(null)
+        if (rows.length < pagesPerBatch) return result(null)
         await new Promise(setImmediate)
       }
     },

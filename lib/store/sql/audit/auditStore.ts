@@ -1,7 +1,7 @@
 import type { Clock } from '@/lib/core/clock'
 import type { AuditStore } from '../../audit'
 import { operatorParts } from '../access/operatorParts'
-import { madeAnew } from '../engine/madeAnew'
+import { recreateOnFailover } from '../engine/madeAnew'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createAuditWriter } from './auditWriter'
 
@@ -10,7 +10,7 @@ export async function openAuditStore(options: { databaseUrl: string; clock: Cloc
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
   return Object.assign(
-    madeAnew(db, () => createAuditWriter(operatorParts(db, path, options.clock))),
+    recreateOnFailover(db, () => createAuditWriter(operatorParts(db, path, options.clock))),
     {
       async close() {
         if (db.open) db.close()

@@ -7,47 +7,47 @@ import type { OperatorParts } from '../access/operatorParts'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createAttributionWriter } from './attributionWriter'
-import { clientText, createPageReader, firstHash, hashOfPage, type PageReader } from './pages'
+import { auditGenesisHash, clientText, createPageReader, hashOfPage, type PageReader } from './pages'
 
 /** Larger pages compress better but are slower to read. */
-const requestsAPage = 2_000
+const requestsPerPage = 2_000
 /** The number of pages whose request IDs are cached. Duplicates usually arrive soon after the original. */
-const keptIds = 64
+const maxCachedPages = 64
 /** Bounds the cache of user and client names, because a client can use a different name in every request. */
-const keptWords = 20_000
+const maxCachedStrings = 20_000
 const minuteMs = 60_000
 /** The `started` event of a long-running request is logged within this time after the request is received. */
 const startedWithinMs = 5_000
 
-type AuditVerbs = Omit<AuditStore, 'close'>
+type AuditWriter = Omit<AuditStore, 'close'>
 
-export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'write'>): AuditVerbs {
+export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'write'>): AuditWriter {
   const { statements } = parts
   let pageOf = createPageReader(statements)
   let known = new KnownIds(statements, pageOf)
-  const words = new Map<string, number>()
+  const stringIds = new Map<string, number>()
 
   /** Clears the caches after a rollback, because the database reuses the IDs of rolled-back rows. */
   function write<T>(work: () => T): T {
     try {
       return parts.write(work)
     } catch (error) {
-      words.clear()
+      stringIds.clear()
       pageOf = createPageReader(statements)
       known = new KnownIds(statements, pageOf)
       throw error
     }
   }
 
-  function wordId(text: string): number {
-    const at = words.get(text)
+  function internString(text: string): number {
+    const at = stringIds.get(text)
     if (at !== undefined) return at
     const crc = crc32(text)
     const stored = statements.select(int('id')).from('audit_word WHERE crc = ? AND text = ?').get(crc, text)
     const insert = statements.run('INSERT INTO audit_word (crc, text) VALUES (?, ?)')
     const id = stored ?? Number(insert.run(crc, text).lastInsertRowid)
-    if (words.size >= keptWords) words.clear()
-    words.set(text, id)
+    if (stringIds.size >= maxCachedStrings) stringIds.clear()
+    stringIds.set(text, id)
     return id
   }
 
@@ -60,18 +60,18 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const seq = (before?.seq ?? 0) + 1
     const { ids, packed } = packRequests(requests, firstMs)
     const content = createHash('sha256').update(ids).update(packed).digest()
-    const hash = hashOfPage(before?.hash ?? firstHash, { seq, firstMs, lastMs, content })
+    const hash = hashOfPage(before?.hash ?? auditGenesisHash, { seq, firstMs, lastMs, content })
     const { lastInsertRowid } = statements
       .run(
         `INSERT INTO audit_page (cluster_id, seq, first_ms, last_ms, requests, ids, packed, content, hash)
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
       )
       .run(cluster.id, seq, firstMs, lastMs, requests.length, ids, packed, content, hash)
-    noteAll(cluster, Number(lastInsertRowid), requests)
+    indexRequests(cluster, Number(lastInsertRowid), requests)
   }
 
   /** Writes the notable requests and the per-client load. A long-running request counts once, at its first event. */
-  function noteAll(cluster: ClusterRef, pageId: number, requests: readonly AuditRequest[]): void {
+  function indexRequests(cluster: ClusterRef, pageId: number, requests: readonly AuditRequest[]): void {
     const insert = statements.run(
       'INSERT INTO audit_notable (cluster_id, kind, at_ms, page_id, place) VALUES (?, ?, ?, ?, ?)',
     )
@@ -100,7 +100,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
          failed = audit_load.failed + excluded.failed, took_ms = audit_load.took_ms + excluded.took_ms`,
     )
     for (const { minute, client, requests: count, failed, tookMs } of loads.values()) {
-      add.run(cluster.id, minute, wordId(client), count, failed, tookMs)
+      add.run(cluster.id, minute, internString(client), count, failed, tookMs)
     }
   }
 
@@ -108,19 +108,19 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     async append(cluster, requests) {
       const sorted = [...requests].sort((a, b) => endOf(a) - endOf(b))
       let stored = 0
-      for (let from = 0; from < sorted.length; from += requestsAPage) {
-        const part = sorted.slice(from, from + requestsAPage)
+      for (let from = 0; from < sorted.length; from += requestsPerPage) {
+        const part = sorted.slice(from, from + requestsPerPage)
         stored += write(() => {
           const fresh = known.without(cluster, part)
           if (fresh.length > 0) appendPage(cluster, fresh)
           return fresh.length
         })
         // Yields, so that other work on this thread can run.
-        if (from + requestsAPage < sorted.length) await new Promise(setImmediate)
+        if (from + requestsPerPage < sorted.length) await new Promise(setImmediate)
       }
       return { stored, doubles: requests.length - stored }
     },
-    ...createAttributionWriter({ statements, write, wordId, pageOf: (id) => pageOf(id) }),
+    ...createAttributionWriter({ statements, write, internString, pageOf: (id) => pageOf(id) }),
     drop: async (cluster, beforeMs) =>
       write(() => {
         const old = 'audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
@@ -180,7 +180,7 @@ class KnownIds {
     const kept = this.#pages.get(pageId)
     if (kept !== undefined) return kept
     const found = new Set(this.#pageOf(pageId).map(identityOf))
-    if (this.#pages.size >= keptIds) this.#pages.delete(this.#pages.keys().next().value ?? 0)
+    if (this.#pages.size >= maxCachedPages) this.#pages.delete(this.#pages.keys().next().value ?? 0)
     this.#pages.set(pageId, found)
     return found
   }
@@ -201,11 +201,11 @@ const isBrokenWatch = ({ verb, stage, tookMs }: AuditRequest) =>
   verb === 'watch' && stage === 'complete' && tookMs > 0 && tookMs < minuteMs
 
 /** Kubernetes components read Secrets routinely, so their reads are not notable. */
-const ownReaders = /^system:(apiserver|node:|kube-|serviceaccount:kube-system:)/
+const systemUsers = /^system:(apiserver|node:|kube-|serviceaccount:kube-system:)/
 
 function notableKindOf({ code, subresource, resource, verb, user }: AuditRequest): NotableKind | null {
   if (code === 401 || code === 403) return 'refused'
   if (tunnels.has(subresource)) return 'session'
   const reads = resource === 'secrets' && ['get', 'list', 'watch'].includes(verb)
-  return reads && code < 400 && !ownReaders.test(user) ? 'secret' : null
+  return reads && code < 400 && !systemUsers.test(user) ? 'secret' : null
 }

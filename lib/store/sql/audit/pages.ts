@@ -35,7 +35,7 @@ export function createPageReader(statements: Statements): PageReader {
 export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
 /** The previous hash of the first page. */
-export const firstHash: Uint8Array = new Uint8Array(32)
+export const auditGenesisHash: Uint8Array = new Uint8Array(32)
 
 /** Each page's hash covers the hash of the previous page. */
 export function hashOfPage(
@@ -63,10 +63,10 @@ export function clientOf(text: string) {
 }
 
 /** The user, agent and addresses of a request, for searching changes. Unlike `clientText`, it has no newline. */
-export function whoText({ user, actingAs, agent, from }: AuditRequest): string {
+export function authorText({ user, actingAs, agent, from }: AuditRequest): string {
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }
 
 /** Selects the IDs of `authorText` strings that contain the parameter. A slash also matches a space. */
-export const whoHolds = `SELECT id FROM audit_word
+export const matchingAuthorIdsSql = `SELECT id FROM audit_word
   WHERE instr(text, '\n') = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`

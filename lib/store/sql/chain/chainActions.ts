@@ -37,23 +37,23 @@ export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof ga
 }
 
 /** Builds the chain once over history that was stored before the chain existed. It is verifiable from then on. */
-export function adoptRecord(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
+export function adoptHistory(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
     .select({ identity: epochIdentity, id: int, cursor: int64('cursor_revision') })
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
     .all(cluster.id)
   for (const { identity, id, cursor } of epochs) {
     const epoch = { id, epoch: identity.epoch }
-    chain.act(cluster.id, epoch, 'epoch', epochEntry(cluster, identity))
+    chain.recordAction(cluster.id, epoch, 'epoch', epochEntry(cluster, identity))
     if (cursor > 0n) coverStored(chain, cluster.id, epoch, cursor)
-    for (const gap of readGaps(statements, id)) chain.act(cluster.id, epoch, 'gap', gapBody(gap))
+    for (const gap of readGaps(statements, id)) chain.recordAction(cluster.id, epoch, 'gap', gapBody(gap))
   }
 }
 
 /** Runs in the caller's transaction. */
 function coverStored(chain: ChainWriter, clusterId: number, epoch: LinkEpoch, through: bigint): void {
-  const making = chain.linksOver(clusterId, epoch, 'adopted', beforeAll, through)
-  for (let step = making.next(); ; step = making.next()) {
+  const builder = chain.buildLinks(clusterId, epoch, 'adopted', beforeAll, through)
+  for (let step = builder.next(); ; step = builder.next()) {
     if (!step.done) continue
     chain.write(step.value)
     return

@@ -31,12 +31,12 @@ export interface ChainPosition {
 }
 
 /** Kept small, because all values of a page may be decoded without yielding to the event loop. */
-export const rowsAPage = 100
+export const rowsPerPage = 100
 const valueCacheBytes = 16 * 1024 * 1024
 
 export const beforeAll: ChainPosition = { revision: -(2n ** 63n), ordinal: 0 }
 /** The position after all changes of a revision. */
-export const wholeOf = (revision: bigint): ChainPosition => ({ revision, ordinal: Number.MAX_SAFE_INTEGER })
+export const endOfRevision = (revision: bigint): ChainPosition => ({ revision, ordinal: Number.MAX_SAFE_INTEGER })
 export const positionOf = ({ revision, ordinal }: ChainRow): ChainPosition => ({ revision, ordinal })
 /** The key to name in a finding, or null if the row has none. */
 export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Uint8Array ? bytesOf(key) : null)
@@ -76,14 +76,14 @@ export function createChainRows(statements: Statements): ChainRows {
      WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
        AND NOT EXISTS (SELECT 1 FROM late_change AS l
                        WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)
-     ORDER BY c.revision, c.ordinal LIMIT ${rowsAPage}`)
+     ORDER BY c.revision, c.ordinal LIMIT ${rowsPerPage}`)
   const late = statements.select(columns).from(`late_change AS l
      ${dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')} ${described}
      WHERE l.epoch_id = ? AND l.seq = ? AND (l.revision, l.ordinal) > (?, ?)
-     ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`)
+     ORDER BY l.revision, l.ordinal LIMIT ${rowsPerPage}`)
 
   /** Prefetches values and summaries. A cell of the wrong type is skipped here, and `read` reports it. */
-  function prepared(epochId: number, rows: ChainRow[]): ChainRow[] {
+  function prefetched(epochId: number, rows: ChainRow[]): ChainRow[] {
     const idIn = (cell: Cell | undefined) => (typeof cell === 'bigint' ? Number(cell) : null)
     values.fetch(rows.map((row) => idIn(row.valueId)).filter((id) => id !== null))
     summaries.fetch(
@@ -95,16 +95,16 @@ export function createChainRows(statements: Statements): ChainRows {
 
   return {
     inOrder: ({ epochId, seq }, after, through) =>
-      prepared(epochId, inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal)),
-    late: ({ epochId, seq }, after) => prepared(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
+      prefetched(epochId, inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal)),
+    late: ({ epochId, seq }, after) => prefetched(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
     read(row, clusterId) {
-      if (numberOrNull(row.clusterId) !== clusterId) throw damaged('its key is missing')
+      if (numberOrNull(row.clusterId) !== clusterId) throw corruptError('its key is missing')
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)
       const { valueBytes, fingerprint } = fields
       // A partly redacted value differs in length from the original. Such a value has a fingerprint.
       if (stored !== null && fingerprint === null && stored.raw.byteLength !== valueBytes) {
-        throw damaged(`its value has ${stored.raw.byteLength} bytes instead of ${valueBytes}`)
+        throw corruptError(`its value has ${stored.raw.byteLength} bytes instead of ${valueBytes}`)
       }
       // A missing label reads as null, which the checksum then detects.
       return Object.assign(fields, describeKey(Object.assign(references, { key: bytesOf(row.key) }), labels), {
@@ -123,25 +123,25 @@ export function createChainRows(statements: Statements): ChainRows {
  * Reads ahead across links, because in a quiet cluster each link has only one or two changes. The rows must not change
  * in the meantime.
  */
-export function readingAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
+export function withReadAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
   let read: { link: LinkOfRows; after: ChainPosition; rows: readonly ChainRow[] } | null = null
   return (link, after, through) => {
     const last = read?.rows.at(-1)
-    const reaches = last !== undefined && isBehind(last, through)
-    const goesOn = read?.link.epochId === link.epochId && read.link.seq <= link.seq && !isBehind(read.after, after)
-    const isDescribedAnew = read?.rows.some(
+    const reaches = last !== undefined && isAfter(last, through)
+    const continues = read?.link.epochId === link.epochId && read.link.seq <= link.seq && !isAfter(read.after, after)
+    const descriptionChanged = read?.rows.some(
       (row) => row.describedUntil !== null && Number(row.describedUntil) <= link.seq,
     )
-    if (read === null || !reaches || !goesOn || isDescribedAnew) {
-      read = { link, after, rows: inOrder(link, after, wholeOf(maxInt64)) }
+    if (read === null || !reaches || !continues || descriptionChanged) {
+      read = { link, after, rows: inOrder(link, after, endOfRevision(maxInt64)) }
     }
-    return read.rows.filter((row) => isBehind(row, after) && !isBehind(row, through))
+    return read.rows.filter((row) => isAfter(row, after) && !isAfter(row, through))
   }
 }
 
-const isBehind = (a: ChainPosition, b: ChainPosition) =>
+const isAfter = (a: ChainPosition, b: ChainPosition) =>
   a.revision === b.revision ? a.ordinal > b.ordinal : a.revision > b.revision
 
-function damaged(why: string): ScopeError {
+function corruptError(why: string): ScopeError {
   return new ScopeError('INTERNAL', `The change is corrupt: ${why}.`)
 }

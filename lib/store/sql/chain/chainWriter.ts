@@ -1,9 +1,9 @@
-import { type ChainedChange, createLinkHasher, firstPrevious, type LinkHasher } from '../../chain/linkHasher'
+import { type ChainedChange, createLinkHasher, genesisHash, type LinkHasher } from '../../chain/linkHasher'
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
 import { blob, int } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
-import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
+import { beforeAll, type ChainPosition, createChainRows, endOfRevision, positionOf, rowsPerPage } from './chainRows'
 
 /**
  * Extends a cluster's hash chain (see lib/store/chain/README.md). Links are written in the transaction of the rows that
@@ -19,24 +19,24 @@ export interface ChainWriter {
   /** Ends the open link, which then covers everything up to `through`. */
   close(through: bigint): void
   /** Writes a link that records an action, and returns its sequence number. */
-  act(clusterId: number, epoch: LinkEpoch, kind: ActionKind, body: Readonly<Record<string, unknown>>): number
+  recordAction(clusterId: number, epoch: LinkEpoch, kind: ActionKind, body: Readonly<Record<string, unknown>>): number
   /**
    * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
    * because large values are slow to hash. `timeAt` returns the time of the row at an index, for rows whose times are
    * stored only when the links are written.
    */
-  linksOver(
+  buildLinks(
     clusterId: number,
     epoch: LinkEpoch,
     kind: RowsKind,
     after: ChainPosition,
     through: bigint,
-    timeAt?: (place: number) => number,
-  ): Generator<void, MadeLinks>
+    timeAt?: (index: number) => number,
+  ): Generator<void, BuiltLinks>
   /** Returns false and writes nothing if the chain has grown since the links were built. */
-  write(made: MadeLinks): boolean
+  write(built: BuiltLinks): boolean
   /** Stores a link that was hashed elsewhere. */
-  put(place: LinkPlace, link: SealedLink): void
+  put(place: LinkIdentity, link: SealedLink): void
   /** Marks a row below the cursor as part of the link that {@link coverLate} writes. */
   markLate(clusterId: number, epoch: LinkEpoch, place: ChainPosition): void
   coverLate(clusterId: number, epoch: LinkEpoch): void
@@ -53,19 +53,19 @@ export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon'
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
 /** After this many changes, a link ends at the next revision boundary. This keeps findings narrow without checksums. */
-const changesALink = 2_000
+const changesPerLink = 2_000
 
 /** Consecutive links. The first one follows link number `afterSeq`. */
-export interface MadeLinks {
+export interface BuiltLinks {
   readonly clusterId: number
   readonly epoch: LinkEpoch
   readonly kind: RowsKind
-  readonly behind: number
+  readonly afterSeq: number
   readonly links: readonly SealedLink[]
 }
 
 interface SealedLink {
-  readonly to: LinkTo
+  readonly to: LinkBoundary
   readonly hash: Buffer
   readonly body: string | null
   readonly checksums: Buffer
@@ -106,26 +106,26 @@ export function createChainWriter(statements: Statements): ChainWriter {
     kind: LinkKind,
     [newest]: readonly Head[] = head.all(clusterId),
   ): OpenLink {
-    hasher.begin(newest?.hash ?? firstPrevious)
+    hasher.begin(newest?.hash ?? genesisHash)
     return { clusterId, epoch, kind, seq: (newest?.seq ?? 0) + 1, checksums: [], last: null }
   }
 
-  function put({ clusterId, epoch, kind, seq }: LinkPlace, { to, hash, body, checksums }: SealedLink): void {
+  function put({ clusterId, epoch, kind, seq }: LinkIdentity, { to, hash, body, checksums }: SealedLink): void {
     insert.run(clusterId, seq, codeOf(linkCodes, kind), epoch.id, to.revision, to.ordinal, hash, body, checksums)
   }
 
-  function seal(open: OpenLink, to: LinkTo, body: string | null): Buffer {
-    const made = sealed(hasher, open, to, body)
-    put(open, made)
-    return made.hash
+  function seal(open: OpenLink, to: LinkBoundary, body: string | null): Buffer {
+    const built = sealed(hasher, open, to, body)
+    put(open, built)
+    return built.hash
   }
 
   function add(change: ChainedChange): void {
     if (link === null) throw new TypeError('cannot add a change: no hash chain link is open')
     if (link.last !== null && isFull(link, change)) {
-      link = following(hasher, link, seal(link, { revision: link.last.revision, ordinal: null }, null))
+      link = nextLink(hasher, link, seal(link, { revision: link.last.revision, ordinal: null }, null))
     }
-    take(hasher, link, change)
+    addToLink(hasher, link, change)
   }
 
   function close(through: bigint): void {
@@ -142,47 +142,47 @@ export function createChainWriter(statements: Statements): ChainWriter {
     add,
     close,
     put,
-    act(clusterId, epoch, kind, body) {
+    recordAction(clusterId, epoch, kind, body) {
       const own = begin(clusterId, epoch, kind)
       seal(own, { revision: 0n, ordinal: null }, JSON.stringify(body))
       return own.seq
     },
-    *linksOver(clusterId, epoch, kind, after, through, timeAt) {
+    *buildLinks(clusterId, epoch, kind, after, through, timeAt) {
       const rows = createChainRows(statements)
       // Uses its own hasher, because another link may be written while this generator is suspended.
       const own = createLinkHasher()
       const newest = head.get(clusterId)
-      const behind = newest?.seq ?? 0
-      own.begin(newest?.hash ?? firstPrevious)
+      const afterSeq = newest?.seq ?? 0
+      own.begin(newest?.hash ?? genesisHash)
       const links: SealedLink[] = []
-      let open: OpenLink = { clusterId, epoch, kind, seq: behind + 1, checksums: [], last: null }
+      let open: OpenLink = { clusterId, epoch, kind, seq: afterSeq + 1, checksums: [], last: null }
       const end = (revision: bigint) => {
-        const made = sealed(own, open, { revision, ordinal: null }, null)
-        links.push(made)
-        open = following(own, open, made.hash)
+        const built = sealed(own, open, { revision, ordinal: null }, null)
+        links.push(built)
+        open = nextLink(own, open, built.hash)
       }
       // The current key descriptions apply, because a description never changes without a new link.
-      const now = { epochId: epoch.id, seq: behind + 1 }
-      let place = 0
+      const now = { epochId: epoch.id, seq: afterSeq + 1 }
+      let index = 0
       for (let from = after; ; ) {
-        const page = rows.inOrder(now, from, wholeOf(through))
+        const page = rows.inOrder(now, from, endOfRevision(through))
         for (const row of page) {
           const stored = rows.read(row, clusterId)
-          const change = timeAt === undefined ? stored : { ...stored, atMs: timeAt(place++) }
+          const change = timeAt === undefined ? stored : { ...stored, atMs: timeAt(index++) }
           if (open.last !== null && isFull(open, change)) end(open.last.revision)
-          take(own, open, change)
+          addToLink(own, open, change)
           yield
         }
         const last = page.at(-1)
-        if (last === undefined || page.length < rowsAPage) break
+        if (last === undefined || page.length < rowsPerPage) break
         from = positionOf(last)
       }
       end(through)
-      return { clusterId, epoch, kind, behind, links }
+      return { clusterId, epoch, kind, afterSeq, links }
     },
-    write(made) {
-      if (lastSeq(made.clusterId) !== made.behind) return false
-      for (const [at, one] of made.links.entries()) put({ ...made, seq: made.behind + 1 + at }, one)
+    write(built) {
+      if (lastSeq(built.clusterId) !== built.afterSeq) return false
+      for (const [at, one] of built.links.entries()) put({ ...built, seq: built.afterSeq + 1 + at }, one)
       return true
     },
     markLate(clusterId, epoch, { revision, ordinal }) {
@@ -196,13 +196,13 @@ export function createChainWriter(statements: Statements): ChainWriter {
         const page = rows.late(here, after)
         for (const row of page) own.checksums.push(hasher.add(rows.read(row, clusterId)))
         const last = page.at(-1)
-        if (last === undefined || page.length < rowsAPage) break
+        if (last === undefined || page.length < rowsPerPage) break
         after = positionOf(last)
       }
       seal(own, { revision: 0n, ordinal: null }, null)
     },
     keepDescription(clusterId, keyId) {
-      if (link?.last) link = following(hasher, link, seal(link, link.last, null))
+      if (link?.last) link = nextLink(hasher, link, seal(link, link.last, null))
       keep.run(nextSeq(clusterId), keyId)
     },
     isEmpty: (clusterId) => head.get(clusterId) === undefined,
@@ -212,29 +212,34 @@ export function createChainWriter(statements: Statements): ChainWriter {
   }
 }
 
-interface LinkTo {
+interface LinkBoundary {
   readonly revision: bigint
   readonly ordinal: number | null
 }
 
-type LinkPlace = Pick<OpenLink, 'clusterId' | 'epoch' | 'kind' | 'seq'>
+type LinkIdentity = Pick<OpenLink, 'clusterId' | 'epoch' | 'kind' | 'seq'>
 
-function following(hasher: LinkHasher, ended: OpenLink, hash: Buffer): OpenLink {
+function nextLink(hasher: LinkHasher, ended: OpenLink, hash: Buffer): OpenLink {
   hasher.begin(hash)
   return { ...ended, seq: ended.seq + 1, checksums: [], last: null }
 }
 
 /** A link is only split at a revision boundary. */
 function isFull({ checksums, last }: OpenLink, next: ChainedChange): boolean {
-  return last !== null && checksums.length >= changesALink && next.revision > last.revision
+  return last !== null && checksums.length >= changesPerLink && next.revision > last.revision
 }
 
-function take(hasher: LinkHasher, link: OpenLink, change: ChainedChange): void {
+function addToLink(hasher: LinkHasher, link: OpenLink, change: ChainedChange): void {
   link.checksums.push(hasher.add(change))
   link.last = { revision: change.revision, ordinal: change.ordinal }
 }
 
-function sealed(hasher: LinkHasher, { epoch, kind, checksums }: OpenLink, to: LinkTo, body: string | null): SealedLink {
+function sealed(
+  hasher: LinkHasher,
+  { epoch, kind, checksums }: OpenLink,
+  to: LinkBoundary,
+  body: string | null,
+): SealedLink {
   const { revision: throughRevision, ordinal: throughOrdinal } = to
   const changes = checksums.length
   const end = { kind: codeOf(linkCodes, kind), epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body }

@@ -1,12 +1,12 @@
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody, readHorizons } from '../retention/horizons'
-import { noStretches, stretchSums } from '../retention/stretches'
+import { emptyRangesSum, prunedRangeSums } from '../retention/stretches'
 import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
 import { selectNewestLink } from './chainWriter'
 
 /** The end of a cluster's history at one instant. Verification checks up to here and ignores later writes. */
-export interface RecordHead {
+export interface HistoryHead {
   readonly epochs: readonly EpochFacts[]
   readonly links: number
   readonly hash: Buffer | null
@@ -25,20 +25,20 @@ export interface EpochFacts {
   readonly strayLate: bigint | null
   /** The stored horizons and the checksum of the pruned ranges, in the form that retention links use. */
   readonly horizons: string
-  readonly stretches: bigint
+  readonly prunedRangesSum: bigint
 }
 
 /** The number of the newest link, or 0 if the chain is empty. */
 export const newestSeq = (statements: Statements, clusterId: number): number =>
   statements.select(int.orNull('max(seq)')).from('chain_link WHERE cluster_id = ?').get(clusterId) ?? 0
 
-export function readNewestLink(statements: Statements, clusterId: number): Pick<RecordHead, 'links' | 'hash'> {
+export function readNewestLink(statements: Statements, clusterId: number): Pick<HistoryHead, 'links' | 'hash'> {
   const newest = selectNewestLink(statements).get(clusterId)
   return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
 }
 
 /** Runs in the caller's transaction. */
-export function readRecordHead(statements: Statements, clusterId: number): RecordHead {
+export function readHistoryHead(statements: Statements, clusterId: number): HistoryHead {
   const { links, hash } = readNewestLink(statements, clusterId)
   const epochs = statements
     .select({
@@ -50,7 +50,7 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
     })
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
     .all(clusterId)
-  const sums = stretchSums(statements, clusterId)
+  const sums = prunedRangeSums(statements, clusterId)
   return {
     links,
     hash,
@@ -62,7 +62,7 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
         gaps: gapsOf(statements, id),
         strayLate: strayLate(statements, id, links),
         horizons: JSON.stringify(horizonBody(readHorizons(statements, id))),
-        stretches: sums.get(id) ?? noStretches,
+        prunedRangesSum: sums.get(id) ?? emptyRangesSum,
       }),
     ),
   }

@@ -1,10 +1,10 @@
 import { ORIGIN_RESYNC } from '../../codes'
-import type { ClusterRef, RecordReader } from '../../store'
+import type { ClusterRef, StoreReader } from '../../store'
 import { int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
 import { createStatements, type Statements } from '../engine/statements'
 import type { Finding } from './chainFaults'
-import { type EpochFacts, readRecordHead } from './recordHead'
+import { type EpochFacts, readHistoryHead } from './recordHead'
 import { verifyChain } from './verifyChain'
 import { verifyVersions } from './verifyVersions'
 
@@ -12,7 +12,7 @@ import { verifyVersions } from './verifyVersions'
  * Verifies a cluster's history and reports the first inconsistency. It reads one snapshot on its own connection, so
  * concurrent writes and retention do not affect it.
  */
-export function createVerify(path: string): RecordReader['verify'] {
+export function createVerify(path: string): StoreReader['verify'] {
   return async (cluster, signal, knownHead) => {
     const db = openForReading(path)
     try {
@@ -29,13 +29,13 @@ async function verifySnapshot(
   cluster: ClusterRef,
   signal: AbortSignal | undefined,
   knownHead: string | undefined,
-): ReturnType<RecordReader['verify']> {
-  const head = readRecordHead(statements, cluster.id)
+): ReturnType<StoreReader['verify']> {
+  const head = readHistoryHead(statements, cluster.id)
   let checkedChanges = 0
   let checkedValues = 0
   let isKnown = false
   const purged = { changes: 0, lastMs: 0 }
-  const chainFault = await verifyChain(statements, {
+  const chainFinding = await verifyChain(statements, {
     cluster,
     head,
     signal,
@@ -48,7 +48,7 @@ async function verifySnapshot(
       isKnown ||= hash.toString('hex') === knownHead
     },
   })
-  const firstBad = chainFault ?? (await otherFault(statements, cluster, head.epochs, signal))
+  const firstBad = chainFinding ?? (await checkRows(statements, cluster, head.epochs, signal))
   return {
     checkedChanges,
     checkedValues,
@@ -62,7 +62,7 @@ async function verifySnapshot(
   }
 }
 
-async function otherFault(
+async function checkRows(
   statements: Statements,
   cluster: ClusterRef,
   epochs: readonly EpochFacts[],

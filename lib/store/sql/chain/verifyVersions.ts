@@ -2,12 +2,12 @@ import { OP_DELETE, ORIGIN_RESYNC } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { type Stretch, stretchColumns } from '../retention/stretches'
+import { type PrunedRangeRow, prunedRangeColumns } from '../retention/stretches'
 import type { Finding } from './chainFaults'
 import type { EpochFacts } from './recordHead'
 
 /** Versions of a key are read in batches, because a Kubernetes Lease can have millions. */
-const versionsAStep = 500
+const versionsPerBatch = 500
 
 const versionColumns = { revision: int64, op: int, version: int64, createRevision: int64, origin: int }
 type Version = RowOf<typeof versionColumns>
@@ -24,25 +24,25 @@ export async function verifyVersions(
     .all(epoch.id)
   const keys = statements.select(int('id')).from('key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT 200')
   const history = statements.select(versionColumns).from(`change ${statements.dialect.indexedBy('change_key')}
-     WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsAStep}`)
+     WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsPerBatch}`)
   function* versionsOf(id: number, first: readonly Version[]): Generator<Version> {
     for (let rows = first; ; rows = history.all(id, epoch.id, rows.at(-1)?.revision, epoch.cursor)) {
       yield* rows
-      if (rows.length < versionsAStep) return
+      if (rows.length < versionsPerBatch) return
     }
   }
-  const removed = statements.select(stretchColumns).from('removed WHERE key_id = ? AND epoch_id = ?')
+  const removed = statements.select(prunedRangeColumns).from('removed WHERE key_id = ? AND epoch_id = ?')
   const inGap = (after: bigint, until: bigint) => gaps.some((gap) => gap.from <= until && gap.to > after)
   for (let lastKey = 0; ; ) {
     const ids = keys.all(cluster.id, lastKey)
-    const thinned = statements.each(ids, (id) => [removed, id, epoch.id])
+    const pruned = statements.each(ids, (id) => [removed, id, epoch.id])
     const firsts = statements.each(ids, (id) => [history, id, epoch.id, -1n, epoch.cursor])
     for (const [at, id] of ids.entries()) {
       let previous: Version | null = null
-      const stretches = new Map(thinned[at]?.map((row) => [row.before, row]))
+      const ranges = new Map(pruned[at]?.map((row) => [row.before, row]))
       for (const row of versionsOf(id, firsts[at] ?? [])) {
         const { revision } = row
-        const reason = versionFault(previous, row, stretches.get(revision))
+        const reason = checkVersion(previous, row, ranges.get(revision))
         if (reason !== null && !inGap(previous === null ? revision - 1n : previous.revision, revision)) {
           return { epoch: epoch.epoch, revision, toRevision: revision, key: keyOf(statements, id), reason }
         }
@@ -57,8 +57,8 @@ export async function verifyVersions(
 }
 
 /** Returns the inconsistency between two consecutive changes of a key, or null if there is none. */
-function versionFault(previous: Version | null, row: Version, stretch: Stretch | undefined): string | null {
-  if (stretch !== undefined) return stretchFault(previous, row, stretch)
+function checkVersion(previous: Version | null, row: Version, range: PrunedRangeRow | undefined): string | null {
+  if (range !== undefined) return checkPrunedRange(previous, row, range)
   if (previous === null) return null
   if (row.origin === ORIGIN_RESYNC || row.op === OP_DELETE) return null
   const { version } = row
@@ -74,11 +74,15 @@ function versionFault(previous: Version | null, row: Version, stretch: Stretch |
 /**
  * A pruned range must lie between its neighbours. Unless the key was recreated, its count must match their versions.
  */
-function stretchFault(previous: Version | null, row: Version, { first, last, changes }: Stretch): string | null {
+function checkPrunedRange(
+  previous: Version | null,
+  row: Version,
+  { first, last, changes }: PrunedRangeRow,
+): string | null {
   if (first <= (previous?.revision ?? 0n) || last < first || last >= row.revision)
     return 'the revision range removed by retention does not match the adjacent changes'
-  const oneLife = previous !== null && row.op !== OP_DELETE && previous.createRevision === row.createRevision
-  if (!oneLife || row.origin === ORIGIN_RESYNC || previous.op === OP_DELETE) return null
+  const sameCreation = previous !== null && row.op !== OP_DELETE && previous.createRevision === row.createRevision
+  if (!sameCreation || row.origin === ORIGIN_RESYNC || previous.op === OP_DELETE) return null
   const between = row.version - previous.version - 1n
   return between === BigInt(changes)
     ? null

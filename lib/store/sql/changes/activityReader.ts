@@ -2,13 +2,13 @@ import { isUtf8 } from 'node:buffer'
 import {
   codeOf,
   dimensionCodes,
-  FIRST_MEANINGLESS,
+  FIRST_INSIGNIFICANT,
+  fromCode,
   ORIGIN_WATCH,
   opCodes,
   significanceCodes,
-  wordOf,
 } from '../../codes'
-import type { ActivityBy, ClusterRef, RecordReader } from '../../store'
+import type { ActivityBy, ClusterRef, StoreReader } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
 import { blob, int, optional } from '../engine/columns'
@@ -20,13 +20,13 @@ import { activityWidths, NO_LABEL } from './activityWriter'
  * Ranges are widened to whole steps, so that both sources agree. Resync rows are not counted, because they reconstruct
  * missed state and are not writes at that time.
  */
-export type ActivityReader = Pick<RecordReader, 'activity' | 'ledger'>
+export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
 
 /** How many rollup buckets, or revisions of changes, one statement reads. */
-const bucketsPerStep = 500
-const revisionsPerStep = 5_000n
+const bucketsPerBatch = 500
+const revisionsPerBatch = 5_000n
 /** For longer ranges, the top writers are summed from the coarse buckets. */
-const fineLedgerMs = 6 * 60 * 60 * 1000
+const maxFineRangeMs = 6 * 60 * 60 * 1000
 
 type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
 
@@ -61,7 +61,7 @@ export function createActivityReader(parts: {
     const bounds = rollupBounds(cluster, width, dimension)
     if (bounds === null) return
     for (let at = Math.max(bounds.first, Math.floor(range.fromMs / widthMs)); at < Math.min(end, bounds.last + 1); ) {
-      const next = Math.min(end, at + bucketsPerStep)
+      const next = Math.min(end, at + bucketsPerBatch)
       yield* select.all(cluster.id, width, dimension, at, next)
       at = next
       await new Promise(setImmediate)
@@ -89,14 +89,14 @@ export function createActivityReader(parts: {
         startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
         changes: int('count(*)'),
         bytes: int('sum(c.value_bytes)'),
-        meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_MEANINGLESS} THEN 1 END)`),
+        meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_INSIGNIFICANT} THEN 1 END)`),
       })
       .from(`change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`)
     for (const epoch of epochs.all(cluster.id)) {
       const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
-      for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerStep) {
-        const last = from + revisionsPerStep - 1n
+      for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
+        const last = from + revisionsPerBatch - 1n
         yield* select.all(epoch.id, from, last < within.to ? last : within.to)
         await new Promise(setImmediate)
       }
@@ -104,8 +104,8 @@ export function createActivityReader(parts: {
   }
 
   function namesOf(by: ActivityBy, ids: readonly number[]): string[] {
-    if (by === 'op') return ids.map((id) => wordOf(opCodes, id))
-    if (by === 'significance') return ids.map((id) => wordOf(significanceCodes, id))
+    if (by === 'op') return ids.map((id) => fromCode(opCodes, id))
+    if (by === 'significance') return ids.map((id) => fromCode(significanceCodes, id))
     if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
     const select = statements.select(blob('key')).from('key WHERE id = ?')
     return statements.each(ids, (id) => [select, id]).map(([key]) => (key === undefined ? '' : keyText(key)))
@@ -122,27 +122,28 @@ export function createActivityReader(parts: {
 
       // Reads the range twice. Buckets for every label, such as every key, would not fit in memory, so rank them first.
       const totals = new Map<number, number>()
-      for await (const row of tallies(wholeMs)) addTo(totals, row.label, row[metric])
+      for await (const row of tallies(singleBucketMs)) addTo(totals, row.label, row[metric])
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
       const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
-      const rest = new Map<number, number>()
-      const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${REST} END`
+      const other = new Map<number, number>()
+      const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${OTHER_LABEL} END`
       for await (const row of tallies(stepMs, label)) {
-        addTo(points.get(row.label) ?? rest, row.startMs, row[metric])
+        addTo(points.get(row.label) ?? other, row.startMs, row[metric])
       }
       const series: { label: string | null; points: [number, number][] }[] = []
       const names = namesOf(by, [...points.keys()])
       for (const buckets of points.values()) series.push({ label: names.shift() ?? '', points: sorted(buckets) })
-      if (rest.size > 0) series.push({ label: null, points: sorted(rest) })
+      if (other.size > 0) series.push({ label: null, points: sorted(other) })
       return { series, labels: ranked.length }
     },
 
     async ledger(cluster, { by, fromMs, toMs, limit }) {
       const range = { fromMs, toMs }
-      const width = toMs - fromMs > fineLedgerMs ? 600 : 10
+      const width = toMs - fromMs > maxFineRangeMs ? 600 : 10
       const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()
       // Only the totals are needed, so a single bucket covers the range.
-      const tallies = by === 'key' ? counted(cluster, by, range, wholeMs) : rolledUp(cluster, by, width, range, wholeMs)
+      const tallies =
+        by === 'key' ? counted(cluster, by, range, singleBucketMs) : rolledUp(cluster, by, width, range, singleBucketMs)
       for await (const row of tallies) {
         const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
         sum.changes += row.changes
@@ -150,14 +151,14 @@ export function createActivityReader(parts: {
         sum.meaningless += row.meaningless
         sums.set(row.label, sum)
       }
-      const most = [...sums]
+      const topLabels = [...sums]
         .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)
         .slice(0, limit)
       const names = namesOf(
         by,
-        most.map(([id]) => id),
+        topLabels.map(([id]) => id),
       )
-      return most.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
+      return topLabels.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
     },
   }
 }
@@ -168,10 +169,10 @@ interface Range {
 }
 
 /** A label ID that is never used. It collects everything outside the top labels. */
-const REST = -1
+const OTHER_LABEL = -1
 
 /** A bucket width that is larger than any range. */
-const wholeMs = 10_000_000_000_000
+const singleBucketMs = 10_000_000_000_000
 
 const labelSql: Readonly<Record<ActivityBy, string>> = {
   resource: `coalesce(k.resource_id, ${NO_LABEL})`,

@@ -1,4 +1,4 @@
-import { dimensionCodes, FIRST_MEANINGLESS } from '../../codes'
+import { dimensionCodes, FIRST_INSIGNIFICANT } from '../../codes'
 import type { Insert, Statements } from '../engine/statements'
 
 /** The widths of the rollup buckets in seconds. The rollup serves any step that is a multiple of one of them. */
@@ -49,7 +49,7 @@ export function createActivityTally(statements: Statements): ActivityTally {
     }
     sum.changes++
     sum.bytes += change.valueBytes
-    if (change.significance >= FIRST_MEANINGLESS) sum.meaningless++
+    if (change.significance >= FIRST_INSIGNIFICANT) sum.meaningless++
   }
 
   return {

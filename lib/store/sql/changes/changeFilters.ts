@@ -1,7 +1,7 @@
 import { isApplicationResource } from '@/lib/core/resourceLabel'
 import { codeOf, opCodes, significanceCodes } from '../../codes'
 import type { ChangeFilter, ChangeRow } from '../../store'
-import { whoHolds } from '../audit/pages'
+import { matchingAuthorIdsSql } from '../audit/pages'
 import type { LabelReader } from '../clusters/labels'
 import { int } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
@@ -17,7 +17,7 @@ export interface FilterSql {
   readonly text: string | null
   readonly impossible: boolean
   /** Whether the partial index on spec and metadata changes covers the filter. */
-  readonly meantOnly: boolean
+  readonly specOrMetadataOnly: boolean
 }
 
 export interface Condition {
@@ -26,7 +26,7 @@ export interface Condition {
   readonly values: readonly unknown[]
 }
 
-const meant: readonly string[] = ['spec', 'metadata']
+const indexedSignificances: readonly string[] = ['spec', 'metadata']
 
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
@@ -63,9 +63,9 @@ export function filterSql(
   const change = conditions(dialect)
   let impossible = false
 
-  const labelled = (target: Terms, column: string, words: readonly string[] | undefined) => {
-    if (words === undefined || words.length === 0) return
-    const ids = labels.idsOf(words.filter((word) => word !== ''))
+  const labelled = (target: Terms, column: string, texts: readonly string[] | undefined) => {
+    if (texts === undefined || texts.length === 0) return
+    const ids = labels.idsOf(texts.filter((value) => value !== ''))
     if (ids.length === 0) impossible = true
     target.in(column, ids)
   }
@@ -99,7 +99,7 @@ export function filterSql(
   if (filter.user !== undefined) {
     change.add(
       `EXISTS (SELECT 1 FROM audit_match AS m
-         WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${whoHolds}))`,
+         WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql}))`,
       filter.user,
     )
   }
@@ -112,13 +112,13 @@ export function filterSql(
   if (filter.significances !== undefined && filter.significances.length > 0) {
     change.in(
       'c.significance',
-      filter.significances.map((word) => codeOf(significanceCodes, word)),
+      filter.significances.map((value) => codeOf(significanceCodes, value)),
     )
   }
   const wanted = filter.significances ?? []
-  const meantOnly = wanted.length > 0 && wanted.every((word) => meant.includes(word))
+  const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
   const text = filter.text === undefined || filter.text === '' ? null : asciiLower(filter.text)
-  return { key: key.done(), change: change.done(), text, impossible, meantOnly }
+  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly }
 }
 
 interface Terms {

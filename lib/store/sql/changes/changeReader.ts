@@ -40,19 +40,19 @@ export const changeOfKeyAt = (dialect: Dialect) =>
   `c.key_id = k.id AND c.epoch_id = ? AND c.revision = ${revisionOfKeyAt(dialect)}`
 
 /** Resolves the label and summary IDs in a row to strings. */
-export interface RowWords {
+export interface StringReaders {
   readonly labels: LabelReader
   readonly summaries: SummaryReader
 }
 
 /** Prefetches the summaries of rows from one epoch, and returns the rows. */
-export function withSummaries<T extends StoredChange>(rows: readonly T[], { summaries }: RowWords): readonly T[] {
+export function withSummaries<T extends StoredChange>(rows: readonly T[], { summaries }: StringReaders): readonly T[] {
   const wanted = rows.map(({ revision, summaryId }) => ({ revision, id: summaryId }))
   if (rows[0] !== undefined) summaries.fetch(rows[0].epochId, wanted)
   return rows
 }
 
-export function changeOfRow(row: StoredChange, epoch: number, { labels, summaries }: RowWords): ChangeRow {
+export function changeOfRow(row: StoredChange, epoch: number, { labels, summaries }: StringReaders): ChangeRow {
   const { revision, ordinal } = row
   const manager = labels.textOf(row.managerId)
   const summary = summaries.textOf(row.epochId, revision, row.summaryId)

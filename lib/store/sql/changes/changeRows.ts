@@ -12,7 +12,7 @@ import type { SummaryWriter } from './summaryWriter'
 /** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
 export interface ChangeRowWriter {
   /** Prefetches what storing the changes needs in batches. One query per change would cost more than the insert. */
-  prepared(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
+  prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
   /** Returns the fields that the hash chain covers. */
   insert(
     place: { clusterId: number; epochId: number; atMs: number; ordinal: number },
@@ -21,10 +21,10 @@ export interface ChangeRowWriter {
 }
 
 /** Heartbeats and status updates contain timestamps, so their bytes never repeat and are not worth indexing. */
-const mayReturn = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
+const mayRepeat = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
 
 /** Bounds a prefetch, because a single revision can delete 100,000 keys. */
-const preparedAtOnce = 2_000
+const prefetchBatchSize = 2_000
 
 const changeRows: Insert = {
   table: 'change',
@@ -67,30 +67,30 @@ export function createChangeRowWriter(
   function prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Keyed<ChangeInput>[] {
     previous.clear()
     const found = keys.find(clusterId, changes)
-    const words = new Set<string | null>()
+    const labelTexts = new Set<string | null>()
     const missing: number[] = []
-    const returning: Uint8Array[] = []
+    const repeatable: Uint8Array[] = []
     for (const { item: change, key } of found) {
-      words.add(change.resource).add(change.namespace).add(change.manager)
+      labelTexts.add(change.resource).add(change.namespace).add(change.manager)
       if (change.value === null) continue
-      if (key.id !== null && !values.isAtHand(key.id)) missing.push(key.id)
-      if (mayReturn(change)) returning.push(change.value)
+      if (key.id !== null && !values.isCached(key.id)) missing.push(key.id)
+      if (mayRepeat(change)) repeatable.push(change.value)
     }
-    labels.fetch(words)
+    labels.fetch(labelTexts)
     for (const row of missing.length === 0 ? [] : newestValues.all(epochId, JSON.stringify(missing))) {
       previous.set(row.keyId, row.valueId)
     }
     values.fetch(
-      returning,
+      repeatable,
       [...previous.values()].filter((id) => id !== null),
     )
     return found
   }
 
   return {
-    *prepared(clusterId, epochId, changes) {
-      for (let from = 0; from < changes.length; from += preparedAtOnce) {
-        yield* prepare(clusterId, epochId, changes.slice(from, from + preparedAtOnce))
+    *prepare(clusterId, epochId, changes) {
+      for (let from = 0; from < changes.length; from += prefetchBatchSize) {
+        yield* prepare(clusterId, epochId, changes.slice(from, from + prefetchBatchSize))
       }
     },
     insert({ clusterId, epochId, atMs, ordinal }, { item: change, key }) {
@@ -108,8 +108,8 @@ export function createChangeRowWriter(
           keyId,
           group: change.resource ?? folderOf(key.text),
           family: familyOf(key.text),
-          turn: turnOf(change.summary),
-          mayReturn: mayReturn(change),
+          changeType: changeTypeOf(change.summary),
+          mayRepeat: mayRepeat(change),
           previousId: () => (isNew ? null : previousValue(keyId, epochId)),
         })
         valueId = stored.id
@@ -177,7 +177,7 @@ function familyOf(key: string): string {
 }
 
 /** The first two words of a summary, such as "phase Pending" or "condition Ready", identify the type of change. */
-function turnOf(summary: string | null): string {
+function changeTypeOf(summary: string | null): string {
   if (summary === null) return ''
   const second = summary.indexOf(' ') + 1
   const end = second === 0 ? -1 : summary.indexOf(' ', second)

@@ -3,10 +3,10 @@ import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
-import { changeColumns, changeOfRow, type RowWords, type StoredChange, withSummaries } from './changeReader'
-import { type KeyRange, keySteps, NO_END } from './keyRange'
-import { searched } from './textSearch'
-import { createTurns } from './turns'
+import { changeColumns, changeOfRow, type StoredChange, type StringReaders, withSummaries } from './changeReader'
+import { type KeyRange, keyBatches, NO_END } from './keyRange'
+import { searchChanges } from './textSearch'
+import { createYielder } from './turns'
 
 /**
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
@@ -21,13 +21,13 @@ export interface ChangesReader {
 }
 
 /** Up to this many keys, their histories are merged. With more, a scan fills a page sooner. */
-const mergedKeys = 200
+const maxMergedKeys = 200
 /** The rows read per history in one batch. A single history is read in batches of up to `maxHistoryBatch`. */
-const historyStep = 32
-const longestStep = 256
+const historyBatch = 32
+const maxHistoryBatch = 256
 /** The number of revisions in a scan's first batch. It doubles as long as batches stay fast. */
 const firstWindow = 2_048n
-const stepBudgetMs = 8
+const batchBudgetMs = 8
 
 interface Span {
   readonly epoch: EpochBounds
@@ -39,9 +39,9 @@ interface Span {
 export function createChangesReader(parts: {
   statements: Statements
   epochs: EpochReader
-  words: RowWords
+  strings: StringReaders
 }): ChangesReader {
-  const { statements, epochs, words } = parts
+  const { statements, epochs, strings } = parts
 
   function spansOf(
     cluster: ClusterRef,
@@ -73,17 +73,17 @@ export function createChangesReader(parts: {
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
     // An index finds a single key, or the keys of a resource, directly.
     if (filter.orUnnamedWriter === true) return null
-    const led = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
-    if (led) return selectKeys(sql, { sql: 'true', values: [] })
+    const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
+    if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })
     const narrowed = [filter.keyRange, filter.name, filter.resources?.[0], filter.namespaces?.[0]]
     if (narrowed.every((one) => one === undefined)) return null
     const ids: number[] = []
     const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
     // Scans the keys in batches, so that a rarely matching name does not block the event loop.
-    for await (const step of keySteps(statements, cluster.id, from, to)) {
+    for await (const step of keyBatches(statements, cluster.id, from, to)) {
       const found = selectKeys(sql, step)
       ids.push(...(found ?? []))
-      if (found === null || ids.length > mergedKeys) return null
+      if (found === null || ids.length > maxMergedKeys) return null
     }
     return ids
   }
@@ -91,9 +91,9 @@ export function createChangesReader(parts: {
   function selectKeys(sql: FilterSql, range: Pick<KeyRange, 'sql' | 'values'>): number[] | null {
     const rows = statements
       .select(int('k.id'))
-      .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${mergedKeys + 1}`)
+      .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${maxMergedKeys + 1}`)
       .all(...range.values, ...sql.key.values)
-    return rows.length > mergedKeys ? null : rows
+    return rows.length > maxMergedKeys ? null : rows
   }
 
   function rowsOf(
@@ -106,30 +106,30 @@ export function createChangesReader(parts: {
     const { text } = sql
     // The text filter is applied afterwards, so the number of rows needed to fill a page is unknown.
     if (keyIds !== null) return mergedHistories(statements, span, sql, keyIds, order, text === null ? limit : Infinity)
-    if (text === null) return scanned(statements, span, sql, order, limit)
+    if (text === null) return scanChanges(statements, span, sql, order, limit)
     const after = afterSql(span, order)
     const conditions = {
       sql: `${after.sql} ${sql.change.sql} ${sql.key.sql}`,
       values: [...after.values, ...sql.change.values, ...sql.key.values],
     }
     const { epoch, from, to } = span
-    return searched(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
+    return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
   }
 
   return {
     async changes(cluster, filter, { order, limit, after }) {
-      const sql = filterSql(statements, cluster.id, filter, words.labels)
+      const sql = filterSql(statements, cluster.id, filter, strings.labels)
       const found: ChangeRow[] = []
       if (sql.impossible || limit <= 0) return found
       const keyIds = await fewKeys(cluster, filter, sql)
-      const turns = createTurns()
+      const yielder = createYielder()
       for (const span of spansOf(cluster, filter, order, after)) {
         for await (const rows of rowsOf(span, sql, keyIds, order, limit - found.length)) {
-          for (const change of withSummaries(rows, words).map((row) => changeOfRow(row, span.epoch.epoch, words))) {
+          for (const change of withSummaries(rows, strings).map((row) => changeOfRow(row, span.epoch.epoch, strings))) {
             if (sql.text === null || hasText(change, sql.text)) found.push(change)
             if (found.length >= limit) return found
           }
-          await turns.next()
+          await yielder.next()
         }
       }
       return found
@@ -147,16 +147,16 @@ function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unk
   }
 }
 
-async function* scanned(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
+async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
   const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
   const select = statements
     .select(changeColumns)
-    .from(`change AS c ${sql.meantOnly ? dialect.indexedBy('change_meant') : ''}
+    .from(`change AS c ${sql.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
      ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
-       ${sql.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
+       ${sql.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
      ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`)
   let left = limit
   let window = firstWindow
@@ -172,8 +172,8 @@ async function* scanned(statements: Statements, span: Span, sql: FilterSql, orde
     left -= rows.length
     if (order === 'desc') to = low - 1n
     else from = high + 1n
-    if (tookMs < stepBudgetMs / 2) window *= 2n
-    else if (tookMs > stepBudgetMs && window > 64n) window /= 2n
+    if (tookMs < batchBudgetMs / 2) window *= 2n
+    else if (tookMs > batchBudgetMs && window > 64n) window /= 2n
     if (left > 0 && from <= to) await new Promise(setImmediate)
   }
 }
@@ -195,7 +195,7 @@ function* mergedHistories(
     .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`)
-  const step = keyIds.length === 1 ? Math.min(longestStep, Math.max(historyStep, limit)) : historyStep
+  const step = keyIds.length === 1 ? Math.min(maxHistoryBatch, Math.max(historyBatch, limit)) : historyBatch
   const histories = keyIds.map((keyId) => ({
     keyId,
     from: span.from,
@@ -206,7 +206,7 @@ function* mergedHistories(
   }))
 
   type History = (typeof histories)[number]
-  const stepOf = ({ keyId, from, to }: History) => [
+  const batchParameters = ({ keyId, from, to }: History) => [
     keyId,
     span.epoch.id,
     from,
@@ -225,12 +225,12 @@ function* mergedHistories(
     if (last !== undefined && order === 'asc') history.from = last.revision + 1n
   }
   const head = (history: History): StoredChange | undefined => {
-    if (history.at === history.rows.length && !history.ended) take(history, select.all(...stepOf(history)))
+    if (history.at === history.rows.length && !history.ended) take(history, select.all(...batchParameters(history)))
     return history.rows[history.at]
   }
 
-  const firstSteps = statements.each(histories, (history) => [select, ...stepOf(history)])
-  for (const [at, history] of histories.entries()) take(history, firstSteps[at] ?? [])
+  const firstBatches = statements.each(histories, (history) => [select, ...batchParameters(history)])
+  for (const [at, history] of histories.entries()) take(history, firstBatches[at] ?? [])
   const merged: StoredChange[] = []
   for (let left = limit; left > 0; left--) {
     let best: { row: StoredChange; history: History } | null = null
@@ -240,7 +240,7 @@ function* mergedHistories(
     }
     if (best === null) break
     best.history.at++
-    if (merged.push(best.row) === longestStep) yield merged.splice(0)
+    if (merged.push(best.row) === maxHistoryBatch) yield merged.splice(0)
   }
   yield merged
 }

@@ -1,19 +1,19 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
-import type { ChangeRow, ClusterRef, DifferenceRow, RecordReader, RevisionAt } from '../../store'
+import type { ChangeRow, ClusterRef, DifferenceRow, RevisionAt, StoreReader } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { type ThinnedState, unknownSql } from '../retention/thinnedState'
+import { type PrunedState, unknownSql } from '../retention/thinnedState'
 import type { ValueReader } from '../values/valueReader'
 import {
   changeColumns,
   changeOfKeyAt,
   changeOfRow,
-  type RowWords,
   revisionOfKeyAt,
+  type StringReaders,
   withSummaries,
 } from './changeReader'
-import { type KeyRange, keySteps, keysWithin } from './keyRange'
+import { type KeyRange, keyBatches, keysWithin } from './keyRange'
 
 /**
  * Compares the keyspace at two revisions. Candidate keys come from whichever is smaller: the keys in the range (two
@@ -23,22 +23,22 @@ import { type KeyRange, keySteps, keysWithin } from './keyRange'
 /** With more changes than this, candidates come from the keys in the range instead. */
 const maxGatheredChanges = 5_000
 /** A page ends after this many key batches (200,000 keys, see keyRange.ts), even if it found nothing. */
-const maxStepsOfPage = 50
+const maxBatchesPerPage = 50
 /** The candidates read per batch, before yielding to the event loop. */
-const candidatesPerTurn = 250
+const candidatesPerBatch = 250
 
 interface Side {
   readonly epochId: number
   readonly epoch: number
   readonly revision: bigint
-  readonly isThinned: boolean
+  readonly isPruned: boolean
 }
 
 const candidateColumns = { keyId: int('k.id'), key: blob('k.key') }
 type Candidate = RowOf<typeof candidateColumns>
 
 /** The state of a key at one of the two revisions. */
-interface Found {
+interface KeyState {
   readonly change: ChangeRow | null
   readonly valueId: number | null
   readonly hash: bigint | null
@@ -47,16 +47,16 @@ interface Found {
   readonly isOnlyOne: boolean
 }
 
-const nowhere: Found = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
+const absent: KeyState = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
 export function createCompareReader(parts: {
   statements: Statements
   epochs: EpochReader
-  words: RowWords
+  strings: StringReaders
   values: ValueReader
-  thinned: ThinnedState
-}): Pick<RecordReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
-  const { statements, epochs, words, values, thinned } = parts
+  pruned: PrunedState
+}): Pick<StoreReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
+  const { statements, epochs, strings, values, pruned } = parts
   const { dialect } = statements
   const newest = statements
     .select({
@@ -74,11 +74,11 @@ export function createCompareReader(parts: {
     const bounds = epochs.find(cluster.id, at.epoch)
     if (bounds === null) return null
     const revision = minBigInt(at.revision, bounds.cursor)
-    const isThinned = revision <= thinned.horizonOf(bounds.id)
-    return { epochId: bounds.id, epoch: at.epoch, revision, isThinned }
+    const isPruned = revision <= pruned.horizonOf(bounds.id)
+    return { epochId: bounds.id, epoch: at.epoch, revision, isPruned }
   }
 
-  function isSame(before: Found, after: Found): boolean {
+  function isSame(before: KeyState, after: KeyState): boolean {
     if (!before.exists || !after.exists) return before.exists === after.exists
     if (before.valueId !== null && after.valueId !== null) {
       if (before.valueId === after.valueId) return true
@@ -87,14 +87,17 @@ export function createCompareReader(parts: {
       return Buffer.compare(values.read(before.valueId).raw, values.read(after.valueId).raw) === 0
     }
     if (before.valueId !== null || after.valueId !== null) return false
-    return Buffer.compare(wholeOf(before.change), wholeOf(after.change)) === 0
+    return Buffer.compare(valueFingerprintOf(before.change), valueFingerprintOf(after.change)) === 0
   }
 
   /** The newest change of each key on one side. `isOnlyOne` counts the changes after `afterRevision`. */
-  function findAll(keyIds: string, side: Side, behind: bigint): Map<number, Found> {
-    const found = new Map<number, Found>()
-    for (const row of withSummaries(newest.all(behind, side.epochId, side.epochId, side.revision, keyIds), words)) {
-      const change = changeOfRow(row, side.epoch, words)
+  function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
+    const found = new Map<number, KeyState>()
+    for (const row of withSummaries(
+      newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds),
+      strings,
+    )) {
+      const change = changeOfRow(row, side.epoch, strings)
       const { keyId, valueId, hash, between } = row
       valueIds.set(change, valueId)
       found.set(keyId, { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne: between === 1 })
@@ -102,8 +105,8 @@ export function createCompareReader(parts: {
     return found
   }
 
-  function differenceOf(keyId: number, [before, after]: readonly [Found, Found], from: Side, to: Side) {
-    const isUnknown = (side: Side) => side.isThinned && thinned.isUnknown(keyId, side.epochId, side.revision)
+  function differenceOf(keyId: number, [before, after]: readonly [KeyState, KeyState], from: Side, to: Side) {
+    const isUnknown = (side: Side) => side.isPruned && pruned.isUnknown(keyId, side.epochId, side.revision)
     if (isUnknown(from) || isUnknown(to)) {
       return before.change === null && after.change === null
         ? null
@@ -119,13 +122,13 @@ export function createCompareReader(parts: {
     const [before, after] = [findAll(keyIds, from, from.revision), findAll(keyIds, to, from.revision)]
     values.fetch([...before.values(), ...after.values()].flatMap(({ valueId }) => valueId ?? []))
     return candidates.map(({ keyId }) =>
-      differenceOf(keyId, [before.get(keyId) ?? nowhere, after.get(keyId) ?? nowhere], from, to),
+      differenceOf(keyId, [before.get(keyId) ?? absent, after.get(keyId) ?? absent], from, to),
     )
   }
 
   /** Finds candidates from the changes, in key order. Returns null if scanning the keys is cheaper or required. */
   function candidatesByChange(range: KeyRange, from: Side, to: Side): Candidate[] | null {
-    if (from.epochId !== to.epochId || from.isThinned || to.isThinned) return null
+    if (from.epochId !== to.epochId || from.isPruned || to.isPruned) return null
     const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
     const inWindow = 'epoch_id = ? AND revision > ? AND revision <= ?'
     const count = (sql: string, ...binds: unknown[]) =>
@@ -148,21 +151,21 @@ export function createCompareReader(parts: {
   function candidatesByKey(range: KeyRange, from: Side, to: Side): Candidate[] {
     const newestAt = revisionOfKeyAt(dialect)
     // Revision numbers of different epochs cannot be compared.
-    const moved =
+    const changed =
       from.epochId === to.epochId
         ? `${newestAt} IS DISTINCT FROM ${newestAt}`
         : `coalesce(${newestAt}, ${newestAt}) IS NOT NULL`
-    const thinnedSides = [from, to].filter((side) => side.isThinned)
-    const unknown = thinnedSides.map(() => `OR ${unknownSql}`).join(' ')
+    const prunedSides = [from, to].filter((side) => side.isPruned)
+    const unknown = prunedSides.map(() => `OR ${unknownSql}`).join(' ')
     const sides = [from, to].flatMap((side) => [side.epochId, side.revision])
-    const thinnedValues = thinnedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
+    const prunedValues = prunedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
     return statements
       .select(candidateColumns)
-      .from(`key AS k WHERE ${range.sql} AND (${moved} ${unknown}) ORDER BY ${dialect.keyOrder}`)
-      .all(...range.values, ...sides, ...thinnedValues)
+      .from(`key AS k WHERE ${range.sql} AND (${changed} ${unknown}) ORDER BY ${dialect.keyOrder}`)
+      .all(...range.values, ...sides, ...prunedValues)
   }
 
-  const differences: RecordReader['differences'] = async (
+  const differences: StoreReader['differences'] = async (
     cluster,
     { from: fromAt, to: toAt },
     keys,
@@ -175,13 +178,13 @@ export function createCompareReader(parts: {
     const takeAll = async (candidates: readonly Candidate[]): Promise<Uint8Array | null> => {
       for (let at = 0; at < candidates.length; ) {
         // Reads one extra candidate, which starts the next page.
-        const some = candidates.slice(at, at + Math.min(candidatesPerTurn, limit - rows.length + 1))
+        const some = candidates.slice(at, at + Math.min(candidatesPerBatch, limit - rows.length + 1))
         for (const [index, found] of differencesOf(some, from, to).entries()) {
           if (rows.length >= limit) return some[index]?.key ?? null
           if (found !== null) rows.push(found)
         }
         at += some.length
-        await nextTurn()
+        await yieldToEventLoop()
       }
       return null
     }
@@ -189,19 +192,19 @@ export function createCompareReader(parts: {
     const gathered = candidatesByChange(range, from, to)
     if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
     let steps = 0
-    for await (const step of keySteps(statements, cluster.id, range.from, range.to)) {
+    for await (const step of keyBatches(statements, cluster.id, range.from, range.to)) {
       const nextKey = await takeAll(candidatesByKey(step, from, to))
       if (nextKey !== null) return { rows, nextKey }
-      if (++steps >= maxStepsOfPage && !step.isLast) return { rows, nextKey: step.to }
+      if (++steps >= maxBatchesPerPage && !step.isLast) return { rows, nextKey: step.to }
     }
     return { rows, nextKey: null }
   }
   return { differences, valueIdOf: (change) => valueIds.get(change) }
 }
 
-const nextTurn = () => new Promise(setImmediate)
+const yieldToEventLoop = () => new Promise(setImmediate)
 
 /** The part of a fingerprint that covers the entire value. Older rows lack the rest, so it is not compared. */
 const wholeFingerprintBytes = 16
-const wholeOf = (change: ChangeRow | null): Uint8Array =>
+const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

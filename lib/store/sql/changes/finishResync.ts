@@ -1,13 +1,13 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { ClusterRef, GapInput, Ownership } from '../../store'
 import { gapBody, gapColumns } from '../chain/chainActions'
-import { wholeOf } from '../chain/chainRows'
-import type { ChainWriter, MadeLinks } from '../chain/chainWriter'
+import { endOfRevision } from '../chain/chainRows'
+import type { BuiltLinks, ChainWriter } from '../chain/chainWriter'
 import type { EpochState } from '../clusters/epochs'
 import type { WriteParts } from './append'
-import { readDrafts } from './drafts'
-import { changesAPage } from './summaryWriter'
-import { createTurns, type Turns } from './turns'
+import { readStagedRows } from './drafts'
+import { changesPerSummaryPage } from './summaryWriter'
+import { createYielder, type Yielder } from './turns'
 
 /**
  * Commits the staged rows of a resync to history. One transaction stores their times, records the gap and advances the
@@ -33,56 +33,57 @@ export async function finishResync(
   ownership: Ownership,
   end: ResyncEnd,
 ): Promise<void> {
-  const own: Transact = (work) =>
+  const transactAsOwner: Transact = (work) =>
     transact((parts) => {
       parts.owners.check(cluster.id, ownership)
       return work(parts)
     })
-  const begun = own(({ epochs }) => epochs.present(cluster.id, epoch))
+  const begun = transactAsOwner(({ epochs }) => epochs.current(cluster.id, epoch))
   if (end.through < begun.cursor) {
     throw new ScopeError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
   }
-  const turns = createTurns()
-  const drafts = await readDrafts(statements, begun, end, turns)
+  const yielder = createYielder()
+  const staged = await readStagedRows(statements, begun, end, yielder)
   for (let isDone = false; !isDone; ) {
-    const links = end.through > begun.cursor ? await linksOver(chain, cluster, begun, end, drafts.timeOf, turns) : null
-    isDone = own((parts) => {
-      const { epochs, summaries, pulses } = parts
-      const state = epochs.present(cluster.id, epoch)
+    const links =
+      end.through > begun.cursor ? await buildLinks(chain, cluster, begun, end, staged.timeOf, yielder) : null
+    isDone = transactAsOwner((parts) => {
+      const { epochs, summaries, counters } = parts
+      const state = epochs.current(cluster.id, epoch)
       // Retention may have written a link in the meantime. The links are then rebuilt after it.
       if (links !== null && !chain.write(links)) return false
-      drafts.date()
+      staged.storeTimes()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
-        declareGap(parts, cluster.id, state, end.gap)
+        recordGap(parts, cluster.id, state, end.gap)
       }
       summaries.begin(state.id, state.cursor)
       // Seals the first summary pages for these rows. Later appends seal the rest.
-      summaries.advance(state.id, end.through, changesAPage)
-      epochs.moveCursor(state.id, end.through, drafts.first, drafts.lastMs)
-      pulses.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
+      summaries.advance(state.id, end.through, changesPerSummaryPage)
+      epochs.moveCursor(state.id, end.through, staged.first, staged.lastMs)
+      counters.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
       return true
     })
   }
 }
 
-async function linksOver(
+async function buildLinks(
   chain: ChainWriter,
   cluster: ClusterRef,
   state: EpochState,
   { through }: ResyncEnd,
-  timeOf: (draft: number) => number,
-  turns: Turns,
-): Promise<MadeLinks> {
-  const making = chain.linksOver(cluster.id, state, 'resync', wholeOf(state.cursor), through, timeOf)
+  timeOf: (index: number) => number,
+  yielder: Yielder,
+): Promise<BuiltLinks> {
+  const builder = chain.buildLinks(cluster.id, state, 'resync', endOfRevision(state.cursor), through, timeOf)
   for (;;) {
-    const step = making.next()
+    const step = builder.next()
     if (step.done) return step.value
-    await turns.next()
+    await yielder.next()
   }
 }
 
 /** A repeated resync extends the existing gap. If the key prefixes of the two differ, the gap covers all keys. */
-function declareGap({ statements, chain }: WriteParts, clusterId: number, state: EpochState, gap: GapInput): void {
+function recordGap({ statements, chain }: WriteParts, clusterId: number, state: EpochState, gap: GapInput): void {
   const keyPrefixes = gap.keyPrefixes === undefined ? null : JSON.stringify([...gap.keyPrefixes].sort())
   const { changes } = statements
     .run(
@@ -98,5 +99,5 @@ function declareGap({ statements, chain }: WriteParts, clusterId: number, state:
     .select(gapColumns)
     .from('gap WHERE epoch_id = ? AND from_revision = ?')
     .get(state.id, gap.fromRevision)
-  if (row !== undefined) chain.act(clusterId, state, 'gap', gapBody(row))
+  if (row !== undefined) chain.recordAction(clusterId, state, 'gap', gapBody(row))
 }

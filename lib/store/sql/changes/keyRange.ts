@@ -36,17 +36,17 @@ export type KeyRange = ReturnType<typeof keysWithin>
 export const byKey = (a: { key: Uint8Array }, b: { key: Uint8Array }) => Buffer.compare(a.key, b.key)
 
 /** These limit how long one statement blocks the event loop. */
-const keysPerStep = 4_000
+const keysPerBatch = 4_000
 export const keysPerPage = 2_000
 
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
-export async function* keySteps(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
     // Any later key can end a batch. Excluding the start ensures progress among keys that the index does not sort.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))
-      .from(`key WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerStep - 1}`)
+      .from(`key WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerBatch - 1}`)
       .get(...values)
     yield { ...keysWithin(statements, clusterId, start, end ?? to), isLast: end === undefined }
     if (end === undefined) return

@@ -3,7 +3,7 @@ import { byteText } from '@/lib/core/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
 import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
-import { createNumbers } from '../engine/numbers'
+import { createIdAllocator } from '../engine/numbers'
 import type { Insert, Statements } from '../engine/statements'
 
 /** Maps key bytes to small IDs, and stores the resource, namespace and name of each key. */
@@ -60,9 +60,9 @@ export function createKeyWriter(
   const describe = statements.run(
     'UPDATE key SET resource_id = ?, namespace_id = ?, name_tail = ?, name = ? WHERE id = ?',
   )
-  const numbers = createNumbers(statements, 'key')
+  const ids = createIdAllocator(statements, 'key')
 
-  function atHand(clusterId: number, text: string): KeyRow {
+  function cachedRow(clusterId: number, text: string): KeyRow {
     const name = cacheKey(clusterId, text)
     const known = cache.get(name)
     if (known !== undefined) return known
@@ -72,7 +72,7 @@ export function createKeyWriter(
   }
 
   return {
-    begin: numbers.begin,
+    begin: ids.begin,
     find(clusterId, items) {
       const rows = new Map<string, KeyRow>()
       const missing: string[] = []
@@ -80,7 +80,7 @@ export function createKeyWriter(
         const text = byteText(item.key)
         let key = rows.get(text)
         if (key === undefined) {
-          key = atHand(clusterId, text)
+          key = cachedRow(clusterId, text)
           rows.set(text, key)
           if (key.id === null) missing.push(text)
         }
@@ -103,7 +103,7 @@ export function createKeyWriter(
         row.nameTail === nameTail &&
         row.name === name
       if (row.id === null) {
-        row.id = numbers.next()
+        row.id = ids.next()
         insert([row.id, clusterId, change.key, resourceId, namespaceId, nameTail, name])
       } else if (!isSame) {
         keepDescription(clusterId, row.id)
@@ -117,7 +117,7 @@ export function createKeyWriter(
     },
     forget: (clusterId, key) => cache.delete(cacheKey(clusterId, byteText(key))),
     forgetAll() {
-      numbers.forget()
+      ids.forget()
       cache.clear()
     },
   }

@@ -1,20 +1,20 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../codes'
-import type { ClusterRef, FoundKey, KeyAtRow, RecordReader } from '../../store'
+import type { ClusterRef, FoundKey, KeyAtRow, StoreReader } from '../../store'
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
 import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { type ThinnedState, unknownSql } from '../retention/thinnedState'
+import { type PrunedState, unknownSql } from '../retention/thinnedState'
 import { NO_LABEL } from './activityWriter'
 import { changeOfKeyAt, leaseColumn } from './changeReader'
-import { byKey, justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEnd } from './keyRange'
+import { byKey, justAfter, type KeyRange, keyBatches, keysWithin, NO_END, prefixEnd } from './keyRange'
 import { describeKey, keyColumns } from './keys'
 
 /** Reads the keyspace at a revision, with one index seek per key for its newest change at or below that revision. */
-export type KeysReader = Pick<RecordReader, 'findKeys' | 'growth' | 'keysAt' | 'namedKeys' | 'treeAt'>
+export type KeysReader = Pick<StoreReader, 'findKeys' | 'growth' | 'keysAt' | 'namedKeys' | 'treeAt'>
 
-type TreeItem = Awaited<ReturnType<RecordReader['treeAt']>>[number]
+type TreeItem = Awaited<ReturnType<StoreReader['treeAt']>>[number]
 
 interface Branch {
   readonly prefix: Uint8Array
@@ -26,9 +26,9 @@ export function createKeysReader(parts: {
   statements: Statements
   epochs: EpochReader
   labels: LabelReader
-  thinned: ThinnedState
+  pruned: PrunedState
 }): KeysReader {
-  const { statements, epochs, labels, thinned } = parts
+  const { statements, epochs, labels, pruned } = parts
   const { dialect } = statements
 
   /** A key's value size at a revision, or null if it does not exist then. Binds: epoch, revision. */
@@ -51,11 +51,11 @@ export function createKeysReader(parts: {
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
     ranges: readonly KeyRange[],
     limit: number,
-    whose: string,
+    namespaceSql: string,
   ): KeyAtRow[][] {
     const [first] = ranges
     if (first === undefined) return []
-    const isThinned = revision <= thinned.horizonOf(bounds.id)
+    const isPruned = revision <= pruned.horizonOf(bounds.id)
     const columns = {
       key: blob('k.key'),
       modRevision: int64('c.revision'),
@@ -65,9 +65,9 @@ export function createKeysReader(parts: {
       unknown ? { ...row, unknown } : row,
     )
     const select = statements
-      .select<Column<KeyAtRow>>(isThinned ? flagged : columnOf(columns))
-      .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${whose} ${dialect.firstKeys('?')}`)
-    const values = [...(isThinned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
+      .select<Column<KeyAtRow>>(isPruned ? flagged : columnOf(columns))
+      .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${namespaceSql} ${dialect.firstKeys('?')}`)
+    const values = [...(isPruned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
     const found = statements.each(ranges, (range) => [select, ...values, ...range.values, limit])
     return found.map((rows) => rows.sort(byKey).slice(0, limit))
   }
@@ -76,10 +76,10 @@ export function createKeysReader(parts: {
   function groupedRows(
     epochId: number,
     revision: bigint,
-    step: KeyRange,
+    batch: KeyRange,
     skipped: number,
     delimiter: number,
-    whose: string,
+    namespaceSql: string,
   ) {
     // The subquery is null for a key that does not exist then. It needs half the seeks of a join, on every key.
     return statements
@@ -92,20 +92,20 @@ export function createKeysReader(parts: {
       .from(`(SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${skipped} + cut) END AS branch, cut,
               ${sizeSql} AS size
             FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM key
-                  WHERE ${step.sql} ${whose}) AS cuts) AS sized
+                  WHERE ${batch.sql} ${namespaceSql}) AS cuts) AS sized
          GROUP BY branch HAVING count(size) > 0 ORDER BY branch`)
-      .all(epochId, revision, Buffer.of(delimiter), ...step.values)
+      .all(epochId, revision, Buffer.of(delimiter), ...batch.values)
   }
 
   return {
     async keysAt(cluster, epoch, atRevision, range, { limit, afterKey, namespaces }) {
-      const whose = ofNamespaces(namespaces)
+      const namespaceSql = ofNamespaces(namespaces)
       const found: KeyAtRow[] = []
       const at = boundsOf(cluster, epoch, atRevision)
       if (at === null || limit <= 0) return found
       const from = afterKey === null ? range.from : justAfter(afterKey)
-      for await (const step of keySteps(statements, cluster.id, from, range.to)) {
-        found.push(...liveRows(at, [step], limit - found.length, whose).flat())
+      for await (const batch of keyBatches(statements, cluster.id, from, range.to)) {
+        found.push(...liveRows(at, [batch], limit - found.length, namespaceSql).flat())
         if (found.length >= limit) break
       }
       return found
@@ -118,7 +118,7 @@ export function createKeysReader(parts: {
         ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
       )
       const found: FoundKey[] = []
-      for await (const step of keySteps(statements, cluster.id, NO_END, NO_END)) {
+      for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
         const rows = statements
           .select({
             ...keyColumns,
@@ -126,9 +126,9 @@ export function createKeysReader(parts: {
                 WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
           })
           .from(`(SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
-                   WHERE ${step.sql} ${ofNamespaces(namespaces)}) AS k
-             WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${foundPerStep}`)
-          .all(epoch.id, ...step.values, ...terms.map(({ text }) => text))
+                   WHERE ${batch.sql} ${ofNamespaces(namespaces)}) AS k
+             WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${maxMatchesPerBatch}`)
+          .all(epoch.id, ...batch.values, ...terms.map(({ text }) => text))
         for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
       }
       return found
@@ -144,8 +144,10 @@ export function createKeysReader(parts: {
       const select = statements
         .select({ key: blob, resource: labels.column('resource_id') })
         .from(`${at ? live : `key WHERE ${named}`} LIMIT ?`)
-      const moment = at ? [at.bounds.id, at.revision] : []
-      return statements.each(labels.idsOf(resources), (id) => [select, cluster.id, id, ...moment, limit]).flat()
+      const revisionParameters = at ? [at.bounds.id, at.revision] : []
+      return statements
+        .each(labels.idsOf(resources), (id) => [select, cluster.id, id, ...revisionParameters, limit])
+        .flat()
     },
 
     async growth(cluster, { by, epoch, from, to }) {
@@ -153,7 +155,7 @@ export function createKeysReader(parts: {
       if (at === null) return []
       const sums = new Map<number, { keys: number; bytes: number; keysBefore: number; bytesBefore: number }>()
       const label = by === 'resource' ? 'resource_id' : 'namespace_id'
-      for await (const step of keySteps(statements, cluster.id, NO_END, NO_END)) {
+      for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
         const rows = statements
           .select({
             id: int('label'),
@@ -163,13 +165,13 @@ export function createKeysReader(parts: {
             bytesBefore: int('coalesce(sum(before), 0)'),
           })
           .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
-                WHERE ${step.sql}) AS sized
+                WHERE ${batch.sql}) AS sized
              GROUP BY label`)
-          .all(at.bounds.id, at.revision, at.bounds.id, from, ...step.values)
-        for (const { id, ...figures } of rows) {
+          .all(at.bounds.id, at.revision, at.bounds.id, from, ...batch.values)
+        for (const { id, ...totals } of rows) {
           const sum = sums.get(id)
-          if (sum === undefined) sums.set(id, figures)
-          else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += figures[field]
+          if (sum === undefined) sums.set(id, totals)
+          else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += totals[field]
         }
       }
       return [...sums]
@@ -178,18 +180,18 @@ export function createKeysReader(parts: {
     },
 
     async treeAt(cluster, epoch, atRevision, prefix, delimiter, { limit, afterKey, namespaces }) {
-      const whose = ofNamespaces(namespaces)
+      const namespaceSql = ofNamespaces(namespaces)
       const at = boundsOf(cluster, epoch, atRevision)
       if (at === null || limit <= 0) return []
       const items: TreeItem[] = []
       let open: Branch | null = null
-      const from = afterKey === null ? prefix : behind(afterKey, prefix, delimiter)
+      const from = afterKey === null ? prefix : nextPageStart(afterKey, prefix, delimiter)
       if (from.byteLength === 0 && afterKey !== null) return items
-      for await (const step of keySteps(statements, cluster.id, from, prefixEnd(prefix))) {
-        const groups = groupedRows(at.bounds.id, at.revision, step, prefix.byteLength, delimiter, whose)
+      for await (const batch of keyBatches(statements, cluster.id, from, prefixEnd(prefix))) {
+        const groups = groupedRows(at.bounds.id, at.revision, batch, prefix.byteLength, delimiter, namespaceSql)
         const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
         const ranges = leaves.map(({ prefix: key }) => keysWithin(statements, cluster.id, key, justAfter(key)))
-        const leafRows = liveRows(at, ranges, 1, whose)
+        const leafRows = liveRows(at, ranges, 1, namespaceSql)
         for (const { isLeaf, ...group } of groups) {
           const branch = isLeaf ? null : group
           // A branch can continue in the next batch.
@@ -211,10 +213,10 @@ export function createKeysReader(parts: {
 }
 
 /** Limits the matches per key batch, so that a term that matches most keys does not exhaust memory. */
-const foundPerStep = 50
+const maxMatchesPerBatch = 50
 
 /** The key at which the next page starts. If the last item was a branch, this skips the entire branch. */
-function behind(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {
+function nextPageStart(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {
   const isBranch = afterKey.byteLength > prefix.byteLength && afterKey.at(-1) === delimiter
   return isBranch ? prefixEnd(afterKey) : justAfter(afterKey)
 }

@@ -1,6 +1,6 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../codes'
-import type { KeyVersion, LastChange, RecordWriter } from '../../store'
+import type { KeyVersion, LastChange, StoreWriter } from '../../store'
 import { blob, flag, int, int64, lazy, ofTable, type RowOf } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
 import type { Statements } from '../engine/statements'
@@ -10,7 +10,7 @@ import type { Keyed, KeyWriter } from './keys'
 
 /** The collector's reads of the newest state of keys. They include the staged rows of a resync. */
 
-type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
+type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
 /** Joins the newest change `c` of the key `k`. Binds the epoch ID twice. */
 const newestChange = (dialect: Dialect) => `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
@@ -43,7 +43,7 @@ export async function liveKeys(
 }
 
 /** How many of the newest changes `lastChanged` scans. */
-const lastChanges = 500
+const maxScannedChanges = 500
 
 export function lastChanged(
   parts: { statements: Statements; values: ValueWriter },
@@ -60,7 +60,7 @@ export function lastChanged(
       ...ofTable('c', { valueId: int.orNull, fingerprint: blob.orNull }),
     })
     .from(`(SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
-             ORDER BY revision DESC, ordinal DESC LIMIT ${lastChanges}) AS c
+             ORDER BY revision DESC, ordinal DESC LIMIT ${maxScannedChanges}) AS c
        ${parts.statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} ORDER BY c.revision DESC, c.ordinal DESC`)
     .all(epoch.id, minBigInt(through, epoch.cursor))
   const seen = new Set<number>()
@@ -87,7 +87,7 @@ export function newestVersions(
     keys.map((key) => ({ key })),
   )
   const rows = newestRows(statements, epochId, found)
-  const missing = [...rows].filter(([keyId]) => !values.isAtHand(keyId))
+  const missing = [...rows].filter(([keyId]) => !values.isCached(keyId))
   values.fetch(
     [],
     missing.flatMap(([, row]) => row.valueId ?? []),

@@ -5,13 +5,13 @@ import { createLabelReader } from '../clusters/labels'
 import { blob, flag, int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { keyPages, prefixEnd } from './keyRange'
-import { createTurns } from './turns'
+import { createYielder } from './turns'
 
-const keysAStep = 2_000
+const keysPerBatch = 2_000
 const maxKeys = 50_000
 const maxVersions = 500_000
 /** A heartbeat key has millions of versions. The oldest ones show whether it was ever stored unredacted. */
-const maxVersionsOfKey = 5_000
+const maxVersionsPerKey = 5_000
 const maxExamples = 100
 
 export function createRedactionReader(statements: Statements): RedactionReader {
@@ -31,7 +31,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
     .from('found JOIN label ON label.id = found.id ORDER BY text')
   const ofResource = statements
     .select({ id: int, key: blob })
-    .from(`key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}`)
+    .from(`key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysPerBatch}`)
   const newest = statements
     .select({ op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') })
     .from(`change ${dialect.indexedBy('change_key')}
@@ -43,7 +43,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
       unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
     })
     .from(
-      `(SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
+      `(SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsPerKey}) AS versions`,
     )
 
   function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {
@@ -51,7 +51,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
       for (let last = 0; ; ) {
         const rows = ofResource.all(clusterId, resource, last)
         yield* rows
-        if (rows.length < keysAStep) break
+        if (rows.length < keysPerBatch) break
         last = rows.at(-1)?.id ?? last
       }
     }
@@ -64,18 +64,18 @@ export function createRedactionReader(statements: Statements): RedactionReader {
     resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id),
     async storedValues(cluster, selection, signal) {
       const epoch = epochs.all(cluster.id).at(-1)
-      const turns = createTurns()
+      const yielder = createYielder()
       const examples: Uint8Array[] = []
       const sum = { keys: 0, versions: 0, unredacted: 0 }
-      let [seenKeys, seenVersions, cut] = [0, 0, false]
-      const answer = (more: boolean): StoredValues => ({ ...sum, examples, more })
-      if (epoch === undefined) return answer(false)
+      let [seenKeys, seenVersions, isTruncated] = [0, 0, false]
+      const result = (more: boolean): StoredValues => ({ ...sum, examples, more })
+      if (epoch === undefined) return result(false)
       for (const { id, key } of keysOf(cluster.id, selection)) {
-        if (seenKeys++ >= maxKeys || seenVersions >= maxVersions) return answer(true)
+        if (seenKeys++ >= maxKeys || seenVersions >= maxVersions) return result(true)
         const { all = 0, kept = 0, unredacted = 0 } = versions.get(id) ?? {}
         const { op, isPartlyRedacted } = newest.get(id, epoch.id, epoch.cursor) ?? {}
         seenVersions += all
-        cut ||= all === maxVersionsOfKey && kept > 0
+        isTruncated ||= all === maxVersionsPerKey && kept > 0
         sum.versions += kept
         if (isPartlyRedacted) sum.unredacted += unredacted
         if (op !== undefined && op !== OP_DELETE) {
@@ -83,9 +83,9 @@ export function createRedactionReader(statements: Statements): RedactionReader {
           if (examples.length < maxExamples) examples.push(key)
         }
         signal?.throwIfAborted()
-        await turns.next()
+        await yielder.next()
       }
-      return answer(cut)
+      return result(isTruncated)
     },
   }
 }

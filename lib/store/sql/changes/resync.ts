@@ -16,12 +16,12 @@ export function appendResyncInTransaction(
   const { owners, epochs, rows, summaries, chain } = parts
   const clusterId = batch.cluster.id
   owners.check(clusterId, batch.ownership)
-  const state = epochs.present(clusterId, batch.epoch)
+  const state = epochs.current(clusterId, batch.epoch)
   summaries.begin(state.id, state.cursor)
   const changes = notStored(parts, state.id, batch)
   const lastOrdinals = lastOrdinalsOf(parts, state.id, changes)
   let late = 0
-  for (const prepared of rows.prepared(clusterId, state.id, changes)) {
+  for (const prepared of rows.prepare(clusterId, state.id, changes)) {
     const change = prepared.item
     const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
     lastOrdinals.set(change.revision, ordinal)

@@ -3,17 +3,17 @@ import { codeOf, significanceCodes } from '../../codes'
 import { packFilter } from '../../summary/textFilter'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { pageStart, unpacked } from './summaryReader'
+import { pageStart, unpackSummaryPage } from './summaryReader'
 
 /**
  * Each summary page is written with a search filter. Pages from older versions get theirs later, in batches of this
  * size.
  */
 
-const pagesAtOnce = 32
+const pagesPerBatch = 32
 /** The `upkeep` row that is written once every page has a filter. */
 const addedMark = 'summary-filters'
-const meant = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'metadata')]
+const specOrMetadata = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'metadata')]
 
 /** The fields of a change that a filter is built from. */
 export const filteredColumns = { keyId: int, summaryId: int.orNull, significance: int }
@@ -26,9 +26,9 @@ export function putFilter(
   through: bigint,
   changes: readonly FilteredChange[],
   texts: ReadonlyMap<number, string>,
-  atHand: ReadonlyMap<number, string> = new Map(),
+  cachedKeys: ReadonlyMap<number, string> = new Map(),
 ): void {
-  const missing = changes.map(({ keyId }) => keyId).filter((id) => !atHand.has(id))
+  const missing = changes.map(({ keyId }) => keyId).filter((id) => !cachedKeys.has(id))
   const among = statements.select({ id: int, key: blob }).from(`key WHERE id ${statements.dialect.inIntegers}`)
   const rows = missing.length === 0 ? [] : among.all(JSON.stringify(missing))
   const read = new Map(rows.map(({ id, key }) => [id, byteText(key)]))
@@ -36,15 +36,20 @@ export function putFilter(
     const ownKeys = new Set(of.map(({ keyId }) => keyId))
     const ownTexts = new Set(of.map(({ summaryId }) => summaryId ?? 0))
     return packFilter([
-      Buffer.from([...ownKeys].map((id) => atHand.get(id) ?? read.get(id)).join('\n'), 'latin1'),
+      Buffer.from([...ownKeys].map((id) => cachedKeys.get(id) ?? read.get(id)).join('\n'), 'latin1'),
       Buffer.from([...ownTexts].map((id) => texts.get(id)).join('\n')),
     ])
   }
   const every = filterOf(changes)
-  const meantOnes = changes.filter(({ significance }) => meant.includes(significance))
+  const specOrMetadataChanges = changes.filter(({ significance }) => specOrMetadata.includes(significance))
   statements
     .upsert('summary_filter', 'epoch_id, through_revision', 'every, meant')
-    .run(epochId, through, every, meantOnes.length === changes.length ? every : filterOf(meantOnes))
+    .run(
+      epochId,
+      through,
+      every,
+      specOrMetadataChanges.length === changes.length ? every : filterOf(specOrMetadataChanges),
+    )
 }
 
 export function dropFilter(statements: Statements, epochId: number, through: bigint): void {
@@ -64,15 +69,21 @@ export function addFilters(statements: Statements): boolean {
     .from(`summary_page AS p
        WHERE NOT EXISTS (SELECT 1 FROM summary_filter AS f
                          WHERE f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision)
-       ORDER BY p.epoch_id, p.through_revision LIMIT ${pagesAtOnce}`)
+       ORDER BY p.epoch_id, p.through_revision LIMIT ${pagesPerBatch}`)
     .all()
   const changes = statements
     .select(filteredColumns)
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
   for (const { epochId, through, texts, after } of pages) {
-    putFilter(statements, epochId, through, changes.all(epochId, after, through), unpacked(texts, through).texts())
+    putFilter(
+      statements,
+      epochId,
+      through,
+      changes.all(epochId, after, through),
+      unpackSummaryPage(texts, through).texts(),
+    )
   }
-  if (pages.length === pagesAtOnce) return true
+  if (pages.length === pagesPerBatch) return true
   statements.run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO NOTHING').run(addedMark)
   return false
 }

@@ -15,7 +15,7 @@ interface WantedSummary {
   readonly id: number | null
 }
 
-interface Covering {
+interface CachedPage {
   readonly epochId: number
   readonly after: bigint
   readonly through: bigint
@@ -23,7 +23,7 @@ interface Covering {
 }
 
 /** A page of changes needs a few summary pages, and a comparison needs many. Each takes tens of kilobytes. */
-const keptPages = 48
+const maxCachedPages = 48
 
 /** The revision after which the summary page `p` starts, or -1 for the first page. */
 export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
@@ -32,7 +32,7 @@ export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FR
 export function createSummaryReader(statements: Statements): SummaryReader {
   const { dialect } = statements
   /** Most recently used first. */
-  let kept: Covering[] = []
+  let cached: CachedPage[] = []
   /** The result of the last `fetch`. */
   let fetched = new Map<string, string | null>()
   const freshTexts = statements
@@ -46,11 +46,11 @@ export function createSummaryReader(statements: Statements): SummaryReader {
            FROM ${dialect.jsonItems} AS wanted) AS w
      ${dialect.lookupJoin('summary_page', 'p', 'p.epoch_id = ? AND p.through_revision = w.through_revision')}`)
 
-  function keptFor(epochId: number, revision: bigint): Covering | null {
-    const at = kept.findIndex((one) => one.epochId === epochId && one.after < revision && revision <= one.through)
-    const found = kept[at]
+  function cachedPageFor(epochId: number, revision: bigint): CachedPage | null {
+    const at = cached.findIndex((one) => one.epochId === epochId && one.after < revision && revision <= one.through)
+    const found = cached[at]
     if (found === undefined) return null
-    if (at > 0) kept = [found, ...kept.slice(0, at), ...kept.slice(at + 1)]
+    if (at > 0) cached = [found, ...cached.slice(0, at), ...cached.slice(at + 1)]
     return found
   }
 
@@ -60,13 +60,13 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     for (const { revision, id } of wanted) {
       if (id === null) continue
       // A purge adds texts to a page that may be cached here.
-      const text = (id > 0 ? keptFor(epochId, revision) : null)?.page.textOf(id) ?? null
+      const text = (id > 0 ? cachedPageFor(epochId, revision) : null)?.page.textOf(id) ?? null
       if (text === null) missing.push({ revision, id })
-      else texts.set(nameOf(epochId, revision, id), text)
+      else texts.set(cacheKey(epochId, revision, id), text)
     }
     if (missing.length === 0) return texts
     // Reads the fresh rows first. If they are sealed into a page in between, the second query sees that page.
-    const [freshRows, pageRows] = statements.together([
+    const [freshRows, pageRows] = statements.batch([
       [freshTexts, epochId, `[${missing.map(({ id }) => id).join()}]`],
       [coveringPages, epochId, `[${missing.map(({ revision }) => revision).join()}]`, epochId],
     ])
@@ -75,14 +75,14 @@ export function createSummaryReader(statements: Statements): SummaryReader {
       epochId,
       after,
       through,
-      page: unpacked(texts, through),
+      page: unpackSummaryPage(texts, through),
     }))
     for (const { revision, id } of missing) {
       const page =
         id > 0 ? pages.find(({ after, through }) => after < revision && revision <= through)?.page : undefined
-      texts.set(nameOf(epochId, revision, id), page === undefined ? (fresh.get(id) ?? null) : page.textOf(id))
+      texts.set(cacheKey(epochId, revision, id), page === undefined ? (fresh.get(id) ?? null) : page.textOf(id))
     }
-    kept = [...pages, ...kept].slice(0, keptPages)
+    cached = [...pages, ...cached].slice(0, maxCachedPages)
     return texts
   }
 
@@ -97,15 +97,15 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     },
     textOf(epochId, revision, id) {
       if (id === null) return null
-      const name = nameOf(epochId, revision, id)
+      const name = cacheKey(epochId, revision, id)
       return fetched.get(name) ?? read(epochId, [{ revision, id }]).get(name) ?? null
     },
   }
 }
 
-const nameOf = (epochId: number, revision: bigint, id: number) => `${epochId} ${revision} ${id}`
+const cacheKey = (epochId: number, revision: bigint, id: number) => `${epochId} ${revision} ${id}`
 
-export function unpacked(texts: Buffer, revision: bigint): SummaryPage {
+export function unpackSummaryPage(texts: Buffer, revision: bigint): SummaryPage {
   try {
     return unpackSummaries(texts)
   } catch (error) {

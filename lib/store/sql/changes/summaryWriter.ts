@@ -25,11 +25,11 @@ export interface SummaryWriter {
 }
 
 /** Larger pages compress better but are slower to read. A page of this size unpacks in 0.1 ms. */
-export const changesAPage = 800
+export const changesPerSummaryPage = 800
 /** This many changes or more are split into two pages. */
-const longestPage = 1_200
+const maxChangesPerPage = 1_200
 /** Limits the work of one transaction after a migration or a long resync left many changes without pages. */
-const pagesAtOnce = 4
+const maxPagesPerTransaction = 4
 
 const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
 
@@ -41,7 +41,7 @@ interface EpochSummaries {
   /** Cached so that sealing a page does not have to read the keys back. */
   readonly keys: Map<number, string>
   /** The changes of a transaction that is large enough to fill pages by itself. It skips `summary_fresh`. */
-  held: Unsealed[] | null
+  buffered: Unsealed[] | null
   nextId: number
   cursor: bigint
   sealed: bigint
@@ -56,7 +56,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   )
 
   const unsealed = statements.select(unsealedColumns).from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?
-     ORDER BY revision, ordinal LIMIT ${longestPage}`)
+     ORDER BY revision, ordinal LIMIT ${maxChangesPerPage}`)
   const oneRevision = statements
     .select(unsealedColumns)
     .from('change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal')
@@ -67,26 +67,26 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const count = statements
       .select(int('count(*)'))
       .from('(SELECT 1 FROM change WHERE epoch_id = ? AND revision > ? LIMIT ?) AS newest')
-      .get(epochId, sealed, changesAPage)
+      .get(epochId, sealed, changesPerSummaryPage)
     const lastId = Math.max(0, last ?? 0)
     const ids = new Map<string, number>()
-    return { ids, keys: new Map(), held: null, nextId: lastId + 1, cursor, sealed, unsealed: count ?? 0 }
+    return { ids, keys: new Map(), buffered: null, nextId: lastId + 1, cursor, sealed, unsealed: count ?? 0 }
   }
 
-  function of(epochId: number): EpochSummaries {
+  function stateOf(epochId: number): EpochSummaries {
     const epoch = epochs.get(epochId)
     if (epoch === undefined) throw new TypeError('cannot write summaries for an epoch that has not started')
     return epoch
   }
 
   function idOf(epochId: number, revision: bigint, text: string | null): number | null {
-    const epoch = of(epochId)
+    const epoch = stateOf(epochId)
     if (revision <= epoch.sealed) return lateIdOf(epochId, revision, text)
     if (text === null) return null
     const known = epoch.ids.get(text)
     if (known !== undefined) return known
     const id = epoch.nextId++
-    if (epoch.held === null) insertFresh([epochId, id, text])
+    if (epoch.buffered === null) insertFresh([epochId, id, text])
     epoch.ids.set(text, id)
     return id
   }
@@ -107,32 +107,32 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
 
   /** Seals the oldest unsealed changes into a page. Returns false if none remain. */
   function sealPage(epochId: number, epoch: EpochSummaries, through: bigint): boolean {
-    const rows = epoch.held?.slice(0, longestPage) ?? unsealed.all(epochId, epoch.sealed, through)
+    const rows = epoch.buffered?.slice(0, maxChangesPerPage) ?? unsealed.all(epochId, epoch.sealed, through)
     if (rows.length === 0) return false
-    const isRest = rows.length < longestPage
+    const isRest = rows.length < maxChangesPerPage
     const page = isRest ? rows : wholeRevisions(epochId, rows)
     const revision = isRest ? through : (page.at(-1)?.revision ?? through)
     const texts = textsOf(epochId, page)
     insertPage.run(epochId, revision, packSummaries(texts))
     putFilter(statements, epochId, revision, page, new Map(texts), epoch.keys)
     epoch.sealed = revision
-    epoch.held?.splice(0, page.length)
+    epoch.buffered?.splice(0, page.length)
     return !isRest
   }
 
   /** A page ends at a revision boundary. A revision that is larger than a page gets its own page. */
   function wholeRevisions(epochId: number, rows: readonly Unsealed[]): readonly Unsealed[] {
-    const cut = rows[changesAPage]?.revision ?? 0n
+    const cut = rows[changesPerSummaryPage]?.revision ?? 0n
     const last = rows.findLastIndex(({ revision }) => revision < cut)
     if (last >= 0) return rows.slice(0, last + 1)
-    return of(epochId).held?.filter(({ revision }) => revision === cut) ?? oneRevision.all(epochId, cut)
+    return stateOf(epochId).buffered?.filter(({ revision }) => revision === cut) ?? oneRevision.all(epochId, cut)
   }
 
   function textsOf(epochId: number, changes: readonly FilteredChange[]): [id: number, text: string][] {
     const ids = new Set<number>()
     for (const { summaryId } of changes) if (summaryId !== null) ids.add(summaryId)
-    const epoch = of(epochId)
-    if (epoch.held !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
+    const epoch = stateOf(epochId)
+    if (epoch.buffered !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
     // IDs are sequential, so few IDs in this range belong to other changes.
     const between = statements
       .select({ id: int, text })
@@ -146,30 +146,30 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   return {
     begin(epochId, cursor, appended = 0) {
       if (epochs.get(epochId)?.cursor !== cursor) epochs.set(epochId, load(epochId, cursor))
-      const epoch = of(epochId)
-      epoch.held = appended >= changesAPage && epoch.sealed === cursor ? [] : null
+      const epoch = stateOf(epochId)
+      epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
     add(epochId, { revision, summary, significance }, keyId, key) {
-      const { keys, held } = of(epochId)
+      const { keys, buffered } = stateOf(epochId)
       const id = idOf(epochId, revision, summary)
-      if (keys.size >= pagesAtOnce * longestPage) keys.clear()
+      if (keys.size >= maxPagesPerTransaction * maxChangesPerPage) keys.clear()
       keys.set(keyId, key)
-      held?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
+      buffered?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
       return id
     },
     advance(epochId, through, changes) {
-      const epoch = of(epochId)
+      const epoch = stateOf(epochId)
       epoch.cursor = through
       epoch.unsealed += changes
-      if (epoch.unsealed < changesAPage) return
+      if (epoch.unsealed < changesPerSummaryPage) return
       let more = true
-      const most = epoch.held === null ? pagesAtOnce : Number.POSITIVE_INFINITY
-      for (let pages = 0; more && pages < most; pages++) more = sealPage(epochId, epoch, through)
+      const maxPages = epoch.buffered === null ? maxPagesPerTransaction : Number.POSITIVE_INFINITY
+      for (let pages = 0; more && pages < maxPages; pages++) more = sealPage(epochId, epoch, through)
       if (more) return
       statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0').run(epochId)
       epoch.ids.clear()
       epoch.keys.clear()
-      epoch.held = null
+      epoch.buffered = null
       epoch.nextId = 1
       epoch.unsealed = 0
     },

@@ -5,8 +5,8 @@ import { blob, flag, int64, type RowOf } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 import type { FilterSql } from './changeFilters'
 import { changeColumns, type StoredChange } from './changeReader'
-import { pageStart, unpacked } from './summaryReader'
-import { createTurns, type Turns } from './turns'
+import { pageStart, unpackSummaryPage } from './summaryReader'
+import { createYielder, type Yielder } from './turns'
 
 /**
  * Full-text search over changes. It scans the changes that have no summary page yet, and skips every page whose filter
@@ -20,14 +20,14 @@ export interface SearchedSpan {
 }
 
 /** Limits for one statement: the filters tested, the bits tested in each filter, and the pages returned. */
-const filtersAStep = 1_024
-const mostBits = 32
-const pagesAStep = 64
+const filtersPerBatch = 1_024
+const maxBits = 32
+const pagesPerBatch = 64
 /**
  * Pages are unpacked in batches that double up to this size. The first has one page, which suffices for common text.
  */
-const mostPages = 16
-const revisionsPerStep = 1_024n
+const maxUnpackedPages = 16
+const revisionsPerBatch = 1_024n
 
 interface PageRow {
   readonly after: bigint
@@ -42,7 +42,7 @@ export interface RowConditions {
   readonly values: readonly unknown[]
 }
 
-export async function* searched(
+export async function* searchChanges(
   statements: Statements,
   span: SearchedSpan,
   filter: FilterSql & { text: string },
@@ -50,8 +50,8 @@ export async function* searched(
   order: 'asc' | 'desc',
 ): AsyncGenerator<StoredChange[]> {
   const { dialect } = statements
-  const down = order === 'desc'
-  const turns = createTurns()
+  const isDescending = order === 'desc'
+  const yielder = createYielder()
   const needle = needleOf(filter.text)
   const endColumns = {
     newest: int64.orNull('(SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?)'),
@@ -64,10 +64,12 @@ export async function* searched(
   const paged = { ...span, to: ends?.covering ?? sealed }
 
   const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
-    statements.select(changeColumns).from(`change AS c ${filter.meantOnly ? dialect.indexedBy('change_meant') : ''}
+    statements
+      .select(changeColumns)
+      .from(`change AS c ${filter.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
        ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
-         ${filter.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
+         ${filter.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
        ORDER BY c.revision ${order}, c.ordinal ${order}`),
     span.epochId,
     from,
@@ -82,14 +84,14 @@ export async function* searched(
     const sql = `AND (${dialect.mayContain('k.key')} OR EXISTS (SELECT 1 FROM summary_fresh AS f
       WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
     const fresh = { sql, values: [filter.text, filter.text] }
-    for (const [from, to] of stepsOf(low, span.to, revisionsPerStep, down)) {
+    for (const [from, to] of batchesOf(low, span.to, revisionsPerBatch, isDescending)) {
       const [statement, ...values] = rowsOf(from, to, fresh)
       yield statement.all(...values)
     }
   }
 
   async function* throughPages(): AsyncGenerator<StoredChange[]> {
-    for await (const opened of pages(statements, paged, { needle, ...filter }, down, turns)) {
+    for await (const opened of candidatePages(statements, paged, { needle, ...filter }, isDescending, yielder)) {
       const queries = opened.map(({ after, through, hits }) =>
         rowsOf(after >= span.from ? after + 1n : span.from, minBigInt(through, span.to), hits),
       )
@@ -97,9 +99,9 @@ export async function* searched(
     }
   }
 
-  if (down) yield* withoutPages()
+  if (isDescending) yield* withoutPages()
   yield* throughPages()
-  if (!down) yield* withoutPages()
+  if (!isDescending) yield* withoutPages()
 }
 
 const everything: RowConditions = { sql: '', values: [] }
@@ -109,43 +111,43 @@ const pageColumns = { through: int64('p.through_revision'), hasLate: flag('p.lat
 interface Wanted {
   readonly text: string
   readonly needle: string
-  readonly meantOnly: boolean
+  readonly specOrMetadataOnly: boolean
 }
 
 /** Yields the pages that end in the span and may contain the text. Filters total megabytes, so SQL tests them. */
-async function* pages(
+async function* candidatePages(
   statements: Statements,
   span: SearchedSpan,
   wanted: Wanted,
-  down: boolean,
-  turns: Turns,
+  isDescending: boolean,
+  yielder: Yielder,
 ): AsyncGenerator<PageRow[]> {
-  const filter = wanted.meantOnly ? 'f.meant' : 'f.every'
-  const bits = filterBits(wanted.needle).slice(0, mostBits)
+  const filter = wanted.specOrMetadataOnly ? 'f.meant' : 'f.every'
+  const bits = filterBits(wanted.needle).slice(0, maxBits)
   const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
-  const inOrder = `ORDER BY p.through_revision ${down ? 'DESC' : 'ASC'}`
+  const inOrder = `ORDER BY p.through_revision ${isDescending ? 'DESC' : 'ASC'}`
   const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
   const stepEnd = statements
     .select(int64('p.through_revision'))
-    .from(`summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`)
+    .from(`summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersPerBatch}`)
   const select = statements.select(pageColumns).from(`summary_page AS p
      LEFT JOIN summary_filter AS f ON f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision
-     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesAStep}`)
+     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesPerBatch}`)
   let { from: low, to: high } = span
-  let together = 1
+  let batchSize = 1
   while (low <= high) {
-    const far = stepEnd.get(span.epochId, low, high) ?? (down ? low : high)
-    const step = down ? [far, high] : [low, far]
+    const far = stepEnd.get(span.epochId, low, high) ?? (isDescending ? low : high)
+    const step = isDescending ? [far, high] : [low, far]
     const candidates = select.all(span.epochId, ...step, ...bits.flatMap(({ among, byte }) => [among, byte]))
-    for (let from = 0; from < candidates.length; together = Math.min(2 * together, mostPages)) {
-      const next = candidates.slice(from, from + together)
+    for (let from = 0; from < candidates.length; batchSize = Math.min(2 * batchSize, maxUnpackedPages)) {
+      const next = candidates.slice(from, from + batchSize)
       yield opened(statements, span.epochId, next, wanted)
       from += next.length
     }
-    const end = candidates[pagesAStep - 1]?.through ?? far
-    if (down) high = end - 1n
+    const end = candidates[pagesPerBatch - 1]?.through ?? far
+    if (isDescending) high = end - 1n
     else low = end + 1n
-    await turns.next()
+    await yielder.next()
   }
 }
 
@@ -165,7 +167,7 @@ function opened(
     const packed = textsOf.get(through)
     // Summaries of late changes are not in the page. A page that retention has just deleted cannot be searched.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
-    const summaryIds = unpacked(packed, through).find(needle)
+    const summaryIds = unpackSummaryPage(packed, through).find(needle)
     return {
       after,
       through,
@@ -177,8 +179,13 @@ function opened(
   })
 }
 
-function* stepsOf(from: bigint, to: bigint, step: bigint, down: boolean): Generator<[from: bigint, to: bigint]> {
-  if (down) {
+function* batchesOf(
+  from: bigint,
+  to: bigint,
+  step: bigint,
+  isDescending: boolean,
+): Generator<[from: bigint, to: bigint]> {
+  if (isDescending) {
     for (let high = to; high >= from; high -= step) yield [high - step + 1n > from ? high - step + 1n : from, high]
   } else {
     for (let low = from; low <= to; low += step) yield [low, low + step - 1n < to ? low + step - 1n : to]

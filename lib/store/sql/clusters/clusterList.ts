@@ -1,7 +1,7 @@
 import type { ClusterList } from '../../clusterLifecycle'
 import { int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import type { PulseWriter } from './pulses'
+import type { ChangeCounterWriter } from './pulses'
 
 interface Stored {
   readonly id: number
@@ -11,7 +11,7 @@ interface Stored {
 
 /** Implements `applyClusterList` inside the caller's transaction. */
 export function applyClusterList(
-  { statements, pulses }: { readonly statements: Statements; readonly pulses: PulseWriter },
+  { statements, counters }: { readonly statements: Statements; readonly counters: ChangeCounterWriter },
   list: ClusterList,
   previousId: string | null,
   nowMs: number,
@@ -37,7 +37,7 @@ export function applyClusterList(
   update(own, 'list_id = ?', list.id)
   update(listed, 'archived_ms = NULL, renamed_from = NULL')
   update(removed, 'archived_ms = ?, renamed_from = NULL', Math.round(nowMs))
-  pulses.bumpAll('state')
+  counters.bumpAll('state')
   return own.length >= names.size
 }
 

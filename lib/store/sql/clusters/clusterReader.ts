@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { isLeaderTransition } from '../../../contract/leaderTransition'
-import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, RecordReader } from '../../store'
+import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { scopeColumn } from './epochs'
 
 /** Reads clusters with their epochs, gaps and latest status document. Every API query starts with these. */
-export type ClusterReader = Pick<RecordReader, 'clusters' | 'cluster' | 'leaderChanges'>
+export type ClusterReader = Pick<StoreReader, 'clusters' | 'cluster' | 'leaderChanges'>
 
 const textsShape = z.array(z.string())
 
@@ -73,7 +73,7 @@ export function createClusterReader(statements: Statements): ClusterReader {
     const clusterRows = statements
       .select(clusterColumns)
       .from(`cluster AS c LEFT JOIN snapshot AS s ON s.cluster_id = c.id ${here} ORDER BY c.name`)
-    const [epochs, gaps, clusters] = statements.together([
+    const [epochs, gaps, clusters] = statements.batch([
       [epochRows, ...values],
       [gapRows, ...values],
       [clusterRows, ...values],

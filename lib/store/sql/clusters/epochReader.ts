@@ -58,9 +58,9 @@ export function createEpochReader(statements: Statements): EpochReader {
     .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
 
   /** Extends a retained revision over the pruned revisions that follow it. */
-  function withRemoved(epoch: EpochBounds, revision: bigint): bigint {
-    const thinnedTo = horizon.get(epoch.id) ?? null
-    if (thinnedTo === null || revision > thinnedTo) return revision
+  function includePruned(epoch: EpochBounds, revision: bigint): bigint {
+    const prunedThrough = horizon.get(epoch.id) ?? null
+    if (prunedThrough === null || revision > prunedThrough) return revision
     const kept = next.get(epoch.id, revision)
     return kept === undefined ? revision : kept - 1n
   }
@@ -77,7 +77,7 @@ export function createEpochReader(statements: Statements): EpochReader {
     const [low, high] = [oldest.revision, newest.revision]
     const step = 1n << BigInt((high - low).toString(2).length - 1)
     const found = bisected.get(low, step, high, epoch.id, Math.floor(atMs), epoch.id)
-    return found === undefined ? null : withRemoved(epoch, found)
+    return found === undefined ? null : includePruned(epoch, found)
   }
 
   return {

@@ -25,7 +25,7 @@ export interface EpochTable {
   /** The newest epoch of a cluster. */
   newest(clusterId: number): EpochState
   /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */
-  present(clusterId: number, epoch: number, newest?: readonly EpochState[]): EpochState
+  current(clusterId: number, epoch: number, newest?: readonly EpochState[]): EpochState
   /** The query that `current` runs, for callers that batch it with other queries. */
   query(clusterId: number): Query<EpochState>
   moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
@@ -50,7 +50,7 @@ export function createEpochTable(statements: Statements): EpochTable {
   return {
     newest,
     query: (clusterId) => [select, clusterId],
-    present(clusterId, epoch, rows) {
+    current(clusterId, epoch, rows) {
       const state = newest(clusterId, rows)
       if (state.epoch === epoch) return state
       throw new ScopeError('INTERNAL', `Cannot write to epoch ${epoch} because the current epoch is ${state.epoch}.`)

@@ -18,9 +18,9 @@ export interface LabelReader {
 }
 
 /** Labels are normally few, but a hostile cluster must not be able to exhaust memory with them. */
-const keptLabels = 50_000
+const maxCachedLabels = 50_000
 /** Labels are read in blocks, because one lookup is usually followed by more. */
-const labelsAtOnce = 128
+const labelsPerBlock = 128
 
 export function createLabelWriter(statements: Statements): LabelWriter {
   const ids = new Map<string, number>()
@@ -30,7 +30,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
   /** Another cluster's transaction may be inserting the same label. */
   function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined
-    statements.inTurn('words')
+    statements.lock('words')
     return select.get(text)
   }
 
@@ -40,7 +40,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
       const known = ids.get(text)
       if (known !== undefined) return known
       const id = select.get(text) ?? addedMeanwhile(text) ?? Number(insert.run(text).lastInsertRowid)
-      if (ids.size >= keptLabels) ids.clear()
+      if (ids.size >= maxCachedLabels) ids.clear()
       ids.set(text, id)
       return id
     },
@@ -63,9 +63,9 @@ export function createLabelReader(statements: Statements): LabelReader {
       if (id === null) return null
       const known = texts.get(id)
       if (known !== undefined) return known
-      if (texts.size >= keptLabels) texts.clear()
-      const from = id - (id % labelsAtOnce)
-      for (const row of select.all(from, from + labelsAtOnce)) texts.set(row.id, row.text)
+      if (texts.size >= maxCachedLabels) texts.clear()
+      const from = id - (id % labelsPerBlock)
+      for (const row of select.all(from, from + labelsPerBlock)) texts.set(row.id, row.text)
       return texts.get(id) ?? null
     },
     idsOf: (wanted) => statements.each(wanted, (text) => [byText, text]).flat(),

@@ -2,7 +2,7 @@ import { ScopeError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
-import { type Sweep, sweepState } from '../retention/sweepTurns'
+import { type SweepState, sweepState } from '../retention/sweepTurns'
 
 /** The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected. */
 export interface OwnershipTable {
@@ -23,14 +23,14 @@ export interface OwnershipTable {
 }
 
 /** The owner of a released lease. The row is kept so that its token keeps increasing. */
-const NOBODY = ''
+const NO_OWNER = ''
 
 const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepState }
 type Lease = RowOf<typeof leaseColumns>
-const noLease: Lease = { owner: NOBODY, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
+const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
 
 /** Each check passes the sweep state to `onSweep`, which shows what other processes may have deleted. */
-export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sweep) => void): OwnershipTable {
+export function createOwnershipTable(statements: Statements, onSweep: (sweep: SweepState) => void): OwnershipTable {
   const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')
   const upsert = statements.upsert('lease', 'cluster_id', 'owner, token, expires_ms')
   const free = statements.run(
@@ -39,8 +39,8 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
 
   const read = (clusterId: number, [lease]: readonly Lease[] = select.all(clusterId)) => lease ?? noLease
   const isAvailable: OwnershipTable['isAvailable'] = (clusterId, owner, nowMs, isGone) => {
-    const held = read(clusterId)
-    return held.owner === owner || held.owner === NOBODY || held.expiresMs <= nowMs || isGone(held.owner)
+    const current = read(clusterId)
+    return current.owner === owner || current.owner === NO_OWNER || current.expiresMs <= nowMs || isGone(current.owner)
   }
   const extend = statements.run('UPDATE lease SET expires_ms = ? WHERE cluster_id = ? AND owner = ? AND token = ?')
 
@@ -49,21 +49,21 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
     renew: (clusterId, { owner, token }, expiresMs) => extend.run(expiresMs, clusterId, owner, token).changes > 0,
     acquire(clusterId, owner, ttlMs, nowMs, isGone) {
       if (!isAvailable(clusterId, owner, nowMs, isGone)) return null
-      const held = read(clusterId)
-      const token = held.owner === owner ? held.token : held.token + 1n
+      const current = read(clusterId)
+      const token = current.owner === owner ? current.token : current.token + 1n
       upsert.run(clusterId, owner, token, nowMs + ttlMs)
       return { owner, token }
     },
     release: (clusterId, ownership) => void free.run(clusterId, ownership.owner, ownership.token),
     query: (clusterId) => [select, clusterId],
     check(clusterId, ownership, lease) {
-      const held = read(clusterId, lease)
-      if (held.owner === ownership.owner && held.token === ownership.token) return onSweep(held.sweep)
+      const current = read(clusterId, lease)
+      if (current.owner === ownership.owner && current.token === ownership.token) return onSweep(current.sweep)
       throw new ScopeError(
         'NOT_OWNER',
-        held.owner === NOBODY
+        current.owner === NO_OWNER
           ? 'This collector released the cluster and must acquire it again before writing.'
-          : `Another collector (${held.owner}) has taken over this cluster.`,
+          : `Another collector (${current.owner}) has taken over this cluster.`,
       )
     },
   }

@@ -1,7 +1,7 @@
 import type { StreamTopic } from '@/lib/contract'
 import type { Statements } from '../engine/statements'
 
-export interface PulseWriter {
+export interface ChangeCounterWriter {
   /**
    * Increments a topic's change counter in the transaction of the write. Call it last, because it takes a lock that
    * blocks other writers. `cursor` defaults to the counter's value.
@@ -17,26 +17,26 @@ export function announceSql(topic: StreamTopic, clusterId?: number): string {
     SELECT id, '${topic}', seq, CAST(seq AS TEXT)
     FROM (SELECT id, (SELECT coalesce(max(seq), 0) FROM pulse) + row_number() OVER (ORDER BY id) AS seq
           FROM cluster ${clusterId === undefined ? '' : `WHERE id = ${clusterId}`}) AS next WHERE true
-    ${replacePulse}`
+    ${replaceCounter}`
 }
 
-const replacePulse = 'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
+const replaceCounter = 'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
 
-export function createPulseWriter(statements: Statements): PulseWriter {
+export function createChangeCounterWriter(statements: Statements): ChangeCounterWriter {
   const upsert = statements.run(
     `INSERT INTO pulse (cluster_id, topic, seq, cursor)
      SELECT ?, ?, next.seq, coalesce(?, CAST(next.seq AS TEXT))
      FROM (SELECT coalesce(max(seq), 0) + 1 AS seq FROM pulse) AS next WHERE true
-     ${replacePulse}`,
+     ${replaceCounter}`,
   )
   return {
     bump(clusterId, topic, cursor) {
       // Readers track the highest number that they have seen, so numbers must commit in order.
-      statements.inTurn('pulses')
+      statements.lock('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
     },
     bumpAll(topic) {
-      statements.inTurn('pulses')
+      statements.lock('pulses')
       statements.run(announceSql(topic)).run()
     },
   }

@@ -28,10 +28,10 @@ export function createResourceCursorTable(
   }
 
   return {
-    read: (clusterId, epoch) => readOf(epochs.present(clusterId, epoch).id),
+    read: (clusterId, epoch) => readOf(epochs.current(clusterId, epoch).id),
     replace(clusterId, epoch, ownership, cursors) {
       owners.check(clusterId, ownership)
-      const { id } = epochs.present(clusterId, epoch)
+      const { id } = epochs.current(clusterId, epoch)
       const known = readOf(id)
       for (const resource of known.keys()) if (!cursors.has(resource)) remove.run(id, resource)
       for (const [resource, revision] of cursors) {

@@ -1,4 +1,4 @@
-import { wordOf } from '../../codes'
+import { fromCode } from '../../codes'
 import type { Cell, Row } from './database'
 
 /**
@@ -44,7 +44,7 @@ export const json = columnType((cell): unknown => JSON.parse(textOf(cell)))
 /** For code that must tolerate a cell of the wrong type, such as verification. */
 export const unchecked = columnType((cell) => cell ?? null)
 /** An enumeration that is stored as an index into `values`. */
-export const code = <T extends string>(words: readonly T[]) => columnType((cell) => wordOf(words, numberOf(cell)))
+export const code = <T extends string>(values: readonly T[]) => columnType((cell) => fromCode(values, numberOf(cell)))
 
 const isColumn = (shape: Shape): shape is Column<unknown> => Array.isArray(shape.expressions)
 const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

@@ -3,7 +3,7 @@ import type { StoreUsage } from '../../retention'
 /**
  * The data that transactions of different clusters share: interned strings (`words`) and change counters (`pulses`).
  */
-export type SharedPart = 'words' | 'pulses'
+export type SharedLock = 'words' | 'pulses'
 
 /**
  * On PostgreSQL, write transactions with different scopes run at the same time. A cluster's ID is the scope of its history.
@@ -54,16 +54,16 @@ export interface Database {
   inserter(insert: Insert): (row: Row) => void
   exec(sql: string): void
   /** Returns the rows of each query. PostgreSQL runs all in one round trip, and SQLite runs each on demand. */
-  together(queries: readonly Query[]): Iterable<Row[]>
+  batch(queries: readonly Query[]): Iterable<Row[]>
   /**
    * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, it may write only rows of that
    * scope and what {@link lock} guards. Without one, no other write transaction runs at the same time.
    */
-  immediately<T>(work: () => T, scope?: number): T
+  writeTransaction<T>(work: () => T, scope?: number): T
   /** Wraps many small reads, so that SQLite locks the file only once. Locking is half the cost of a small read. */
-  reading<T>(work: () => T): T
+  readTransaction<T>(work: () => T): T
   /** Locks the shared data exclusively until the end of the transaction. */
-  inTurn(part: SharedPart): void
+  lock(part: SharedLock): void
   hasTable(name: string): boolean
   /** Lists the tables with their writable columns. */
   tables(): readonly {
@@ -72,16 +72,16 @@ export interface Database {
     readonly primaryKey: readonly string[]
   }[]
   /** Advances the ID sequences past rows that were inserted with explicit IDs. Call it in a separate transaction. */
-  continueIds(): void
+  syncSequences(): void
   /** Differs whenever another connection has committed since the last call. */
   version(): number
   /** Calls `listener` on every possible commit, until the returned function is called. Throws if it cannot listen. */
-  onCommit(heard: () => void): () => void
+  onCommit(listener: () => void): () => void
   /**
    * Registers a callback for when the connection reaches a different server, such as a promoted standby. That server
    * may lack the newest transactions, so cached rows must be discarded.
    */
-  onOtherServer(forget: () => void): void
+  onFailover(callback: () => void): void
   usage(): StoreUsage
   /** The server's clock, which is the same for all its clients. Null for SQLite. */
   serverMs(): number | null

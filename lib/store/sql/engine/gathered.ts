@@ -2,9 +2,9 @@
  * Batches calls that are made in the same tick, as with `Promise.all`, so that they share round trips. `prepare` reads
  * what all calls need and returns a function that finishes one call. If that function throws, only its call fails.
  */
-export function gathered<Call extends unknown[], Answer>(
-  prepare: (calls: readonly Call[]) => (at: number, ...call: Call) => Answer,
-): (...call: Call) => Promise<Answer> {
+export function batchCalls<Call extends unknown[], Result>(
+  prepare: (calls: readonly Call[]) => (at: number, ...call: Call) => Result,
+): (...call: Call) => Promise<Result> {
   let calls: Call[] = []
   let prepared: Promise<ReturnType<typeof prepare>> | null = null
   return (...call) => {

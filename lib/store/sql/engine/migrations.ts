@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { ScopeError } from '@/lib/core/errors'
 import { text } from './columns'
 import type { Database } from './database'
-import { shownLocation } from './openDatabase'
+import { displayLocation } from './openDatabase'
 import { createStatements } from './statements'
 
 /**
@@ -78,20 +78,20 @@ export function pendingMigrations(applied: readonly AppliedMigration[], known: r
  * Rejects a database that this build cannot read correctly. Either a newer build has migrated it, or an unreleased
  * build applied a migration with the same name but different content.
  */
-export function refuseForeign(path: string, applied: readonly AppliedMigration[], known: readonly Migration[]): void {
+export function checkCompatible(path: string, applied: readonly AppliedMigration[], known: readonly Migration[]): void {
   for (const { name, checksum } of applied) {
     const migration = known.find((one) => one.name === name)
     if (migration === undefined) {
       throw new ScopeError(
         'STORE_NEWER',
-        `The database ${shownLocation(path)} was written by a newer version of etcdscope (unknown migration "${name}"). Upgrade etcdscope or use another database.`,
+        `The database ${displayLocation(path)} was written by a newer version of etcdscope (unknown migration "${name}"). Upgrade etcdscope or use another database.`,
         { detail: { migration: name } },
       )
     }
     if (!checksumsOf(migration).includes(checksum)) {
       throw new ScopeError(
         'STORE_NEWER',
-        `The database ${shownLocation(path)} was written by an unreleased version of etcdscope and cannot be read. Move it aside to start with an empty database.`,
+        `The database ${displayLocation(path)} was written by an unreleased version of etcdscope and cannot be read. Move it aside to start with an empty database.`,
         { detail: { migration: name } },
       )
     }
@@ -113,10 +113,10 @@ export function migrate(db: Database, path: string, migrations: readonly Migrati
   const isSqlite = db.engine === 'sqlite'
   const time = isSqlite ? '?' : 'to_timestamp(?::float8 / 1000)'
   const applied = appliedMigrations(db)
-  refuseForeign(path, applied, migrations)
+  checkCompatible(path, applied, migrations)
   const done: string[] = []
   for (const migration of pendingMigrations(applied, migrations)) {
-    const isNew = db.immediately(() => {
+    const isNew = db.writeTransaction(() => {
       db.exec(bookkeeping(isSqlite ? 'DATETIME' : 'TIMESTAMPTZ'))
       if (appliedMigrations(db).some(({ name }) => name === migration.name)) return false
       const startedAt = nowMs()

@@ -29,7 +29,7 @@ export type FileSystemType = (path: string) => bigint
 const typeOf: FileSystemType = (path) => statfsSync(path, { bigint: true }).type
 
 /** Throws BAD_SETTING if the database at `path` would be on a network file system. Its folder must exist. */
-export function refuseNetworkFileSystem(path: string, type = typeOf, platform = process.platform): void {
+export function rejectNetworkFileSystem(path: string, type = typeOf, platform = process.platform): void {
   const found = networkFileSystemOf(path, type, platform)
   if (found === null) return
   throw new ScopeError(

@@ -2,7 +2,7 @@ import { int, text } from './columns'
 import type { Statements } from './statements'
 
 /** Allocates row IDs before the insert, because other rows store them as differences. */
-export interface Numbers {
+export interface IdAllocator {
   /** Call at the start of each transaction. */
   begin(): void
   /** Returns an unused ID that is greater than `above`. */
@@ -12,14 +12,14 @@ export interface Numbers {
 }
 
 /** Bounds on the number of IDs that one query reserves. */
-const [fewest, most] = [32, 4_096]
+const [minReserved, maxReserved] = [32, 4_096]
 
-export function createNumbers(statements: Statements, table: 'key' | 'value'): Numbers {
-  return statements.isRemote ? sharedNumbers(statements) : followingNumbers(statements, table)
+export function createIdAllocator(statements: Statements, table: 'key' | 'value'): IdAllocator {
+  return statements.isRemote ? sequenceIds(statements) : consecutiveIds(statements, table)
 }
 
 /** SQLite serializes transactions, so the ID after the highest one is always free. */
-function followingNumbers(statements: Statements, table: string): Numbers {
+function consecutiveIds(statements: Statements, table: string): IdAllocator {
   const newest = statements.select(int('coalesce(max(id), 0)')).from(`${table}`)
   let next: number | null = null
   const forget = () => {
@@ -39,38 +39,38 @@ function followingNumbers(statements: Statements, table: string): Numbers {
  * PostgreSQL transactions run concurrently, so IDs come from a sequence. A process keeps its unused IDs for the next
  * transaction, so a higher ID can be stored before a lower one.
  */
-function sharedNumbers(statements: Statements): Numbers {
+function sequenceIds(statements: Statements): IdAllocator {
   // Thousands of IDs are requested, so they are returned in one row and the sequence is looked up only once.
   const take = statements
     .select(text("string_agg(CAST(nextval(named.sequence) AS TEXT), ',')"))
     .from(`(SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
        generate_series(1, ?)`)
-  let taken: number[] = []
+  let reserved: number[] = []
   let used = 0
-  let wanted = fewest
+  let wanted = minReserved
   const fetch = () => {
     const found = take.get(wanted)?.split(',') ?? []
-    taken = [...taken, ...found.map(Number)].sort((a, b) => b - a)
+    reserved = [...reserved, ...found.map(Number)].sort((a, b) => b - a)
   }
   return {
     // Reserves ahead after a large transaction, because a fetch in mid-transaction waits for all pipelined writes.
     begin() {
-      wanted = Math.min(most, Math.max(fewest, 4 * used))
-      if (used > fewest && taken.length < 2 * used) fetch()
+      wanted = Math.min(maxReserved, Math.max(minReserved, 4 * used))
+      if (used > minReserved && reserved.length < 2 * used) fetch()
       used = 0
     },
     next(above = 0) {
       for (;;) {
-        const next = taken.pop()
+        const next = reserved.pop()
         if (next !== undefined) used++
         if (next !== undefined && next > above) return next
         if (next !== undefined) continue
         fetch()
-        wanted = Math.min(most, wanted * 2)
+        wanted = Math.min(maxReserved, wanted * 2)
       }
     },
     forget() {
-      taken = []
+      reserved = []
     },
   }
 }

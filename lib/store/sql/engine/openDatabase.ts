@@ -5,7 +5,7 @@ import { displayDatabaseUrl } from '@/lib/config/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from './database'
 import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'
-import { type FileSystemType, refuseNetworkFileSystem } from './networkFileSystem'
+import { type FileSystemType, rejectNetworkFileSystem } from './networkFileSystem'
 import { isPostgres, openPostgres } from './postgresql/openPostgres'
 import { openSqlite } from './sqlite'
 
@@ -43,14 +43,14 @@ export const engineOf = (path: string): Database['engine'] => (isPostgres(path) 
 export const databaseExists = (path: string): boolean => isPostgres(path) || existsSync(path)
 
 /** The location for use in messages, without the user name and password. */
-export const shownLocation = (path: string): string => (isPostgres(path) ? displayDatabaseUrl(path) : path)
+export const displayLocation = (path: string): string => (isPostgres(path) ? displayDatabaseUrl(path) : path)
 
 /** Opens the database for writing, and creates its folder and file. Commits are durable (synchronous=FULL). */
 export function openForWriting(path: string, fileSystemType?: FileSystemType): Database {
-  return guarded(path, () => {
+  return withStoreErrors(path, () => {
     if (isPostgres(path)) return openPostgres(path, { busyTimeoutMs })
     mkdirSync(dirname(path), { recursive: true })
-    refuseNetworkFileSystem(path, fileSystemType)
+    rejectNetworkFileSystem(path, fileSystemType)
     const db = openSqlite(path, { busyTimeoutMs })
     try {
       db.exec('PRAGMA journal_mode = WAL')
@@ -59,7 +59,7 @@ export function openForWriting(path: string, fileSystemType?: FileSystemType): D
       db.exec(`PRAGMA journal_size_limit = ${walLimitBytes}`)
       db.exec(`PRAGMA cache_size = -${writerCacheKib}`)
       db.exec('PRAGMA temp_store = MEMORY')
-      db.immediately(() => undefined)
+      db.writeTransaction(() => undefined)
     } catch (error) {
       db.close()
       throw error
@@ -70,7 +70,7 @@ export function openForWriting(path: string, fileSystemType?: FileSystemType): D
 
 /** Opens an existing database for reading only. */
 export function openForReading(path: string): Database {
-  return guarded(path, () => {
+  return withStoreErrors(path, () => {
     if (isPostgres(path)) return openPostgres(path, { readOnly: true, busyTimeoutMs })
     const db = openSqlite(path, { readOnly: true, busyTimeoutMs })
     db.exec(`PRAGMA cache_size = -${readerCacheKib}`)
@@ -83,8 +83,8 @@ export function openForReading(path: string): Database {
 const probeBytes = 64 * 1024
 
 /** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */
-export async function writeTroubleAt(path: string): Promise<string | null> {
-  if (isPostgres(path)) return serverTrouble(path)
+export async function probeWrite(path: string): Promise<string | null> {
+  if (isPostgres(path)) return probeServerWrite(path)
   const probe = join(dirname(path), `.probe-${process.pid}-${++probes}`)
   try {
     await writeFile(probe, Buffer.alloc(probeBytes, 1), { flush: true })
@@ -97,7 +97,7 @@ export async function writeTroubleAt(path: string): Promise<string | null> {
   }
 }
 
-function serverTrouble(url: string): string | null {
+function probeServerWrite(url: string): string | null {
   try {
     const db = openPostgres(url, { busyTimeoutMs })
     try {
@@ -116,14 +116,14 @@ function serverTrouble(url: string): string | null {
 const lockProbeMs = 5_000
 
 /** Reports a lock that keeps changes from being written. It waits for the lock, so requests must not call it. */
-export function lockTroubleAt(path: string): string | null {
+export function probeLock(path: string): string | null {
   const db = (isPostgres(path) ? openPostgres : openSqlite)(path, { busyTimeoutMs: lockProbeMs })
   try {
     db.exec('DELETE FROM change WHERE false')
     return null
   } catch (error) {
     if (databaseErrorKindOf(error) !== 'busy') throw error
-    return `Another transaction has locked the database ${shownLocation(path)}.`
+    return `Another transaction has locked the database ${displayLocation(path)}.`
   } finally {
     db.close()
   }
@@ -133,7 +133,7 @@ export function lockTroubleAt(path: string): string | null {
 let probes = 0
 
 /** Runs `work`, and converts database and file system errors into a message that names the path. */
-export function guarded<T>(path: string, work: () => T): T {
+export function withStoreErrors<T>(path: string, work: () => T): T {
   try {
     return work()
   } catch (error) {
@@ -142,7 +142,7 @@ export function guarded<T>(path: string, work: () => T): T {
 }
 
 export function storeError(location: string, error: unknown): unknown {
-  const path = shownLocation(location)
+  const path = displayLocation(location)
   if (error instanceof ScopeError || !(error instanceof Error)) return error
   const code = databaseErrorKindOf(error) ?? ('code' in error ? String(error.code) : '')
   if (code === 'corrupt') {

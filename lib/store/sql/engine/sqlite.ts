@@ -3,48 +3,48 @@ import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } f
 import { traced } from '@/lib/core/tracing'
 import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
-import { createHeldRows } from './heldRows'
+import { createRowBuffer } from './heldRows'
 
 /** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0013-sqlite-from-npm.md). */
 
 /** Bulk inserts use one prepared statement for each power of two up to this number of rows. */
-const rowsAStatement = 64
+const rowsPerStatement = 64
 
 export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
   const db = new DatabaseSync(path, { readOnly, timeout: busyTimeoutMs })
   const number = (sql: string) => Number(new PreparedStatement(db, sql, false).get()?.[0])
   let dataVersion: PreparedStatement | null = null
-  const held = createHeldRows(rowsAStatement, createRowStore(db))
+  const buffer = createRowBuffer(rowsPerStatement, createRowStore(db))
   return {
     engine: 'sqlite',
     get open() {
       return db.isOpen
     },
-    prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers, held.release),
-    inserter: held.inserter,
+    prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers, buffer.flush),
+    inserter: buffer.inserter,
     exec(sql) {
-      held.release()
+      buffer.flush()
       db.exec(sql)
     },
-    *together(queries) {
+    *batch(queries) {
       for (const [statement, ...values] of queries) yield statement.all(...values)
     },
-    immediately: (work) =>
+    writeTransaction: (work) =>
       traced('store transaction', { attributes: { 'db.system.name': 'sqlite' } }, () => {
         db.exec('BEGIN IMMEDIATE')
         try {
           const result = work()
-          held.release()
+          buffer.flush()
           db.exec('COMMIT')
           return result
         } catch (error) {
-          held.drop()
+          buffer.drop()
           // Some errors, such as a full disk, have already rolled the transaction back.
           if (db.isTransaction) db.exec('ROLLBACK')
           throw error
         }
       }),
-    reading(work) {
+    readTransaction(work) {
       if (db.isTransaction) return work()
       db.exec('BEGIN')
       try {
@@ -53,7 +53,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
         if (db.isTransaction) db.exec('COMMIT')
       }
     },
-    inTurn: () => undefined,
+    lock: () => undefined,
     hasTable: (name) =>
       new PreparedStatement(db, `SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?`, false).get(name) !==
       undefined,
@@ -65,23 +65,23 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
           'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden = 0 ORDER BY cid',
           false,
         ).all(table)
-        const keys = columns.filter(([, place]) => place !== 0).sort((a, b) => Number(a[1]) - Number(b[1]))
+        const keys = columns.filter(([, position]) => position !== 0).sort((a, b) => Number(a[1]) - Number(b[1]))
         return {
           table: String(table),
           columns: columns.map(([name]) => String(name)),
           primaryKey: keys.map(([name]) => String(name)),
         }
       }),
-    continueIds: () => undefined,
+    syncSequences: () => undefined,
     version() {
       dataVersion ??= new PreparedStatement(db, 'PRAGMA data_version', false)
       return Number(dataVersion.get()?.[0])
     },
     // SQLite has no failover.
-    onOtherServer: () => undefined,
-    onCommit(heard) {
-      const watcher = watch(`${path}-wal`, { persistent: false }, heard)
-      watcher.on('error', heard)
+    onFailover: () => undefined,
+    onCommit(listener) {
+      const watcher = watch(`${path}-wal`, { persistent: false }, listener)
+      watcher.on('error', listener)
       return () => watcher.close()
     },
     // Freed pages stay in the file and are reused by later writes.
@@ -104,7 +104,7 @@ function createRowStore(db: DatabaseSyncInstance): (insert: Insert, cells: Cell[
     const byRows = prepared.get(insert) ?? []
     prepared.set(insert, byRows)
     const width = insert.columns.length
-    for (let from = 0, rows = rowsAStatement; from < cells.length; from += rows * width) {
+    for (let from = 0, rows = rowsPerStatement; from < cells.length; from += rows * width) {
       while (rows * width > cells.length - from) rows /= 2
       const statement = byRows[rows] ?? new PreparedStatement(db, insertSql(insert, rows), true)
       byRows[rows] = statement
@@ -128,7 +128,7 @@ class PreparedStatement implements Statement {
   readonly #db: DatabaseSyncInstance
   readonly #sql: string
   readonly #bigIntegers: boolean
-  readonly #own: StatementSyncInstance
+  readonly #statement: StatementSyncInstance
   readonly #expected: number
   readonly #beforeUse: (() => void) | undefined
 
@@ -137,29 +137,29 @@ class PreparedStatement implements Statement {
     this.#db = db
     this.#sql = sql
     this.#bigIntegers = bigIntegers
-    this.#own = this.#prepare(sql)
+    this.#statement = this.#prepare(sql)
     const found = sql.match(placeholders) ?? []
     this.#expected = found.some((one) => one.startsWith('@')) ? 1 : found.filter((one) => one === '?').length
   }
 
   run(...values: unknown[]) {
-    return this.#fitting(values).run(...values)
+    return this.#statementFor(values).run(...values)
   }
 
   get(...values: unknown[]): Row | undefined {
-    return this.#fitting(values).get(...values)
+    return this.#statementFor(values).get(...values)
   }
 
   all(...values: unknown[]): Row[] {
-    return this.#fitting(values).all(...values)
+    return this.#statementFor(values).all(...values)
   }
 
   *iterate(...values: unknown[]): IterableIterator<Row> {
-    yield* this.#fitting(values).iterate(...values)
+    yield* this.#statementFor(values).iterate(...values)
   }
 
   columns() {
-    return this.#own.columns()
+    return this.#statement.columns()
   }
 
   #prepare(sql: string): StatementSyncInstance {
@@ -175,21 +175,21 @@ class PreparedStatement implements Statement {
    * NULL, which would hide bugs, so that throws here. It truncates text at NUL, so such text is bound as bytes and
    * cast.
    */
-  #fitting(values: unknown[]): StatementSyncInstance {
+  #statementFor(values: unknown[]): StatementSyncInstance {
     throwIfCancelled()
     this.#beforeUse?.()
-    let misses = values.length !== this.#expected
+    let isMismatch = values.length !== this.#expected
     let asBytes: Set<number> | null = null
     for (let at = 0; at < values.length; at++) {
       const value = values[at]
-      if (value === undefined) misses = true
+      if (value === undefined) isMismatch = true
       if (typeof value !== 'string' || !value.includes('\0')) continue
       values[at] = Buffer.from(value)
       asBytes ??= new Set()
       asBytes.add(at)
     }
-    if (misses) throw new TypeError(`missing or extra SQL parameters, expected ${this.#expected}: ${this.#sql}`)
-    return asBytes === null ? this.#own : this.#prepare(withTextAt(this.#sql, asBytes))
+    if (isMismatch) throw new TypeError(`missing or extra SQL parameters, expected ${this.#expected}: ${this.#sql}`)
+    return asBytes === null ? this.#statement : this.#prepare(withTextAt(this.#sql, asBytes))
   }
 }
 

@@ -22,9 +22,9 @@ export interface Statements {
   /** Whether each statement is a round trip to a server, so that fewer and larger statements are faster. */
   readonly isRemote: boolean
   readonly dialect: Dialect
-  readonly inTurn: Database['inTurn']
+  readonly lock: Database['lock']
   readonly inserter: Database['inserter']
-  readonly reading: Database['reading']
+  readonly readTransaction: Database['readTransaction']
   /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
   select<S extends Shape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
   /** A SELECT without a FROM clause. It returns exactly one row. */
@@ -32,13 +32,13 @@ export interface Statements {
   /** Appends a RETURNING clause to an INSERT, UPDATE or DELETE. */
   returning<S extends Shape>(shape: S, sql: string): Select<RowOf<S>>
   /** Runs queries of different types in one round trip. */
-  together<const Q extends readonly Query<unknown>[]>(queries: Q): Results<Q>
+  batch<const Q extends readonly Query<unknown>[]>(queries: Q): Results<Q>
   /** Runs queries in one round trip. SQLite runs each query only when its rows are requested. */
   stream<T>(queries: readonly Query<T>[]): Iterable<T[]>
   /** Runs a query for each item, in one round trip or under one file lock. */
   each<Item, T>(items: readonly Item[], queryOf: (item: Item) => Query<T>): T[][]
   /** Like {@link each}, for two lists of queries that have different row types. */
-  batches<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
+  batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
   /** For statements that return no rows. */
   run(sql: string): Statement
   /** Inserts a row, or updates the row with the same key. Binds both comma-separated lists of columns, in order. */
@@ -46,23 +46,23 @@ export interface Statements {
 }
 
 /** Filters produce only a few distinct statements. The limit is a safeguard. */
-const keptStatements = 500
+const maxCachedStatements = 500
 
 export function createStatements(db: Database): Statements {
   const [small, big] = [new Map<string, Statement>(), new Map<string, Statement>()]
-  const remember = (sql: string, bigIntegers: boolean) => {
-    const kept = bigIntegers ? big : small
-    const known = kept.get(sql)
+  const prepareCached = (sql: string, bigIntegers: boolean) => {
+    const cache = bigIntegers ? big : small
+    const known = cache.get(sql)
     if (known !== undefined) return known
-    if (kept.size >= keptStatements) kept.clear()
-    const made = db.prepare(sql, bigIntegers)
-    kept.set(sql, made)
-    return made
+    if (cache.size >= maxCachedStatements) cache.clear()
+    const prepared = db.prepare(sql, bigIntegers)
+    cache.set(sql, prepared)
+    return prepared
   }
 
   function typed<S extends Shape>(shape: S, sql: string): Select<RowOf<S>> {
     const { isBig, read } = columnOf(shape)
-    const statement = remember(sql, isBig)
+    const statement = prepareCached(sql, isBig)
     const decode = (row: Row) => read(row, 0)
     return {
       source: { statement, decode },
@@ -82,7 +82,7 @@ export function createStatements(db: Database): Statements {
     const plain = queries.map(
       ([select, ...values]) => [select.source?.statement ?? (select as unknown as Statement), ...values] as const,
     )
-    for (const rows of db.together(plain)) {
+    for (const rows of db.batch(plain)) {
       const source = queries[at++]?.[0].source
       yield source === undefined ? (rows as T[]) : rows.map(source.decode)
     }
@@ -91,24 +91,27 @@ export function createStatements(db: Database): Statements {
   return {
     isRemote: db.engine === 'postgresql',
     dialect: db.engine === 'postgresql' ? postgresDialect : sqliteDialect,
-    inTurn: db.inTurn,
+    lock: db.lock,
     inserter: db.inserter,
-    reading: db.reading,
+    readTransaction: db.readTransaction,
     select: (shape, head = 'SELECT') => ({ from: (sql) => typed(shape, `${head} ${sqlOf(shape)} FROM ${sql}`) }),
     selectExpressions: (shape) => typed(shape, `SELECT ${sqlOf(shape)}`),
     returning: (shape, sql) => typed(shape, `${sql} RETURNING ${sqlOf(shape)}`),
-    together: (queries) => [...stream(queries)] as Results<typeof queries>,
+    batch: (queries) => [...stream(queries)] as Results<typeof queries>,
     stream,
-    each: (items, queryOf) => db.reading(() => [...stream(items.map(queryOf))]),
-    batches<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]) {
-      const found = db.reading(() => [...stream<unknown>([...first, ...second])])
+    each: (items, queryOf) => db.readTransaction(() => [...stream(items.map(queryOf))]),
+    batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]) {
+      const found = db.readTransaction(() => [...stream<unknown>([...first, ...second])])
       return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]
     },
-    run: (sql) => remember(sql, false),
+    run: (sql) => prepareCached(sql, false),
     upsert(table, key, others) {
       const columns = `${key}, ${others}`
       const update = `ON CONFLICT (${key}) DO UPDATE SET ${others.replace(/\w+/g, '$& = excluded.$&')}`
-      return remember(`INSERT INTO ${table} (${columns}) VALUES (${columns.replace(/\w+/g, '?')}) ${update}`, false)
+      return prepareCached(
+        `INSERT INTO ${table} (${columns}) VALUES (${columns.replace(/\w+/g, '?')}) ${update}`,
+        false,
+      )
     },
   }
 }

@@ -1,15 +1,22 @@
 import { ScopeError } from '@/lib/core/errors'
-import { type ChainedChange, createLinkHasher, firstPrevious } from '../../chain/linkHasher'
-import { codeOf, linkCodes, opCodes, wordOf } from '../../codes'
+import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
+import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
 import type { PurgeOptions, Replacement } from '../../purge'
 import { hashOf } from '../../value/encoding'
-import { beforeAll, type ChainPosition, createChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
+import {
+  beforeAll,
+  type ChainPosition,
+  createChainRows,
+  positionOf,
+  rowsPerPage,
+  withReadAhead,
+} from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { newestSeq } from '../chain/recordHead'
 import { blob, code, int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { positionAt } from '../retention/linkRuns'
-import { statementFor } from '../retention/verifyThinning'
+import { retentionEntryFor } from '../retention/verifyThinning'
 import { createPurgedDigests } from './purgeEntry'
 
 /** Walks a cluster's chain and works out how each link changes. It only reads. */
@@ -37,7 +44,7 @@ export class LinkMismatch extends ScopeError {
   }
 }
 
-const linksAPage = 256
+const linksPerPage = 256
 const withChanges = new Set(['append', 'resync', 'adopted', 'thinned', 'late'])
 
 export async function* planPurge(
@@ -46,7 +53,7 @@ export async function* planPurge(
   { replace, signal }: Pick<PurgeOptions, 'replace' | 'signal'>,
 ): AsyncGenerator<LinkPlan> {
   const rows = createChainRows(statements)
-  const inOrder = readingAhead(rows)
+  const inOrder = withReadAhead(rows)
   const purgedDigestOf = createPurgedDigests(statements, clusterId)
   const [original, purged] = [createLinkHasher(), createLinkHasher()]
   const head = newestSeq(statements, clusterId)
@@ -57,8 +64,8 @@ export async function* planPurge(
       epoch: ofTable('e', { id: int, epoch: int }),
     })
     .from(`chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
-     WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksAPage}`)
-  let [seq, previous, position] = [0, firstPrevious, beforeAll]
+     WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksPerPage}`)
+  let [seq, previous, position] = [0, genesisHash, beforeAll]
 
   function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange> {
     const link = { epochId, seq }
@@ -68,7 +75,7 @@ export async function* planPurge(
         after = positionOf(row)
         yield rows.read(row, clusterId)
       }
-      if (page.length < rowsAPage) return
+      if (page.length < rowsPerPage) return
     }
   }
 
@@ -84,7 +91,7 @@ export async function* planPurge(
         original.begin(previous)
         purged.begin(previous)
         for (const change of changesOf(epoch.id, through)) {
-          const next = await replace({ ...change, epoch: epoch.epoch, op: wordOf(opCodes, change.op) })
+          const next = await replace({ ...change, epoch: epoch.epoch, op: fromCode(opCodes, change.op) })
           if (next !== null) replaced.push({ ...next, revision: change.revision, ordinal: change.ordinal })
           original.add(change)
           checksums.push(
@@ -115,7 +122,7 @@ export async function* planPurge(
   function expectedDigest(kind: string, body: string | null, hash: Buffer): string | null {
     const digest = purgedDigestOf({ seq, body })
     if (digest !== null || kind !== 'thinned') return digest ?? hash.toString('hex')
-    const pruned = statementFor(statements, clusterId, { seq, body, hash, previous })
-    return typeof pruned === 'string' ? null : pruned.said.left
+    const pruned = retentionEntryFor(statements, clusterId, { seq, body, hash, previous })
+    return typeof pruned === 'string' ? null : pruned.entry.left
   }
 }

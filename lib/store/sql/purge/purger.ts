@@ -4,7 +4,7 @@ import type { ClusterRef } from '../../identity'
 import type { PurgeOptions, Purger } from '../../purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
-import { createPulseWriter } from '../clusters/pulses'
+import { createChangeCounterWriter } from '../clusters/pulses'
 import { int } from '../engine/columns'
 import type { Database } from '../engine/database'
 import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
@@ -29,18 +29,18 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
   const statements = createStatements(db)
-  const [chain, values, pulses] = [
+  const [chain, values, counters] = [
     createChainWriter(statements),
     createValueWriter(statements),
-    createPulseWriter(statements),
+    createChangeCounterWriter(statements),
   ]
 
   function write<T>(work: () => T): T {
     try {
-      return db.immediately(() => {
+      return db.writeTransaction(() => {
         values.begin()
         const sweep = statements.selectExpressions(sweepState).get()
-        if (sweep !== undefined) values.meetSweep(sweep)
+        if (sweep !== undefined) values.applySweepState(sweep)
         return work()
       })
     } catch (error) {
@@ -50,8 +50,14 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
   }
 
   const store = (value: Uint8Array, keyId: number) =>
-    values.put(value, { keyId, group: 'purged', family: `${keyId}`, turn: '', mayReturn: true, previousId: () => null })
-      .id
+    values.put(value, {
+      keyId,
+      group: 'purged',
+      family: `${keyId}`,
+      changeType: '',
+      mayRepeat: true,
+      previousId: () => null,
+    }).id
 
   function writeLink(cluster: ClusterRef, plan: LinkPlan, purgedBy: number): void {
     const { seq, epoch, body, replaced, checksums } = plan
@@ -92,7 +98,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       changes: changesIn(plans),
       digests: Object.fromEntries(plans.map(({ seq, digest }) => [seq, digest])),
     }
-    const purgedBy = chain.act(cluster.id, plans[0].epoch, 'purge', entry)
+    const purgedBy = chain.recordAction(cluster.id, plans[0].epoch, 'purge', entry)
     for (const plan of plans) writeLink(cluster, plan, purgedBy)
     for (const epochId of new Set(plans.map((plan) => plan.epoch.id))) {
       const own = plans.filter((plan) => plan.epoch.id === epochId).flatMap(({ replaced }) => replaced)
@@ -103,7 +109,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       )
     }
     countPurge(statements)
-    pulses.bump(cluster.id, 'state')
+    counters.bump(cluster.id, 'state')
   }
 
   async function purge(cluster: ClusterRef, options: PurgeOptions): Promise<void> {

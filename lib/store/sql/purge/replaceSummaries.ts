@@ -1,9 +1,9 @@
 import { packSummaries } from '../../summary/page'
-import { unpacked } from '../changes/summaryReader'
+import { unpackSummaryPage } from '../changes/summaryReader'
 import { sealedThrough } from '../changes/summaryWriter'
 import { blob, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { thinSummaries } from '../retention/thinSummaries'
+import { pruneSummaries } from '../retention/thinSummaries'
 
 interface NewSummary {
   readonly revision: bigint
@@ -30,7 +30,7 @@ export function replaceSummaries(statements: Statements, epochId: number, change
         .get(epochId, revision)
       if (page === undefined) throw new TypeError(`no summary page covers revision ${revision}`)
       pageEnd = page.through
-      pages.set(pageEnd, new Map(unpacked(page.texts, pageEnd).texts()))
+      pages.set(pageEnd, new Map(unpackSummaryPage(page.texts, pageEnd).texts()))
     }
     const texts = pages.get(pageEnd) ?? new Map<number, string>()
     const id = [...texts.keys()].reduce((highest, one) => Math.max(highest, one), 0) + 1
@@ -59,7 +59,7 @@ export function replaceSummaries(statements: Statements, epochId: number, change
       .run('UPDATE summary_page SET texts = ? WHERE epoch_id = ? AND through_revision = ?')
       .run(packSummaries([...texts]), epochId, end)
   }
-  thinSummaries(
+  pruneSummaries(
     statements,
     epochId,
     changes.map(({ revision }) => ({ revision, summaryId: null })),

@@ -7,7 +7,7 @@ import type { LinkRun } from './linkRuns'
 import { positionAt } from './linkRuns'
 
 /** A change that can be pruned. This file only reads, so the deleting transaction checks again where necessary. */
-export interface ToRemove {
+export interface PrunableChange {
   readonly revision: bigint
   readonly ordinal: number
   readonly keyId: number
@@ -24,7 +24,11 @@ type Candidate = RowOf<typeof columns>
  * horizon on therefore stays complete. A key's final delete is pruned once no other change of the key remains.
  * `horizons` is indexed by class code, and is null for a class that is not pruned.
  */
-export function chooseRemoved(statements: Statements, run: LinkRun, horizons: readonly (bigint | null)[]): ToRemove[] {
+export function choosePrunable(
+  statements: Statements,
+  run: LinkRun,
+  horizons: readonly (bigint | null)[],
+): PrunableChange[] {
   const events = eventsLabel(statements)
   const rows = rowsOf(statements, run)
   const byKey = new Map<number, Candidate[]>(rows.map(({ keyId }) => [keyId, []]))
@@ -58,20 +62,20 @@ function removable(
   rows: readonly Candidate[],
   around: readonly Around[],
   horizonOf: (row: Candidate) => bigint | null,
-): ToRemove[] {
+): PrunableChange[] {
   const { next = null, previous } = around[0] ?? {}
   const firstRemoved = new Map(around.map((row) => [row.beforeRevision, row.firstRevision]))
-  const chosen: ToRemove[] = []
+  const chosen: PrunableChange[] = []
   for (const [at, row] of rows.entries()) {
     const horizon = horizonOf(row)
     if (horizon === null) continue
     const kept = rows[at + 1]?.revision ?? next
     // The change that directly followed it may already have been pruned.
-    const goes =
+    const isPrunable =
       kept !== null
         ? (firstRemoved.get(kept) ?? kept) <= horizon
         : row.op === OP_DELETE && chosen.length === at && previous === null
-    if (goes) chosen.push({ revision: row.revision, ordinal: row.ordinal, keyId })
+    if (isPrunable) chosen.push({ revision: row.revision, ordinal: row.ordinal, keyId })
   }
   return chosen
 }

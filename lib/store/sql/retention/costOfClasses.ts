@@ -21,8 +21,8 @@ import { rowBytes, sampledSizes } from './storedSizes'
  * Counts are exact, and bytes are extrapolated from a sample. Changes that are still current at a cutoff are not freed.
  */
 
-const stepRevisions = 20_000n
-const keysAStep = 2_000
+const revisionsPerBatch = 20_000n
+const keysPerBatch = 2_000
 
 interface Tally {
   changes: number
@@ -51,11 +51,11 @@ export async function costOfClasses(
     await countChanges(statements, epoch, limits, tallies, signal)
     await countEvents(statements, cluster, epoch, events, limits, tallies, signal)
     if (limits.some((limit) => limit !== null))
-      await keepInForce(statements, cluster, epoch, events, limits, tallies, signal)
+      await subtractCurrent(statements, cluster, epoch, events, limits, tallies, signal)
     await sampleBytes(statements, epoch, tallies)
   }
-  const figures = classCodes.map((name, at) => [name, costOf(tallies[at])] as const)
-  return Object.fromEntries(figures) as Record<RetentionClass, ClassCost>
+  const costs = classCodes.map((name, at) => [name, costOf(tallies[at])] as const)
+  return Object.fromEntries(costs) as Record<RetentionClass, ClassCost>
 }
 
 function costOf(tally: Tally | undefined): ClassCost {
@@ -89,9 +89,13 @@ async function countChanges(
     .select(int('at_ms'))
     .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
-  for (let from = firstRevision(statements, epoch) ?? epoch.cursor + 1n; from <= epoch.cursor; from += stepRevisions) {
+  for (
+    let from = firstRevision(statements, epoch) ?? epoch.cursor + 1n;
+    from <= epoch.cursor;
+    from += revisionsPerBatch
+  ) {
     signal?.throwIfAborted()
-    const end = from + stepRevisions <= epoch.cursor ? from + stepRevisions : epoch.cursor + 1n
+    const end = from + revisionsPerBatch <= epoch.cursor ? from + revisionsPerBatch : epoch.cursor + 1n
     const row = select.get(...bounds, epoch.id, from, end)
     for (const code of significanceCodes.keys()) {
       const tally = tallies[classOfSignificance[code] ?? 3]
@@ -125,7 +129,7 @@ async function countEvents(
       freedAsEvents: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
       first: int.orNull('min(c.revision)'),
     })
-    .from(`(SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+    .from(`(SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysPerBatch}) AS k
      LEFT JOIN change AS c ${statements.dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`)
   const [asHeartbeats, asEvents] = [limits[0] ?? -1n, limits[CLASS_EVENTS] ?? -1n]
   let oldest: number | null = null
@@ -149,7 +153,7 @@ async function countEvents(
 }
 
 /** Subtracts each key's newest change at or below its class's cutoff, because retention keeps that change. */
-async function keepInForce(
+async function subtractCurrent(
   statements: Statements,
   cluster: ClusterRef,
   epoch: EpochBounds,
@@ -168,7 +172,7 @@ async function keepInForce(
         significance: int.orNull('c.significance'),
         isDelete: flag(`c.op = ${OP_DELETE}`),
       })
-      .from(`(SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+      .from(`(SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysPerBatch}) AS k
        ${dialect.leftLookupJoin('change', 'c', changeOfKeyAt(dialect))}
        ORDER BY k.id`)
     for (let lastKey = 0; ; ) {
@@ -182,7 +186,7 @@ async function keepInForce(
         if (tally !== undefined && limits[at] === bound) tally.freed--
       }
       const last = rows.at(-1)
-      if (last === undefined || rows.length < keysAStep) break
+      if (last === undefined || rows.length < keysPerBatch) break
       lastKey = last.id
       await new Promise(setImmediate)
     }

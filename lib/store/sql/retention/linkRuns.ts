@@ -1,6 +1,6 @@
-import { bytesAChecksum } from '../../chain/linkHasher'
+import { bytesPerChecksum } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
-import { beforeAll, type ChainPosition, wholeOf } from '../chain/chainRows'
+import { beforeAll, type ChainPosition, endOfRevision } from '../chain/chainRows'
 import { newestSeq } from '../chain/recordHead'
 import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -36,13 +36,13 @@ const columns = {
 export type RunLink = RowOf<typeof columns>
 
 /** A run ends at the link that reaches one of these limits, which bound the duration of a batch. */
-const changesARun = 800
-const linksARun = 400
+const changesPerRun = 800
+const linksPerRun = 400
 /** A `thinned` link with at most this many changes is merged into the run that follows it. */
-const fewKept = 250
+const maxChangesToMerge = 250
 
 const covering = new Set(['append', 'resync', 'adopted', 'thinned'])
-const coveringCodes = [...covering].map((word) => codeOf<string>(linkCodes, word)).join(', ')
+const coveringCodes = [...covering].map((kind) => codeOf<string>(linkCodes, kind)).join(', ')
 
 export interface LinkRuns {
   /** The epoch's next run after link `seq`, up to the link that contains revision `limit`. Null if there is none. */
@@ -54,12 +54,12 @@ export interface LinkRuns {
 export function createLinkRuns(statements: Statements): LinkRuns {
   const page = statements
     .select(columns)
-    .from(`chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksARun}`)
+    .from(`chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksPerRun}`)
   const one = statements.select(columns).from('chain_link WHERE cluster_id = ? AND seq <= ? ORDER BY seq DESC LIMIT 1')
   const coveringBefore = statements.select(extentColumns).from(`chain_link
      WHERE cluster_id = ? AND seq < ? AND (kind IN (${coveringCodes}) OR kind = ${codeOf(linkCodes, 'epoch')})
      ORDER BY seq DESC LIMIT 1`)
-  const describedAnew = statements.select(int.orNull('min(seq)')).from('key_before WHERE seq > ?')
+  const descriptionChange = statements.select(int.orNull('min(seq)')).from('key_before WHERE seq > ?')
   const probe = statements
     .select({ seq: int, epochId: int, throughRevision: int64 })
     .from(`chain_link WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`)
@@ -71,8 +71,8 @@ export function createLinkRuns(statements: Statements): LinkRuns {
       let changes = 0
       let endSeq = Number.POSITIVE_INFINITY
       for (const link of rows) {
-        const fits = covering.has(link.kind) && link.epochId === epochId
-        if (!fits || link.seq >= endSeq) {
+        const isCovering = covering.has(link.kind) && link.epochId === epochId
+        if (!isCovering || link.seq >= endSeq) {
           if (links.length > 0) break
           continue
         }
@@ -81,7 +81,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
         if (begins >= limit) break
         if (links.push(link) === 1) endSeq = nextDescription(link.seq)
         changes += changesOf(link)
-        if (changes >= changesARun) break
+        if (changes >= changesPerRun) break
       }
       const first = links[0]
       const last = links.at(-1)
@@ -91,7 +91,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
         return runOf(clusterId, epochId, all, joined ?? first, last)
       }
       const end = rows.at(-1)
-      if (end === undefined || rows.length < linksARun || reachedBefore(clusterId, epochId, from + 1) >= limit)
+      if (end === undefined || rows.length < linksPerRun || reachedBefore(clusterId, epochId, from + 1) >= limit)
         return null
       from = end.seq
     }
@@ -104,25 +104,25 @@ export function createLinkRuns(statements: Statements): LinkRuns {
 
   function joinable(clusterId: number, epochId: number, first: RunLink): RunLink | null {
     const link = one.get(clusterId, first.seq - 1)
-    if (link?.epochId !== epochId || link.kind !== 'thinned' || changesOf(link) > fewKept) return null
+    if (link?.epochId !== epochId || link.kind !== 'thinned' || changesOf(link) > maxChangesToMerge) return null
     return nextDescription(link.seq) <= first.seq ? null : link
   }
 
   /** The number of the first link after `seq` at which a key's description changed. */
   function nextDescription(seq: number): number {
-    return describedAnew.get(seq) ?? Number.POSITIVE_INFINITY
+    return descriptionChange.get(seq) ?? Number.POSITIVE_INFINITY
   }
 
   function runOf(clusterId: number, epochId: number, links: RunLink[], first: RunLink, last: RunLink): LinkRun | null {
     const own = first.kind === 'thinned' ? firstSeqOf(first) : first.seq
     const previous = one.get(clusterId, own - 1)
     if (previous === undefined) return null
-    const behind = coveringBefore.get(clusterId, first.seq)
-    const follows = behind?.epochId === epochId && covering.has(behind.kind)
+    const preceding = coveringBefore.get(clusterId, first.seq)
+    const follows = preceding?.epochId === epochId && covering.has(preceding.kind)
     return {
       epochId,
       links,
-      after: follows ? positionAt(behind.throughRevision, behind.throughOrdinal) : beforeAll,
+      after: follows ? positionAt(preceding.throughRevision, preceding.throughOrdinal) : beforeAll,
       through: { revision: last.throughRevision, ordinal: last.throughOrdinal },
       before: previous.hash,
     }
@@ -148,11 +148,11 @@ export function createLinkRuns(statements: Statements): LinkRuns {
 }
 
 export function positionAt(revision: bigint, ordinal: number | null): ChainPosition {
-  return ordinal === null ? wholeOf(revision) : { revision, ordinal }
+  return ordinal === null ? endOfRevision(revision) : { revision, ordinal }
 }
 
 export function changesOf(link: Pick<RunLink, 'checksums'>): number {
-  return link.checksums.byteLength / bytesAChecksum
+  return link.checksums.byteLength / bytesPerChecksum
 }
 
 function firstSeqOf(link: RunLink): number {

@@ -1,16 +1,16 @@
 import { errorMessage } from '@/lib/core/errors'
 import { createLinkHasher } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
-import { type ChainPosition, type ChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
+import { type ChainPosition, type ChainRows, positionOf, rowsPerPage, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { int, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
-import { readStatement, readThinned } from './statement'
+import { readPrunedLink, readRetentionEntry } from './statement'
 
 /** The changes of a run that remain after pruning, as the `thinned` link that replaces the run covers them. */
-export interface LeftOfRun {
+export interface RunRemainder {
   readonly hash: Buffer
   readonly checksums: readonly number[]
   /** The first revision and last time of all changes that the run covered, including the pruned ones. */
@@ -18,33 +18,33 @@ export interface LeftOfRun {
   readonly lastMs: number | null
 }
 
-export class Unproven extends Error {}
+export class RunMismatch extends Error {}
 
 /**
  * Recomputes the run's links from the stored changes, and hashes the changes that will remain. Throws {@link
  * RunMismatch} if a link does not match. Its changes were then altered and must not be pruned.
  */
-export async function proveRun(
+export async function verifyRun(
   parts: { statements: Statements; rows: ChainRows },
-  place: { clusterId: number; epoch: LinkEpoch },
+  target: { clusterId: number; epoch: LinkEpoch },
   run: LinkRun,
-  goes: (position: ChainPosition) => boolean,
-): Promise<LeftOfRun> {
+  isPruned: (position: ChainPosition) => boolean,
+): Promise<RunRemainder> {
   const { statements, rows } = parts
-  const { clusterId, epoch } = place
-  const [proof, left] = [createLinkHasher(), createLinkHasher()]
-  const inOrder = readingAhead(rows)
+  const { clusterId, epoch } = target
+  const [original, remaining] = [createLinkHasher(), createLinkHasher()]
+  const inOrder = withReadAhead(rows)
   const purgedDigestOf = createPurgedDigests(statements, clusterId)
   const checksums: number[] = []
   let firstRevision: bigint | null = null
   let lastMs: number | null = null
   let previous = run.before
   let after = run.after
-  left.begin(run.before)
+  remaining.begin(run.before)
 
   for (const link of run.links) {
     const to = positionAt(link.throughRevision, link.throughOrdinal)
-    proof.begin(previous)
+    original.begin(previous)
     let changes = 0
     for (;;) {
       const page = inOrder({ epochId: run.epochId, seq: link.seq }, after, to)
@@ -52,13 +52,13 @@ export async function proveRun(
         const position = positionOf(row)
         after = position
         const change = readOr(() => rows.read(row, clusterId), link, position.revision)
-        proof.add(change)
+        original.add(change)
         changes++
         firstRevision ??= change.revision
         lastMs = change.atMs
-        if (!goes(position)) checksums.push(left.add(change))
+        if (!isPruned(position)) checksums.push(remaining.add(change))
       }
-      if (page.length < rowsAPage) break
+      if (page.length < rowsPerPage) break
       await new Promise(setImmediate)
     }
     const ends = {
@@ -68,22 +68,22 @@ export async function proveRun(
       throughOrdinal: link.throughOrdinal,
       changes,
     }
-    const [digest, purged] = [proof.end({ ...ends, body: null }).toString('hex'), purgedDigestOf(link)]
+    const [digest, purged] = [original.end({ ...ends, body: null }).toString('hex'), purgedDigestOf(link)]
     if (link.kind === 'thinned') {
-      const said = statementOf(statements, clusterId, link)
-      if (said === null || (purged ?? said.left) !== digest || said.hash !== link.hash.toString('hex'))
-        throw unproven(link)
-      firstRevision = said.firstRevision === null ? firstRevision : BigInt(said.firstRevision)
-      lastMs = said.lastMs ?? lastMs
+      const entry = retentionEntryOf(statements, clusterId, link)
+      if (entry === null || (purged ?? entry.left) !== digest || entry.hash !== link.hash.toString('hex'))
+        throw mismatchError(link)
+      firstRevision = entry.firstRevision === null ? firstRevision : BigInt(entry.firstRevision)
+      lastMs = entry.lastMs ?? lastMs
     } else if (changes !== changesOf(link) || digest !== (link.body === null ? link.hash.toString('hex') : purged)) {
-      throw unproven(link)
+      throw mismatchError(link)
     }
     previous = link.hash
     after = to
   }
   const { revision: throughRevision, ordinal: throughOrdinal } = run.through
   const kind = codeOf(linkCodes, 'thinned')
-  const hash = left.end({
+  const hash = remaining.end({
     kind,
     epoch: epoch.epoch,
     throughRevision,
@@ -95,24 +95,26 @@ export async function proveRun(
 }
 
 /** The retention entry that declares a `thinned` link. Null if it is missing or does not match. */
-function statementOf(statements: Statements, clusterId: number, link: RunLink) {
-  const thinned = readThinned(link.body)
-  if (thinned === null) return null
+function retentionEntryOf(statements: Statements, clusterId: number, link: RunLink) {
+  const pruned = readPrunedLink(link.body)
+  if (pruned === null) return null
   const select = statements.select({ body: unchecked, kind: int }).from('chain_link WHERE cluster_id = ? AND seq = ?')
-  const row = select.get(clusterId, thinned.by)
+  const row = select.get(clusterId, pruned.by)
   if (row === undefined || row.kind !== codeOf(linkCodes, 'retention')) return null
-  const said = readStatement(row.body)
-  return said !== null && said.links[0] === thinned.from && said.links[1] === link.seq ? said : null
+  const entry = readRetentionEntry(row.body)
+  return entry !== null && entry.links[0] === pruned.from && entry.links[1] === link.seq ? entry : null
 }
 
 function readOr<T>(read: () => T, link: RunLink, revision: bigint): T {
   try {
     return read()
   } catch (error) {
-    throw new Unproven(`hash chain link ${link.seq}, revision ${revision}: ${errorMessage(error)}`)
+    throw new RunMismatch(`hash chain link ${link.seq}, revision ${revision}: ${errorMessage(error)}`)
   }
 }
 
-function unproven(link: RunLink): Unproven {
-  return new Unproven(`hash chain link ${link.seq}, up to revision ${link.throughRevision}, does not match its changes`)
+function mismatchError(link: RunLink): RunMismatch {
+  return new RunMismatch(
+    `hash chain link ${link.seq}, up to revision ${link.throughRevision}, does not match its changes`,
+  )
 }

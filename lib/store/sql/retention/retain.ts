@@ -1,29 +1,29 @@
 import type { RetentionClass } from '@/lib/contract'
 import { classCodes, codeOf, linkCodes } from '../../codes'
-import type { Retained, RetainOptions } from '../../retention'
+import type { RetainOptions, RetentionResult } from '../../retention'
 import type { ClusterRef } from '../../store'
 import { type ChainPosition, createChainRows } from '../chain/chainRows'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import type { KeyWriter } from '../changes/keys'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { chooseRemoved, type ToRemove } from './chooseRemoved'
+import { choosePrunable, type PrunableChange } from './chooseRemoved'
 import { type Horizon, horizonBody, readHorizons, writeHorizon } from './horizons'
 import { createLinkRuns } from './linkRuns'
-import { proveRun, Unproven } from './proveRun'
-import { readStatement } from './statement'
-import { noStretches, sumOf } from './stretches'
-import { thinRun } from './thinRun'
+import { RunMismatch, verifyRun } from './proveRun'
+import { readRetentionEntry } from './statement'
+import { emptyRangesSum, sumOf } from './stretches'
+import { pruneRun } from './thinRun'
 
 export interface RetainParts {
   readonly statements: Statements
   readonly chain: ChainWriter
   readonly keys: KeyWriter
   readonly owners: OwnershipTable
-  readonly pulses: PulseWriter
+  readonly counters: ChangeCounterWriter
   readonly write: <T>(work: () => T) => T
 }
 
@@ -33,26 +33,30 @@ interface Total {
 }
 
 /** Applies retention to all epochs of a cluster, oldest first. Each batch is one short transaction. */
-export async function retain(parts: RetainParts, cluster: ClusterRef, options: RetainOptions): Promise<Retained> {
+export async function retain(
+  parts: RetainParts,
+  cluster: ClusterRef,
+  options: RetainOptions,
+): Promise<RetentionResult> {
   const total: Total = { changes: 0, keys: 0 }
-  const said = (problem: string | null) => ({ removedChanges: total.changes, removedKeys: total.keys, problem })
+  const result = (problem: string | null) => ({ removedChanges: total.changes, removedKeys: total.keys, problem })
   const epochs = createEpochReader(parts.statements)
   try {
     for (const epoch of epochs.all(cluster.id)) {
-      if (options.signal.aborted) return said('The run was stopped.')
+      if (options.signal.aborted) return result('The run was stopped.')
       const moved = declareHorizons(parts, cluster, epoch, options, (atMs) => epochs.revisionAt(epoch, atMs))
-      await thinEpoch(parts, cluster, epoch, moved, options, total)
+      await pruneEpoch(parts, cluster, epoch, moved, options, total)
     }
   } catch (error) {
-    if (!(error instanceof Unproven)) throw error
-    return said(`Retention stopped: ${error.message}. Run etcdscope verify.`)
+    if (!(error instanceof RunMismatch)) throw error
+    return result(`Retention stopped: ${error.message}. Run etcdscope verify.`)
   }
-  return said(null)
+  return result(null)
 }
 
 /** Records the new horizons before anything is pruned. Horizons never move backwards. */
 function declareHorizons(
-  { statements, chain, owners, pulses, write }: RetainParts,
+  { statements, chain, owners, counters, write }: RetainParts,
   cluster: ClusterRef,
   epoch: EpochBounds,
   { ownership, cutoffs, nowMs }: RetainOptions,
@@ -85,14 +89,14 @@ function declareHorizons(
     owners.check(cluster.id, ownership())
     for (const horizon of now) writeHorizon(statements, epoch.id, horizon)
     if (!moved) return
-    chain.act(cluster.id, epoch, 'horizon', horizonBody(now))
-    pulses.bump(cluster.id, 'state')
+    chain.recordAction(cluster.id, epoch, 'horizon', horizonBody(now))
+    counters.bump(cluster.id, 'state')
   })
   // The scan restarts where the previous run began, because changes that were current then may be prunable now.
   return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
 }
 
-async function thinEpoch(
+async function pruneEpoch(
   parts: RetainParts,
   cluster: ClusterRef,
   epoch: EpochBounds,
@@ -100,31 +104,31 @@ async function thinEpoch(
   options: RetainOptions,
   total: Total,
 ): Promise<void> {
-  const { statements, chain, owners, pulses, write } = parts
+  const { statements, chain, owners, counters, write } = parts
   const rows = createChainRows(statements)
   const runs = createLinkRuns(statements)
-  const place = { clusterId: cluster.id, epoch: { id: epoch.id, epoch: epoch.epoch } }
+  const target = { clusterId: cluster.id, epoch: { id: epoch.id, epoch: epoch.epoch } }
   // If a class no longer has a cutoff, its remaining changes are retained, even below its horizon.
-  const thinned = horizons.filter((each) => options.cutoffs[each.class] !== null)
-  const limits = classCodes.map((name) => thinned.find((each) => each.class === name)?.revision ?? null)
-  const sum = { value: newestSum(statements, cluster.id, place.epoch) }
-  for (const { from, limit } of visitsOf(thinned)) {
+  const pruned = horizons.filter((each) => options.cutoffs[each.class] !== null)
+  const limits = classCodes.map((name) => pruned.find((each) => each.class === name)?.revision ?? null)
+  const sum = { value: newestSum(statements, cluster.id, target.epoch) }
+  for (const { from, limit } of scanRangesOf(pruned)) {
     for (let seq = from; !options.signal.aborted; ) {
       await options.pause()
       const run = runs.next(cluster.id, epoch.id, seq, limit)
       if (run === null) break
       seq = run.links.at(-1)?.seq ?? seq
-      const removed = chooseRemoved(statements, run, limits)
+      const removed = choosePrunable(statements, run, limits)
       if (removed.length === 0) continue
-      const goes = membership(removed)
-      const left = await proveRun({ statements, rows }, place, run, goes)
+      const isPruned = membership(removed)
+      const remainder = await verifyRun({ statements, rows }, target, run, isPruned)
       const before = sum.value
       try {
         const { keys } = write(() => {
           owners.check(cluster.id, options.ownership())
           const forgetKey = parts.keys.forget
-          const step = thinRun({ statements, chain, forgetKey }, place, run, removed, left, sum)
-          pulses.bump(cluster.id, 'state')
+          const step = pruneRun({ statements, chain, forgetKey }, target, run, removed, remainder, sum)
+          counters.bump(cluster.id, 'state')
           return step
         })
         total.keys += keys
@@ -138,22 +142,22 @@ async function thinEpoch(
 }
 
 /** Merges the link ranges of all classes in order, so that each link is scanned once. */
-function visitsOf(horizons: readonly Horizon[]): { from: number; limit: bigint }[] {
-  const visits: { from: number; to: number; limit: bigint }[] = []
+function scanRangesOf(horizons: readonly Horizon[]): { from: number; limit: bigint }[] {
+  const ranges: { from: number; to: number; limit: bigint }[] = []
   for (const { revisitSeq, visitedSeq, revision } of [...horizons].sort((a, b) => a.revisitSeq - b.revisitSeq)) {
-    const last = visits.at(-1)
-    if (last === undefined || revisitSeq > last.to) visits.push({ from: revisitSeq, to: visitedSeq, limit: revision })
+    const last = ranges.at(-1)
+    if (last === undefined || revisitSeq > last.to) ranges.push({ from: revisitSeq, to: visitedSeq, limit: revision })
     else {
       last.to = Math.max(last.to, visitedSeq)
       if (revision > last.limit) last.limit = revision
     }
   }
-  return visits
+  return ranges
 }
 
-function membership(removed: readonly ToRemove[]): (position: ChainPosition) => boolean {
-  const places = new Set(removed.map(({ revision, ordinal }) => `${revision}.${ordinal}`))
-  return ({ revision, ordinal }) => places.has(`${revision}.${ordinal}`)
+function membership(removed: readonly PrunableChange[]): (position: ChainPosition) => boolean {
+  const positions = new Set(removed.map(({ revision, ordinal }) => `${revision}.${ordinal}`))
+  return ({ revision, ordinal }) => positions.has(`${revision}.${ordinal}`)
 }
 
 /** Reads the checksum from the epoch's newest retention link, because the table could have been tampered with. */
@@ -162,6 +166,6 @@ function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch):
     .select(unchecked('body'))
     .from('chain_link WHERE cluster_id = ? AND epoch_id = ? AND kind = ? ORDER BY seq DESC LIMIT 1')
     .get(clusterId, epoch.id, codeOf(linkCodes, 'retention'))
-  const said = readStatement(body)
-  return (said === null ? null : sumOf(said.stretches)) ?? noStretches
+  const entry = readRetentionEntry(body)
+  return (entry === null ? null : sumOf(entry.stretches)) ?? emptyRangesSum
 }

@@ -20,10 +20,10 @@ export function createRetentionReader(statements: Statements): Omit<RetentionRea
   const state = statements.select(json('state')).from('retention_state WHERE cluster_id = ?')
   return {
     horizons: async (cluster) => horizons.all(cluster.id),
-    removedOf: async (cluster, key, limit) => removed.all(cluster.id, key, limit),
+    prunedRanges: async (cluster, key, limit) => removed.all(cluster.id, key, limit),
     retentionCost: (cluster, cutoffs, signal) => costOfClasses(statements, cluster, cutoffs, signal),
     storedSizes: (cluster, range) => storedSizes(statements, cluster, range),
-    screenPolicy: async (cluster) => policy.get(cluster.id) ?? null,
+    uiPolicy: async (cluster) => policy.get(cluster.id) ?? null,
     retentionState: async (cluster) => state.get(cluster.id) ?? null,
   }
 }

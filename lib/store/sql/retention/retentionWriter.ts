@@ -7,11 +7,11 @@ import { type SweepParts, sweepValues } from './sweepValues'
 
 /** The writer's retention methods. Each batch is one short transaction on the connection that records history. */
 export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<RetentionWriter, 'usage'> {
-  const { statements, pulses, write } = parts
+  const { statements, counters, write } = parts
   return {
     retain: (cluster, options) => retain(parts, cluster, options),
     sweepValues: (options) => sweepValues(parts, options),
-    screenPolicies: async () =>
+    uiPolicies: async () =>
       statements
         .select({ cluster: { id: int, name: text }, policy: json("COALESCE(policy, 'null')"), setMs: int.orNull })
         .from('cluster LEFT JOIN retention_policy ON cluster.id = cluster_id WHERE NOT deleted ORDER BY name')
@@ -24,7 +24,7 @@ export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<Ret
     writeRetentionState: async (cluster, state, atMs) =>
       write(() => {
         statements.upsert('retention_state', 'cluster_id', 'state, at_ms').run(cluster.id, JSON.stringify(state), atMs)
-        pulses.bump(cluster.id, 'state')
+        counters.bump(cluster.id, 'state')
       }),
   }
 }

@@ -8,7 +8,7 @@ import type { Cell } from '../engine/statements'
 const hex = z.string().regex(/^[0-9a-f]{64}$/)
 const digits = z.string().regex(/^-?\d{1,19}$/)
 
-export const statementShape = z.strictObject({
+export const retentionEntryShape = z.strictObject({
   /** The first and last replaced link numbers. The `thinned` link takes the last number. */
   links: z.tuple([z.number().int(), z.number().int()]),
   before: hex,
@@ -25,29 +25,29 @@ export const statementShape = z.strictObject({
   /** The checksum of the epoch's pruned ranges after this batch. */
   stretches: z.string(),
 })
-export type Statement = z.infer<typeof statementShape>
+export type RetentionEntry = z.infer<typeof retentionEntryShape>
 
 /** Returns null if the body is not a valid entry. */
-export function readStatement(body: Cell | undefined): Statement | null {
+export function readRetentionEntry(body: Cell | undefined): RetentionEntry | null {
   if (typeof body !== 'string') return null
   try {
-    return statementShape.safeParse(JSON.parse(body)).data ?? null
+    return retentionEntryShape.safeParse(JSON.parse(body)).data ?? null
   } catch {
     return null
   }
 }
 
 /** The body of a `thinned` link: the first link that it replaces, and the `retention` link that declares it. */
-export const thinnedShape = z.strictObject({
+export const prunedLinkShape = z.strictObject({
   from: z.number().int(),
   by: z.number().int(),
   purgedBy: z.number().int().optional(),
 })
 
-export function readThinned(body: Cell | undefined): z.infer<typeof thinnedShape> | null {
+export function readPrunedLink(body: Cell | undefined): z.infer<typeof prunedLinkShape> | null {
   if (typeof body !== 'string') return null
   try {
-    return thinnedShape.safeParse(JSON.parse(body)).data ?? null
+    return prunedLinkShape.safeParse(JSON.parse(body)).data ?? null
   } catch {
     return null
   }

@@ -7,11 +7,11 @@ import type { Statements } from '../engine/statements'
 /** Estimates the stored size of changes from a sample. */
 
 /** The number of revisions that are sampled in a range. */
-const places = 2_000n
-const placesAStep = 500
+const sampleCount = 2_000n
+const samplesPerBatch = 500
 /** A change row with its index entries, measured on recorded Kubernetes histories like the value header below. */
 export const rowBytes = 78
-const valueHeadBytes = 22
+const valueHeaderBytes = 22
 
 /** Yields the sizes of changes at evenly spaced revisions. */
 export async function* sampledSizes(
@@ -31,14 +31,16 @@ export async function* sampledSizes(
     .select({
       resource: text("coalesce(l.text, '')"),
       significance: int('c.significance'),
-      bytes: int(`${rowBytes} + coalesce(length(v.bytes) + ${valueHeadBytes}, 0) + coalesce(length(c.fingerprint), 0)`),
+      bytes: int(
+        `${rowBytes} + coalesce(length(v.bytes) + ${valueHeaderBytes}, 0) + coalesce(length(c.fingerprint), 0)`,
+      ),
     })
     .from(`change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
        LEFT JOIN value AS v ON v.id = c.value_id
      WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision ${dialect.inIntegers}`)
-  const step = (within.to - within.from) / places + 1n
-  for (let from = within.from; from <= within.to; from += step * BigInt(placesAStep)) {
-    const some = Array.from({ length: placesAStep }, (_, at) => from + step * BigInt(at))
+  const step = (within.to - within.from) / sampleCount + 1n
+  for (let from = within.from; from <= within.to; from += step * BigInt(samplesPerBatch)) {
+    const some = Array.from({ length: samplesPerBatch }, (_, at) => from + step * BigInt(at))
     const found = following.all(epochId, `[${some.filter((revision) => revision <= within.to).join()}]`)
     yield* select.all(epochId, `[${found.map(String).join()}]`)
     await new Promise(setImmediate)

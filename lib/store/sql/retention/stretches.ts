@@ -8,16 +8,16 @@ import type { Insert, Statements } from '../engine/statements'
  * is the sum of each range's hash modulo 2^512, so retention can update it incrementally. A sum of hashes is easier to
  * forge than a single hash, but the chain has no secret, so this gives an attacker no advantage.
  */
-export const stretchColumns = {
+export const prunedRangeColumns = {
   before: int64('before_revision'),
   first: int64('first_revision'),
   last: int64('last_revision'),
   changes: int,
 }
-export type Stretch = RowOf<typeof stretchColumns>
+export type PrunedRangeRow = RowOf<typeof prunedRangeColumns>
 
 /** What one batch pruned from a key. */
-export interface ThinnedKey {
+export interface PrunedKey {
   readonly keyId: number
   readonly key: Uint8Array
   /** Ascending. */
@@ -26,44 +26,44 @@ export interface ThinnedKey {
   readonly kept: readonly bigint[]
 }
 
-const stretchRows: Insert = {
+const prunedRangeRows: Insert = {
   table: 'removed',
   columns: ['key_id', 'epoch_id', 'before_revision', 'first_revision', 'last_revision', 'changes'],
 }
 
 const modulus = 1n << 512n
-export const noStretches = 0n
+export const emptyRangesSum = 0n
 
 /** Stores the pruned ranges, and returns the updated checksum. */
-export function declareStretches(
+export function storePrunedRanges(
   statements: Statements,
   epochId: number,
-  keys: readonly ThinnedKey[],
+  keys: readonly PrunedKey[],
   before: bigint,
 ): bigint {
   const take = statements.returning(
-    stretchColumns,
+    prunedRangeColumns,
     'DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision >= ? AND before_revision <= ?',
   )
   const taken = statements.each(keys, ({ keyId, removed, kept }) =>
     kept.length === 0 ? [take, keyId, epochId, 0n, maxInt64] : [take, keyId, epochId, removed[0], kept.at(-1)],
   )
-  const insert = statements.inserter(stretchRows)
+  const insert = statements.inserter(prunedRangeRows)
   let sum = before
-  for (const [at, thinned] of keys.entries()) {
+  for (const [at, pruned] of keys.entries()) {
     const earlier = taken[at] ?? []
-    for (const stretch of earlier) sum = withoutStretch(sum, thinned.key, stretch)
-    for (const stretch of joined(earlier, thinned)) {
-      insert([thinned.keyId, epochId, stretch.before, stretch.first, stretch.last, stretch.changes])
-      sum = withStretch(sum, thinned.key, stretch)
+    for (const range of earlier) sum = subtractRange(sum, pruned.key, range)
+    for (const range of mergeRanges(earlier, pruned)) {
+      insert([pruned.keyId, epochId, range.before, range.first, range.last, range.changes])
+      sum = addRange(sum, pruned.key, range)
     }
   }
   return sum
 }
 
 /** Merges earlier and new ranges that precede the same retained change. */
-function joined(earlier: readonly Stretch[], { removed, kept }: ThinnedKey): Iterable<Stretch> {
-  const found = new Map<bigint, Stretch>()
+function mergeRanges(earlier: readonly PrunedRangeRow[], { removed, kept }: PrunedKey): Iterable<PrunedRangeRow> {
+  const found = new Map<bigint, PrunedRangeRow>()
   for (const one of [...earlier, ...removed.map((at) => ({ before: at, first: at, last: at, changes: 1 }))]) {
     const before = kept.find((revision) => revision >= one.before)
     if (before === undefined) continue
@@ -78,15 +78,15 @@ function joined(earlier: readonly Stretch[], { removed, kept }: ThinnedKey): Ite
   return found.values()
 }
 
-function withStretch(sum: bigint, key: Uint8Array, stretch: Stretch): bigint {
-  return (sum + hashOfStretch(key, stretch)) % modulus
+function addRange(sum: bigint, key: Uint8Array, range: PrunedRangeRow): bigint {
+  return (sum + hashOfRange(key, range)) % modulus
 }
 
-function withoutStretch(sum: bigint, key: Uint8Array, stretch: Stretch): bigint {
-  return (sum + modulus - hashOfStretch(key, stretch)) % modulus
+function subtractRange(sum: bigint, key: Uint8Array, range: PrunedRangeRow): bigint {
+  return (sum + modulus - hashOfRange(key, range)) % modulus
 }
 
-function hashOfStretch(key: Uint8Array, { before, first, last, changes }: Stretch): bigint {
+function hashOfRange(key: Uint8Array, { before, first, last, changes }: PrunedRangeRow): bigint {
   const numbers = Buffer.alloc(32)
   for (const [at, number] of [before, first, last, BigInt(changes)].entries()) numbers.writeBigInt64BE(number, at * 8)
   return BigInt(`0x${createHash('sha512').update(numbers).update(key).digest('hex')}`)
@@ -102,14 +102,14 @@ export function sumOf(text: unknown): bigint | null {
 }
 
 /** Recomputes the checksum of each epoch of a cluster from the table. */
-export function stretchSums(statements: Statements, clusterId: number): Map<number, bigint> {
+export function prunedRangeSums(statements: Statements, clusterId: number): Map<number, bigint> {
   const sums = new Map<number, bigint>()
   const rows = statements
-    .select({ epochId: int('r.epoch_id'), key: blob('k.key'), stretch: stretchColumns })
+    .select({ epochId: int('r.epoch_id'), key: blob('k.key'), range: prunedRangeColumns })
     .from('removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?')
     .iterate(clusterId)
-  for (const { epochId, key, stretch } of rows) {
-    sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, key, stretch))
+  for (const { epochId, key, range } of rows) {
+    sums.set(epochId, addRange(sums.get(epochId) ?? emptyRangesSum, key, range))
   }
   return sums
 }

@@ -5,16 +5,16 @@ import type { Statements } from '../engine/statements'
  * A lease that lets one process at a time sweep (delete unused values) while others keep writing. Writers read its
  * state together with their cluster lease, to learn what may have been deleted. See `ValueWriter.applySweepState`.
  */
-export interface SweepTurns {
+export interface SweepLease {
   /** Returns the sweep's number, or null while another process has the lease. All methods need a transaction. */
   begin(through: number, nowMs: number): number | null
   /** Throws if another process has taken the lease, which happens after a long stall. */
-  goOn(turn: number, nowMs: number): void
-  end(turn: number): void
+  renew(sweepId: number, nowMs: number): void
+  end(sweepId: number): void
 }
 
 /** What may have been deleted. */
-export interface Sweep {
+export interface SweepState {
   /** The sweep's number. It increases with each sweep. */
   readonly turn: number
   /** Values up to this ID may be deleted now. 0 if no sweep is running. */
@@ -23,14 +23,14 @@ export interface Sweep {
   readonly purges: number
 }
 
-const [turnName, throughName, untilName] = ['sweep', 'sweep through', 'sweep until']
+const [sweepIdName, throughName, untilName] = ['sweep', 'sweep through', 'sweep until']
 const purgesName = 'purges'
-const heldMs = 180_000
+const leaseTtlMs = 180_000
 
-const kept = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
-const counter = (name: string) => int(`coalesce(${kept(name)}, 0)`)
+const upkeepValue = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
+const counter = (name: string) => int(`coalesce(${upkeepValue(name)}, 0)`)
 /** Can be added to any query at the start of a transaction, which saves a round trip. */
-export const sweepState = { turn: counter(turnName), through: counter(throughName), purges: counter(purgesName) }
+export const sweepState = { turn: counter(sweepIdName), through: counter(throughName), purges: counter(purgesName) }
 
 export function countPurge(statements: Statements): void {
   statements
@@ -38,25 +38,25 @@ export function countPurge(statements: Statements): void {
     .run(purgesName)
 }
 
-export function createSweepTurns(statements: Statements): SweepTurns {
-  const select = statements.selectExpressions({ turn: counter(turnName), untilMs: counter(untilName) })
+export function createSweepLease(statements: Statements): SweepLease {
+  const select = statements.selectExpressions({ turn: counter(sweepIdName), untilMs: counter(untilName) })
   const upsert = statements.upsert('upkeep', 'name', 'value')
-  const present = () => select.get() ?? { turn: 0, untilMs: 0 }
+  const current = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {
     begin(through, nowMs) {
-      const { turn, untilMs } = present()
+      const { turn: sweepId, untilMs } = current()
       if (untilMs > nowMs) return null
-      upsert.run(turnName, turn + 1)
+      upsert.run(sweepIdName, sweepId + 1)
       upsert.run(throughName, through)
-      upsert.run(untilName, nowMs + heldMs)
-      return turn + 1
+      upsert.run(untilName, nowMs + leaseTtlMs)
+      return sweepId + 1
     },
-    goOn(turn, nowMs) {
-      if (present().turn !== turn) throw new SweepEnded()
-      upsert.run(untilName, nowMs + heldMs)
+    renew(sweepId, nowMs) {
+      if (current().turn !== sweepId) throw new SweepEnded()
+      upsert.run(untilName, nowMs + leaseTtlMs)
     },
-    end(turn) {
-      if (present().turn !== turn) return
+    end(sweepId) {
+      if (current().turn !== sweepId) return
       upsert.run(throughName, 0)
       upsert.run(untilName, 0)
     },

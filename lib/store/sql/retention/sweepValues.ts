@@ -3,8 +3,8 @@ import { type Column, columnOf, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
-import { createMarks, type Marks } from './marks'
-import { createSweepTurns, SweepEnded } from './sweepTurns'
+import { type Bitset, createBitset } from './marks'
+import { createSweepLease, SweepEnded } from './sweepTurns'
 
 /**
  * Mark-and-sweep for values that no change refers to. A value that is encoded against an unused one is re-encoded
@@ -13,16 +13,16 @@ import { createSweepTurns, SweepEnded } from './sweepTurns'
  * dependents.
  */
 
-const changesAPage = 4_000
-const valuesAPage = 4_000
+const changesPerPage = 4_000
+const valuesPerPage = 4_000
 /** The number of values deleted, and re-encoded, per transaction. */
-const deletedAPage = 400
-const movedAPage = 40
+const deleteBatchSize = 400
+const reencodeBatchSize = 40
 /** The lease renewal interval. Without renewal, another process can take over after a few minutes. */
-const keepEveryMs = 60_000
+const renewIntervalMs = 60_000
 const readCacheBytes = 16 * 1024 * 1024
 /** Bounds the map from unused values to their substitutes. Beyond it, more values are re-encoded without a base. */
-const standInLimit = 200_000
+const maxSubstitutes = 200_000
 
 export interface SweepParts {
   readonly statements: Statements
@@ -39,7 +39,7 @@ export interface SweepOptions {
 interface Sweep extends SweepParts, SweepOptions {
   readonly newest: number
   /** The values that a change refers to, or that were used since the sweep began. */
-  readonly used: Marks
+  readonly used: Bitset
 }
 
 /** Waits for another process's sweep to end. Otherwise, size-based retention would conclude that nothing was freed. */
@@ -48,54 +48,54 @@ export async function sweepValues(
   options: SweepOptions,
 ): Promise<{ bytes: number; isComplete: boolean }> {
   const { statements, values, nowMs } = parts
-  const turns = createSweepTurns(statements)
+  const lease = createSweepLease(statements)
   const begin = () =>
     parts.write(() => {
       const newest = statements.select(int.orNull('max(id)')).from('value').get() ?? 0
-      return { newest, turn: turns.begin(newest, nowMs()) }
+      return { newest, turn: lease.begin(newest, nowMs()) }
     })
-  let { newest, turn } = begin()
-  while (turn === null) {
+  let { newest, turn: sweepId } = begin()
+  while (sweepId === null) {
     await options.pause()
     if (options.signal.aborted) return { bytes: 0, isComplete: false }
-    ;({ newest, turn } = begin())
+    ;({ newest, turn: sweepId } = begin())
   }
-  const own = turn
-  const used = createMarks(newest)
+  const own = sweepId
+  const used = createBitset(newest)
   const write: SweepParts['write'] = (work) =>
     parts.write(() => {
-      turns.goOn(own, nowMs())
+      lease.renew(own, nowMs())
       return work()
     })
-  let keptMs = performance.now()
+  let renewedMs = performance.now()
   const pause = async () => {
     await options.pause()
-    if (performance.now() - keptMs < keepEveryMs) return
+    if (performance.now() - renewedMs < renewIntervalMs) return
     // Marking a large database takes long and writes nothing, so the lease has to be renewed explicitly.
     write(() => undefined)
-    keptMs = performance.now()
+    renewedMs = performance.now()
   }
   const sweep = { ...parts, ...options, pause, write, newest, used }
   // Cached values may be about to be deleted. Clearing the cache makes each use read and mark them again.
   values.forgetAll()
-  values.ownTurn = turn
-  values.onUse = createWholeMarker(sweep)
+  values.ownSweepId = sweepId
+  values.onUse = createRecursiveMarker(sweep)
   try {
     await markUsed(sweep)
-    await moveOffUnused(sweep)
+    await reencodeDependents(sweep)
     return { ...(await deleteUnused(sweep)), isComplete: !options.signal.aborted }
   } catch (error) {
     if (error instanceof SweepEnded) return { bytes: 0, isComplete: false }
     throw error
   } finally {
     values.onUse = null
-    parts.write(() => turns.end(own))
+    parts.write(() => lease.end(own))
   }
 }
 
 /** Marks a value and all its sources, once. The sources of a newer value were marked when it was stored. */
-function createWholeMarker({ statements, used, newest }: Sweep): (id: number) => void {
-  const whole = createMarks(newest)
+function createRecursiveMarker({ statements, used, newest }: Sweep): (id: number) => void {
+  const visited = createBitset(newest)
   const closure = statements
     .select(
       int('id'),
@@ -106,10 +106,10 @@ function createWholeMarker({ statements, used, newest }: Sweep): (id: number) =>
     )
     .from('source WHERE id IS NOT NULL')
   return (id) => {
-    if (id > newest || whole.has(id)) return
+    if (id > newest || visited.has(id)) return
     for (const source of closure.all(id)) {
       used.set(source)
-      whole.set(source)
+      visited.set(source)
     }
   }
 }
@@ -118,14 +118,14 @@ async function markUsed({ statements, used, pause, signal }: Sweep): Promise<voi
   const page = statements
     .select({ revision: int64, ordinal: int, valueId: int.orNull })
     .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
-     ORDER BY revision, ordinal LIMIT ${changesAPage}`)
+     ORDER BY revision, ordinal LIMIT ${changesPerPage}`)
   for (const epochId of statements.select(int('id')).from('epoch ORDER BY id').all()) {
     let after = { revision: -1n, ordinal: 0 }
     while (!signal.aborted) {
       const rows = page.all(epochId, after.revision, after.ordinal)
       for (const { valueId } of rows) if (valueId !== null) used.set(valueId)
       const last = rows.at(-1)
-      if (last === undefined || rows.length < changesAPage) break
+      if (last === undefined || rows.length < changesPerPage) break
       after = last
       await pause()
     }
@@ -136,32 +136,34 @@ async function markUsed({ statements, used, pause, signal }: Sweep): Promise<voi
 async function eachValue<T extends { id: number }>(
   sweep: Sweep,
   columns: Column<T>,
-  look: (rows: readonly T[]) => Promise<void>,
+  visit: (rows: readonly T[]) => Promise<void>,
 ): Promise<void> {
-  const page = sweep.statements.select(columns).from(`value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesAPage}`)
+  const page = sweep.statements
+    .select(columns)
+    .from(`value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesPerPage}`)
   for (let from = 0; !sweep.signal.aborted; ) {
     const rows = page.all(from, sweep.newest)
     const last = rows.at(-1)
     if (last === undefined) return
-    await look(rows)
+    await visit(rows)
     from = last.id
     await sweep.pause()
   }
 }
 
-async function moveOffUnused(sweep: Sweep): Promise<void> {
+async function reencodeDependents(sweep: Sweep): Promise<void> {
   const { statements, used, write, pause, signal } = sweep
   const reader = createValueReader(statements, readCacheBytes)
-  const standIns = new Map<number, number>()
-  const goes = (source: number | null) => source !== null && !used.has(source)
+  const substitutes = new Map<number, number>()
+  const isUnused = (source: number | null) => source !== null && !used.has(source)
   await eachValue(sweep, columnOf({ id: int, baseId: int.orNull, aidId: int.orNull }), async (rows) => {
-    const moving = rows.filter(({ id, baseId, aidId }) => used.has(id) && (goes(baseId) || goes(aidId)))
-    for (let at = 0; at < moving.length && !signal.aborted; at += movedAPage) {
+    const moving = rows.filter(({ id, baseId, aidId }) => used.has(id) && (isUnused(baseId) || isUnused(aidId)))
+    for (let at = 0; at < moving.length && !signal.aborted; at += reencodeBatchSize) {
       write(() => {
-        const ids = moving.slice(at, at + movedAPage).map(({ id }) => id)
+        const ids = moving.slice(at, at + reencodeBatchSize).map(({ id }) => id)
         const bases = basesOf(statements, ids)
         reader.fetch(ids)
-        for (const id of ids) storeAnew(sweep, reader, { bases, standIns }, id)
+        for (const id of ids) reencode(sweep, reader, { bases, substitutes }, id)
       })
       await pause()
     }
@@ -187,22 +189,22 @@ function basesOf(statements: Statements, ids: readonly number[]): Map<number, nu
  * Re-encodes a value against the nearest base that stays, or against the substitute of an unused base. Of the values
  * that share an unused base, the oldest becomes its substitute.
  */
-function storeAnew(
+function reencode(
   sweep: Sweep,
   reader: ValueReader,
-  { bases, standIns }: { bases: ReadonlyMap<number, number | null>; standIns: Map<number, number> },
+  { bases, substitutes }: { bases: ReadonlyMap<number, number | null>; substitutes: Map<number, number> },
   id: number,
 ): void {
   const { statements, used } = sweep
   const gone: number[] = []
   let base = bases.get(id) ?? null
   while (base !== null && !used.has(base)) {
-    const standIn = standIns.get(base)
-    if (standIn === undefined) gone.push(base)
-    base = standIn ?? bases.get(base) ?? null
+    const substitute = substitutes.get(base)
+    if (substitute === undefined) gone.push(base)
+    base = substitute ?? bases.get(base) ?? null
   }
-  if (standIns.size > standInLimit) standIns.clear()
-  for (const one of gone) standIns.set(one, id)
+  if (substitutes.size > maxSubstitutes) substitutes.clear()
+  for (const one of gone) substitutes.set(one, id)
   const { raw } = reader.read(id)
   const source = base === null ? null : reader.read(base)
   const encoded = encodeValue(raw, { base: source?.raw ?? null, aid: null })
@@ -217,9 +219,9 @@ async function deleteUnused(sweep: Sweep): Promise<{ bytes: number }> {
   let bytes = 0
   await eachValue(sweep, columnOf({ id: int, length: int('length(bytes)') }), async (rows) => {
     const unused = rows.filter(({ id }) => !used.has(id) && id < newest)
-    for (let at = 0; at < unused.length && !signal.aborted; at += deletedAPage) {
+    for (let at = 0; at < unused.length && !signal.aborted; at += deleteBatchSize) {
       // Checks again, because a write may have used a value since the page was read.
-      const some = unused.slice(at, at + deletedAPage).filter(({ id }) => !used.has(id))
+      const some = unused.slice(at, at + deleteBatchSize).filter(({ id }) => !used.has(id))
       write(() => remove.run(JSON.stringify(some.map(({ id }) => id))))
       for (const { length } of some) bytes += length
       await pause()

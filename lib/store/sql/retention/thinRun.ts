@@ -4,14 +4,14 @@ import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/recordHead'
 import { blob, int, int64, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import type { ToRemove } from './chooseRemoved'
+import type { PrunableChange } from './chooseRemoved'
 import type { LinkRun } from './linkRuns'
-import { type LeftOfRun, Unproven } from './proveRun'
-import { readThinned } from './statement'
-import { declareStretches, sumText, type ThinnedKey } from './stretches'
-import { thinSummaries } from './thinSummaries'
+import { RunMismatch, type RunRemainder } from './proveRun'
+import { readPrunedLink } from './statement'
+import { type PrunedKey, storePrunedRanges, sumText } from './stretches'
+import { pruneSummaries } from './thinSummaries'
 
-export interface ThinParts {
+export interface PruneParts {
   readonly statements: Statements
   readonly chain: ChainWriter
   /** Evicts a deleted key from the writer's cache. */
@@ -22,33 +22,33 @@ export interface ThinParts {
  * Prunes one run in a single transaction. It deletes the changes, records their ranges, replaces the run's links with
  * one `thinned` link and appends a `retention` link. Returns the number of keys that were removed entirely.
  */
-export function thinRun(
-  parts: ThinParts,
-  place: { clusterId: number; epoch: LinkEpoch },
+export function pruneRun(
+  parts: PruneParts,
+  target: { clusterId: number; epoch: LinkEpoch },
   run: LinkRun,
-  removed: readonly ToRemove[],
-  left: LeftOfRun,
+  removed: readonly PrunableChange[],
+  remainder: RunRemainder,
   sum: { value: bigint },
 ): { keys: number } {
   const { statements, chain } = parts
-  const { clusterId, epoch } = place
+  const { clusterId, epoch } = target
   const bodies = statements
     .select(unchecked('body'))
     .from('chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
     .all(clusterId, run.links[0]?.seq ?? 0, run.links.at(-1)?.seq ?? 0)
   if (run.links.some(({ body }, at) => body !== bodies[at])) {
-    throw new Unproven('a purge changed the history after it was verified')
+    throw new RunMismatch('a purge changed the history after it was verified')
   }
   const remove = statements.returning(
     int.orNull('summary_id'),
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
   const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
-  const said = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0] ?? null }))
-  thinSummaries(statements, run.epochId, said)
-  const thinned = thinnedKeys(statements, run.epochId, removed)
-  sum.value = declareStretches(statements, run.epochId, thinned, sum.value)
-  const ended = thinned.filter(({ kept }) => kept.length === 0)
+  const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0] ?? null }))
+  pruneSummaries(statements, run.epochId, summaryRefs)
+  const pruned = prunedKeys(statements, run.epochId, removed)
+  sum.value = storePrunedRanges(statements, run.epochId, pruned, sum.value)
+  const ended = pruned.filter(({ kept }) => kept.length === 0)
   forgetKeys(parts, clusterId, ended)
   const keys = ended.length
 
@@ -57,7 +57,7 @@ export function thinRun(
   if (first === undefined || last === undefined)
     throw new ScopeError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
   const by = newestSeq(statements, clusterId) + 1
-  const from = readThinned(first.body)?.from ?? first.seq
+  const from = readPrunedLink(first.body)?.from ?? first.seq
   const gone = statements
     .run('DELETE FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ?')
     .run(clusterId, first.seq, last.seq)
@@ -67,26 +67,26 @@ export function thinRun(
     to: run.through,
     hash: last.hash,
     body: JSON.stringify({ from, by }),
-    checksums: checksumBytes(left.checksums),
+    checksums: checksumBytes(remainder.checksums),
   }
   chain.put({ clusterId, epoch, kind: 'thinned', seq: last.seq }, link)
-  chain.act(clusterId, epoch, 'retention', {
+  chain.recordAction(clusterId, epoch, 'retention', {
     links: [from, last.seq],
     before: run.before.toString('hex'),
     hash: last.hash.toString('hex'),
-    left: left.hash.toString('hex'),
-    kept: left.checksums.length,
+    left: remainder.hash.toString('hex'),
+    kept: remainder.checksums.length,
     removed: removed.length,
     keys,
-    firstRevision: left.firstRevision === null ? null : String(left.firstRevision),
-    lastMs: left.lastMs,
+    firstRevision: remainder.firstRevision === null ? null : String(remainder.firstRevision),
+    lastMs: remainder.lastMs,
     stretches: sumText(sum.value),
   })
   return { keys }
 }
 
 /** `all` must be ascending within each key, and already deleted. */
-function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRemove[]): ThinnedKey[] {
+function prunedKeys(statements: Statements, epochId: number, all: readonly PrunableChange[]): PrunedKey[] {
   const { dialect } = statements
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
   for (const { keyId, revision } of all) byKey.get(keyId)?.push(revision)
@@ -122,7 +122,7 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
 }
 
 /** These keys have no changes left in the epoch. Their rows are deleted unless another epoch uses them. */
-function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, keys: readonly ThinnedKey[]): void {
+function forgetKeys({ statements, forgetKey }: PruneParts, clusterId: number, keys: readonly PrunedKey[]): void {
   const { dialect } = statements
   if (keys.length === 0) return
   const among = dialect.inIntegers

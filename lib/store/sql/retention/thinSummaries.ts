@@ -1,7 +1,7 @@
 import { maxInt64 } from '@/lib/core/int64'
 import { packSummaries } from '../../summary/page'
 import { dropFilter, filteredColumns, putFilter } from '../changes/summaryFilters'
-import { pageStart, unpacked } from '../changes/summaryReader'
+import { pageStart, unpackSummaryPage } from '../changes/summaryReader'
 import { blob, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -10,7 +10,7 @@ const pageColumns = { through: int64('through_revision'), texts: blob, after: pa
  * Removes the summaries of pruned changes from their pages, and deletes pages with no changes left. Runs in the
  * transaction that deleted the changes.
  */
-export function thinSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
+export function pruneSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
   const covering = statements
     .select(pageColumns)
     .from('summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1')
@@ -23,7 +23,7 @@ export function thinSummaries(statements: Statements, epochId: number, removed: 
     const page = covering.get(epochId, revision)
     // No page covers the remaining revisions yet. A future page will include only the changes that are left.
     done = page?.through ?? maxInt64
-    if (page !== undefined) thinPage(statements, epochId, page)
+    if (page !== undefined) prunePage(statements, epochId, page)
   }
 }
 
@@ -32,19 +32,23 @@ export interface Removed {
   readonly summaryId: number | null
 }
 
-function thinPage(statements: Statements, epochId: number, { through, texts, after }: RowOf<typeof pageColumns>): void {
-  const left = statements
+function prunePage(
+  statements: Statements,
+  epochId: number,
+  { through, texts, after }: RowOf<typeof pageColumns>,
+): void {
+  const remaining = statements
     .select(filteredColumns)
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
     .all(epochId, after, through)
   const here = 'epoch_id = ? AND through_revision = ?'
-  if (left.length === 0) {
+  if (remaining.length === 0) {
     statements.run(`DELETE FROM summary_page WHERE ${here}`).run(epochId, through)
     dropFilter(statements, epochId, through)
     return
   }
-  const page = unpacked(texts, through)
-  const ids = new Set(left.flatMap(({ summaryId }) => summaryId ?? []))
+  const page = unpackSummaryPage(texts, through)
+  const ids = new Set(remaining.flatMap(({ summaryId }) => summaryId ?? []))
   const kept = [...ids]
     .sort((a, b) => a - b)
     .flatMap((id): [number, string][] => {
@@ -52,5 +56,5 @@ function thinPage(statements: Statements, epochId: number, { through, texts, aft
       return text === null ? [] : [[id, text]]
     })
   statements.run(`UPDATE summary_page SET texts = ? WHERE ${here}`).run(packSummaries(kept), epochId, through)
-  putFilter(statements, epochId, through, left, new Map(kept))
+  putFilter(statements, epochId, through, remaining, new Map(kept))
 }

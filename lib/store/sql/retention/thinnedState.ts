@@ -3,25 +3,25 @@ import { ScopeError } from '@/lib/core/errors'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
-import { type Stretch, stretchColumns } from './stretches'
+import { type PrunedRangeRow, prunedRangeColumns } from './stretches'
 
 /**
  * Determines whether a key's state at a revision is still known. It is unknown within a pruned range, and at or below
  * the horizon for a key with no remaining change there. Revisions above all horizons need no extra queries.
  */
-export interface ThinnedState {
+export interface PrunedState {
   /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
   horizonOf(epochId: number): bigint
   /**
    * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether it has a change at or below
    * the revision. Read the horizon after that change, or pruning between the two reads would go unnoticed.
    */
-  refuseUnknown(place: Place, key: Uint8Array, revision: bigint, found: boolean): void
+  throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void
   /** Whether the revision lies in a pruned range of the key. */
   isUnknown(keyId: number, epochId: number, revision: bigint): boolean
 }
 
-interface Place {
+interface EpochHorizon {
   readonly clusterId: number
   readonly epochId: number
   readonly horizon: bigint
@@ -31,10 +31,10 @@ interface Place {
 export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
   WHERE r.key_id = k.id AND r.epoch_id = ? AND r.before_revision > ? AND r.first_revision <= ?)`
 
-export function createThinnedState(statements: Statements): ThinnedState {
+export function createPrunedState(statements: Statements): PrunedState {
   const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
-  const behind = statements
-    .select(stretchColumns)
+  const nextRange = statements
+    .select(prunedRangeColumns)
     .from('removed WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1')
   const keyOf = statements
     .select({ id: int, resourceId: int.orNull })
@@ -43,13 +43,18 @@ export function createThinnedState(statements: Statements): ThinnedState {
      WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`)
   const horizonOfClass = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')
 
-  function stretchAt(keyId: number, epochId: number, revision: bigint): Stretch | null {
-    const row = behind.get(keyId, epochId, revision)
+  function prunedRangeAt(keyId: number, epochId: number, revision: bigint): PrunedRangeRow | null {
+    const row = nextRange.get(keyId, epochId, revision)
     return row !== undefined && row.first <= revision ? row : null
   }
 
   /** For a key with no change at or below the revision, the revision up to which its earlier history may be pruned. */
-  function lostBelow(keyId: number, resourceId: number | null, { epochId, horizon }: Place, revision: bigint): bigint {
+  function lostBelow(
+    keyId: number,
+    resourceId: number | null,
+    { epochId, horizon }: EpochHorizon,
+    revision: bigint,
+  ): bigint {
     const significance = following.get(keyId, epochId, revision)
     if (significance === undefined) return horizon
     return horizonOfClass.get(epochId, classCodeOf(significance, resourceId === eventsLabel(statements))) ?? -1n
@@ -57,21 +62,21 @@ export function createThinnedState(statements: Statements): ThinnedState {
 
   return {
     horizonOf: (epochId) => greatest.get(epochId) ?? -1n,
-    isUnknown: (keyId, epochId, revision) => stretchAt(keyId, epochId, revision) !== null,
-    refuseUnknown(place, key, revision, found) {
-      const { clusterId, epochId } = place
-      if (revision > place.horizon) return
+    isUnknown: (keyId, epochId, revision) => prunedRangeAt(keyId, epochId, revision) !== null,
+    throwIfUnknown(epoch, key, revision, found) {
+      const { clusterId, epochId } = epoch
+      if (revision > epoch.horizon) return
       const row = keyOf.get(clusterId, key)
-      if (row === undefined) throw nothingLeft(revision, place.horizon)
-      const stretch = stretchAt(row.id, epochId, revision)
-      if (stretch !== null) throw removedAround(revision, stretch)
-      const horizon = found ? -1n : lostBelow(row.id, row.resourceId, place, revision)
-      if (revision <= horizon) throw nothingLeft(revision, horizon)
+      if (row === undefined) throw prunedKeyError(revision, epoch.horizon)
+      const range = prunedRangeAt(row.id, epochId, revision)
+      if (range !== null) throw prunedRangeError(revision, range)
+      const horizon = found ? -1n : lostBelow(row.id, row.resourceId, epoch, revision)
+      if (revision <= horizon) throw prunedKeyError(revision, horizon)
     },
   }
 }
 
-function removedAround(revision: bigint, { before, first, last, changes }: Stretch): ScopeError {
+function prunedRangeError(revision: bigint, { before, first, last, changes }: PrunedRangeRow): ScopeError {
   const what = changes === 1 ? 'A change to this key' : `${changes} changes to this key`
   const where = first === last ? `at revision ${first}` : `from revision ${first} to ${last}`
   return new ScopeError(
@@ -81,7 +86,7 @@ function removedAround(revision: bigint, { before, first, last, changes }: Stret
   )
 }
 
-function nothingLeft(revision: bigint, horizon: bigint): ScopeError {
+function prunedKeyError(revision: bigint, horizon: bigint): ScopeError {
   return new ScopeError(
     'NOT_COVERED',
     `It is unknown whether this key existed at revision ${revision}. Retention may have removed its entire history up to revision ${horizon}.`,

@@ -1,10 +1,10 @@
 import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
-import type { RecordReader, SampleInput } from '../../store'
+import type { SampleInput, StoreReader } from '../../store'
 import type { SampleRow } from './samplePages'
 
 /** Combines samples and rollups into one value for each step of a chart. */
 
-export type Agg = Parameters<RecordReader['series']>[1]['agg']
+export type Agg = Parameters<StoreReader['series']>[1]['agg']
 export type Kind = SampleInput['kind']
 
 const quantiles: Partial<Record<Agg, number>> = { p50: 0.5, p90: 0.9, p99: 0.99 }

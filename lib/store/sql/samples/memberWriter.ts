@@ -1,5 +1,5 @@
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -12,7 +12,7 @@ export interface MemberWriter {
 
 const stateColumns = { id: int, state: text, term: int64.orNull, name: text, toMs: int }
 
-export function createMemberWriter(statements: Statements, pulses: PulseWriter): MemberWriter {
+export function createMemberWriter(statements: Statements, counters: ChangeCounterWriter): MemberWriter {
   const open = statements
     .select(stateColumns)
     .from('member_state WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1')
@@ -54,12 +54,12 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
 
   return {
     observe(clusterId, members, atMs, pausedAfterMs) {
-      let moved = false
+      let changed = false
       const newest = statements.each(members, ({ memberId }) => [open, clusterId, memberId])
       for (const [at, member] of members.entries()) {
-        moved = observeOne(clusterId, member, newest[at]?.[0], atMs, pausedAfterMs) || moved
+        changed = observeOne(clusterId, member, newest[at]?.[0], atMs, pausedAfterMs) || changed
       }
-      if (moved) pulses.bump(clusterId, 'members')
+      if (changed) counters.bump(clusterId, 'members')
     },
     recordLeaderChange(clusterId, c) {
       const { changes } = insertChange.run(
@@ -76,7 +76,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
         c.revision,
         c.transition ?? null,
       )
-      if (changes > 0) pulses.bump(clusterId, 'leader')
+      if (changes > 0) counters.bump(clusterId, 'leader')
     },
     newestLeader(clusterId) {
       const leaders = [newestChange.get(clusterId), newestSeen.get(clusterId)].filter((row) => row !== undefined)

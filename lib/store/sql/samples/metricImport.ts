@@ -1,22 +1,22 @@
 import type { MetricImporter } from '../../metricImport'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { type SampleUpkeep, sampleLevels } from './rollups'
+import { type SampleMaintenance, sampleLevels } from './rollups'
 import { createSamplePages } from './samplePages'
 import type { SampleWriter } from './sampleWriter'
 
 /** The time range that one transaction rolls up for all series. */
-const rolledAtOnceMs = 6 * 3_600_000
+const rollupBatchMs = 6 * 3_600_000
 
 export function createMetricImporter(parts: {
   statements: Statements
   samples: SampleWriter
-  upkeep: SampleUpkeep
-  pulses: PulseWriter
+  upkeep: SampleMaintenance
+  counters: ChangeCounterWriter
   write: <T>(work: () => T) => T
 }): MetricImporter {
-  const { statements, samples, upkeep, pulses, write } = parts
+  const { statements, samples, upkeep, counters, write } = parts
   const pages = createSamplePages(statements)
   const insertState = statements.run(
     'INSERT INTO member_state (cluster_id, member_id, name, state, term, from_ms, to_ms) VALUES (?, ?, ?, ?, ?, ?, ?)',
@@ -27,19 +27,19 @@ export function createMetricImporter(parts: {
       write(() => {
         samples.writeAll(cluster.id, scrapes)
       }),
-    importMemberStates: async (cluster, { fromMs, toMs }, stretches) =>
+    importMemberStates: async (cluster, { fromMs, toMs }, intervals) =>
       write(() => {
         statements
           .run('DELETE FROM member_state WHERE cluster_id = ? AND from_ms >= ? AND to_ms <= ?')
           .run(cluster.id, fromMs, toMs)
-        for (const one of stretches) {
+        for (const one of intervals) {
           insertState.run(cluster.id, one.memberId, one.name, one.state, one.term, one.fromMs, one.toMs)
         }
-        pulses.bump(cluster.id, 'members')
+        counters.bump(cluster.id, 'members')
       }),
     async finishMetricImport(cluster, { fromMs, toMs }) {
-      for (let at = fromMs; at <= toMs; at += rolledAtOnceMs) {
-        write(() => upkeep.rollUpCluster(cluster.id, at, Math.min(toMs + 1, at + rolledAtOnceMs)))
+      for (let at = fromMs; at <= toMs; at += rollupBatchMs) {
+        write(() => upkeep.rollUpCluster(cluster.id, at, Math.min(toMs + 1, at + rollupBatchMs)))
         await new Promise(setImmediate)
       }
     },

@@ -2,7 +2,7 @@ import { encodeHistogram } from '../../histogram'
 import { int } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { addRow, type Bucket } from './buckets'
-import { createSamplePages, looseRows, pageSpanMs } from './samplePages'
+import { createSamplePages, pageSpanMs, unpackedRows } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
 
@@ -19,18 +19,18 @@ const settleMs = 15_000
 /** Limits the buckets per transaction, so that ingestion does not wait long. */
 const bucketsPerRun = 5
 /** Limits the series per transaction, because these transactions block all clusters. */
-const seriesPerStep = { rolled: 300, packed: 8 } as const
+const seriesPerBatch = { rolled: 300, packed: 8 } as const
 /** Every collector of a fleet runs maintenance once a minute, but only one of them has to delete. */
 const dropEveryMs = 50_000
 
-const figures = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
+const aggregateColumns = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
 const rollupRows: Insert = {
   table: 'sample_rollup',
-  columns: ['series_id', 'level', 't_ms', ...figures],
-  update: figures.map((name) => `${name} = excluded.${name}`).join(),
+  columns: ['series_id', 'level', 't_ms', ...aggregateColumns],
+  update: aggregateColumns.map((name) => `${name} = excluded.${name}`).join(),
 }
 
-export interface SampleUpkeep {
+export interface SampleMaintenance {
   /** Rolls up, deletes and packs what is due, in its own short transactions. The other methods use the caller's. */
   maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
   /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. */
@@ -42,7 +42,7 @@ export interface SampleUpkeep {
 /** The name of the `upkeep` row that `keepRaw` writes. */
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
-export function createSampleUpkeep(statements: Statements, write: <T>(work: () => T) => T): SampleUpkeep {
+export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T): SampleMaintenance {
   const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
   // A mark never moves backwards, because another collector may be further ahead.
   const moveMark = statements.run(
@@ -56,7 +56,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   const pages = createSamplePages(statements)
 
   /** Runs `work` on all series in batches and sums its results. Stops and returns null if `work` returns null. */
-  async function inSteps(size: number, work: (ids: readonly number[], clusterId: number) => number | null) {
+  async function inBatches(size: number, work: (ids: readonly number[], clusterId: number) => number | null) {
     let sum = 0
     for (const clusterId of clusters()) {
       const ids = seriesOf(clusterId)
@@ -81,7 +81,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
       const start = marked ?? firstFrom(0)
       if (start === null || start >= ready) return sum
       const end = Math.min(ready, start + bucketsPerRun * widthMs)
-      const written = await inSteps(seriesPerStep.rolled, (ids) =>
+      const written = await inBatches(seriesPerBatch.rolled, (ids) =>
         mark(name) === marked ? rollUpSeries(ids, level, start, end) : null,
       )
       if (written === null) return sum
@@ -109,7 +109,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
 
   /** The time of the level's first unpacked row, rounded down to a multiple of `widthMs`. */
   function firstRow(level: number, widthMs: number, fromMsOf: (clusterId: number) => number): number | null {
-    const first = `min((SELECT t_ms FROM ${looseRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))`
+    const first = `min((SELECT t_ms FROM ${unpackedRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))`
     const select = statements.select(int.orNull(first)).from('series AS s WHERE s.cluster_id = ?')
     const firsts = clusters().flatMap((id) => select.get(fromMsOf(id), id) ?? [])
     return firsts.length === 0 ? null : Math.floor(Math.min(...firsts) / widthMs) * widthMs
@@ -123,7 +123,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
     if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
     // The mark is set first, so that readers switch to the next level. It can move back after a clock correction.
     write(() => statements.upsert('upkeep', 'name', 'value').run(name, before))
-    const dropped = await inSteps(seriesPerStep.rolled, (ids, clusterId) =>
+    const dropped = await inBatches(seriesPerBatch.rolled, (ids, clusterId) =>
       pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),
     )
     return dropped ?? 0
@@ -139,7 +139,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
       if (marked !== null && marked + spanMs > rolledMs) return
       const fromMs = firstRow(level, spanMs, () => marked ?? 0)
       if (fromMs === null || fromMs + spanMs > rolledMs) return
-      const packed = await inSteps(seriesPerStep.packed, (ids) =>
+      const packed = await inBatches(seriesPerBatch.packed, (ids) =>
         mark(name) === marked ? ids.filter((id) => pages.pack(id, level, fromMs, fromMs + spanMs)).length : null,
       )
       if (packed === null) return

@@ -40,10 +40,10 @@ const hourMs = 3_600_000
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
 
 /** The SQL for a level's unpacked rows. The caller appends a condition. */
-export const looseRows = (level: number): string =>
+export const unpackedRows = (level: number): string =>
   level === 0 ? 'sample WHERE' : `sample_rollup WHERE level = ${level} AND`
 
-const stretchOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
+const pageStartOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
 export function createSamplePages(statements: Statements): SamplePages {
   const raw = statements
@@ -65,7 +65,7 @@ export function createSamplePages(statements: Statements): SamplePages {
 
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
     // Rows are read first, so that a page that absorbs them in the meantime is seen too.
-    const [newer, stored] = statements.batches(ranges.map(loose), ranges.map(paged))
+    const [newer, stored] = statements.batchPair(ranges.map(loose), ranges.map(paged))
     return ranges.map(([, level, fromMs, toMs], at) => {
       const packed = (stored[at] ?? [])
         .flatMap((page) => rowsOfPage(level, page.fromMs, page.samples))
@@ -80,13 +80,15 @@ export function createSamplePages(statements: Statements): SamplePages {
   function store(seriesId: number, level: number, start: number, given: readonly SampleRow[]): void {
     const end = start + pageSpanMs(level)
     write.run(seriesId, level, start, pageOf(level, start, merged(rows(seriesId, level, start, end), given)))
-    statements.run(`DELETE FROM ${looseRows(level)} series_id = ? AND t_ms >= ? AND t_ms < ?`).run(seriesId, start, end)
+    statements
+      .run(`DELETE FROM ${unpackedRows(level)} series_id = ? AND t_ms >= ? AND t_ms < ?`)
+      .run(seriesId, start, end)
   }
 
   return {
     samplesOfEach,
     firstMs(seriesId, level) {
-      const first = statements.select(int.orNull('min(t_ms)')).from(`${looseRows(level)} series_id = ?`)
+      const first = statements.select(int.orNull('min(t_ms)')).from(`${unpackedRows(level)} series_id = ?`)
       const looseMs = first.get(seriesId) ?? null
       const pageMs = firstPage.get(seriesId, level) ?? null
       const packed = pageMs === null ? undefined : rows(seriesId, level, pageMs, pageMs + pageSpanMs(level))[0]?.tMs
@@ -94,7 +96,7 @@ export function createSamplePages(statements: Statements): SamplePages {
     },
     put(seriesId, samples) {
       for (let from = 0; from < samples.length; ) {
-        const start = stretchOf(0, samples[from]?.tMs ?? 0)
+        const start = pageStartOf(0, samples[from]?.tMs ?? 0)
         const end = samples.findIndex(({ tMs }, at) => at > from && tMs >= start + pageSpanMs(0))
         const until = end === -1 ? samples.length : end
         store(seriesId, 0, start, samples.slice(from, until).map(asBucket))
@@ -103,7 +105,7 @@ export function createSamplePages(statements: Statements): SamplePages {
     },
     pack(seriesId, level, fromMs, toMs) {
       let isPacked = false
-      for (let start = stretchOf(level, fromMs); start < toMs; start += pageSpanMs(level)) {
+      for (let start = pageStartOf(level, fromMs); start < toMs; start += pageSpanMs(level)) {
         const [select, ...values] = loose([seriesId, level, start, start + pageSpanMs(level)])
         if (select.get(...values) === undefined) continue
         store(seriesId, level, start, [])
@@ -113,7 +115,7 @@ export function createSamplePages(statements: Statements): SamplePages {
     },
     drop(seriesIds, level, beforeMs, afterMs) {
       const [among, ids] = [`series_id ${statements.dialect.inIntegers}`, JSON.stringify(seriesIds)]
-      const ofRows = statements.run(`DELETE FROM ${looseRows(level)} ${among} AND t_ms < ? AND t_ms > ?`)
+      const ofRows = statements.run(`DELETE FROM ${unpackedRows(level)} ${among} AND t_ms < ? AND t_ms > ?`)
       const ofPages = statements.run(
         `DELETE FROM sample_page WHERE ${among} AND level = ? AND from_ms <= ? AND from_ms > ?`,
       )

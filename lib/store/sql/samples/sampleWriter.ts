@@ -1,21 +1,21 @@
 import { codeOf, kindCodes } from '../../codes'
 import { encodeHistogram } from '../../histogram'
 import type { SampleInput } from '../../store'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { int, numberOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { createSamplePages, type RawSample } from './samplePages'
 
 /** Writes scraped samples in the caller's transaction. */
 export interface SampleWriter {
-  write(clusterId: number, atMs: number, samples: readonly SampleInput[], isNews?: boolean): void
+  write(clusterId: number, atMs: number, samples: readonly SampleInput[], shouldNotify?: boolean): void
   /** Writes many historical scrapes, which must be in ascending order. */
   writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void
   forgetAll(): void
 }
 
 /** Series are normally bounded by members times metrics, but a hostile /metrics must not exhaust memory. */
-const keptSeries = 50_000
+const maxCachedSeries = 50_000
 
 const sampleRows: Insert = {
   table: 'sample',
@@ -27,7 +27,7 @@ function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSampl
   return { tMs, value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
 }
 
-export function createSampleWriter(statements: Statements, pulses: PulseWriter): SampleWriter {
+export function createSampleWriter(statements: Statements, counters: ChangeCounterWriter): SampleWriter {
   const ids = new Map<string, number>()
   const select = statements
     .select(int('id'))
@@ -41,7 +41,7 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
 
   /** Maps series IDs to the samples with a finite value. If a series has two samples, the later one wins. */
   function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, SampleInput> {
-    if (ids.size >= keptSeries) ids.clear()
+    if (ids.size >= maxCachedSeries) ids.clear()
     const named = samples
       .filter(({ value }) => Number.isFinite(value))
       .map((sample) => {
@@ -60,11 +60,11 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
   }
 
   return {
-    write(clusterId, atMs, samples, isNews = true) {
+    write(clusterId, atMs, samples, shouldNotify = true) {
       for (const [id, sample] of bySeriesId(clusterId, samples)) {
         insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
       }
-      if (samples.length > 0 && isNews) pulses.bump(clusterId, 'metrics')
+      if (samples.length > 0 && shouldNotify) counters.bump(clusterId, 'metrics')
     },
     writeAll(clusterId, scrapes) {
       const bySeries = new Map<number, RawSample[]>()
@@ -76,7 +76,7 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
         }
       }
       for (const [id, own] of bySeries) pages.put(id, own)
-      if (bySeries.size > 0) pulses.bump(clusterId, 'metrics')
+      if (bySeries.size > 0) counters.bump(clusterId, 'metrics')
     },
     forgetAll: () => ids.clear(),
   }

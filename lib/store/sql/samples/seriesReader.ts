@@ -2,7 +2,7 @@ import { ScopeError } from '@/lib/core/errors'
 import { kindCodes } from '../../codes'
 import { decodeHistogram } from '../../histogram'
 import type { StoredSample, StoredSeries } from '../../samples'
-import type { RecordReader, SeriesPoints } from '../../store'
+import type { SeriesPoints, StoreReader } from '../../store'
 import { code, int, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type Agg, addRow, addSeries, aggregated, type Bucket, type Kind } from './buckets'
@@ -11,7 +11,7 @@ import { createSamplePages, type SampleRange, type SampleRow } from './samplePag
 import { boundsOf } from './sampleWriter'
 
 /** Reads metrics over time, from the raw samples or rollups that suit the step and have not expired. */
-export type SeriesReader = Pick<RecordReader, 'series' | 'metricNames' | 'samples'>
+export type SeriesReader = Pick<StoreReader, 'series' | 'metricNames' | 'samples'>
 
 const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
   gauge: ['avg', 'min', 'max', 'last', 'sum'],
@@ -19,9 +19,9 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
   histogram: ['p50', 'p90', 'p99', 'rate', 'avg'],
 }
 /** Reading yields to the event loop after this long. */
-const stepBudgetMs = 8
+const maxBlockMs = 8
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
-const [fewestSeries, mostSeries, rowsAStep] = [3, 48, 1_000]
+const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
 
 /** A time range and the level that it is read from. */
 interface Segment {
@@ -38,7 +38,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   const ofMetric = statements.select(seriesColumns).from('series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
   /** The range [from, to) that each level contains. Its start is aligned to a bucket of the next coarser level. */
-  function heldByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
+  function rangesByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
     return sampleLevels.map(({ level }, at) => {
       const dropped = marks.get(`dropped:${level}`)
       const widthMs = sampleLevels[at + 1]?.widthMs ?? 1
@@ -59,11 +59,11 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       ...sampleLevels.flatMap(({ level }) => [`dropped:${level}`, `rolled:${level}`]),
     ]
     const marks = new Map(marked.all(JSON.stringify(names)).map((row) => [row.name, row.value]))
-    const held = heldByLevel(marks)
+    const ranges = rangesByLevel(marks)
     const keptRawMs = marks.get(keptRawMark(clusterId)) ?? Number.NEGATIVE_INFINITY
     const best = sampleLevels.findLastIndex((level) => level.widthMs === 0 || stepMs % level.widthMs === 0)
     const choice = sampleLevels.map((_, at) => (at <= best ? best - at : at))
-    const edges = [fromMs, keptRawMs + 1, ...held.flatMap((span) => [span.fromMs, span.toMs]), toMs]
+    const edges = [fromMs, keptRawMs + 1, ...ranges.flatMap((span) => [span.fromMs, span.toMs]), toMs]
       .filter((edge) => edge >= fromMs && edge <= toMs)
       .sort((a, b) => a - b)
     const segments: Segment[] = []
@@ -71,7 +71,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       const end = edges[index + 1]
       if (end === undefined || end === start) return
       const at = choice.find((candidate) => {
-        const span = held[candidate]
+        const span = ranges[candidate]
         if (candidate === 0 && start <= keptRawMs) return true
         return span !== undefined && start >= span.fromMs && start < span.toMs
       })
@@ -85,8 +85,8 @@ export function createSeriesReader(statements: Statements): SeriesReader {
 
   /** Yields each series with the rows of its segments. Short series are read in batches. */
   async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
-    let yieldAtMs = performance.now() + stepBudgetMs
-    for (let from = 0, count = fewestSeries; from < series.length; ) {
+    let yieldAtMs = performance.now() + maxBlockMs
+    for (let from = 0, count = minSeries; from < series.length; ) {
       const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(row.id) }))
       const found = pages.samplesOfEach(
         some.flatMap(({ row, segments }) =>
@@ -95,13 +95,13 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       )
       const read = found.reduce((sum, rows) => sum + rows.length, 0)
       from += count
-      count = read < rowsAStep ? Math.min(mostSeries, 4 * count) : fewestSeries
+      count = read < rowsPerBatch ? Math.min(maxSeries, 4 * count) : minSeries
       for (const { row, segments } of some) {
         yield { row, parts: segments.map(({ level }) => ({ level, rows: found.shift() ?? [] })) }
       }
       if (performance.now() < yieldAtMs) continue
       await new Promise(setImmediate)
-      yieldAtMs = performance.now() + stepBudgetMs
+      yieldAtMs = performance.now() + maxBlockMs
     }
   }
 
@@ -129,7 +129,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         .filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
       const groups = new Map<string, { labels: string; kind: Kind; bounds: string; buckets: Map<number, Bucket> }>()
       for await (const { row, parts } of withRows(read, () => segments)) {
-        refuseUnfit(metric, row.kind, agg)
+        checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
         // Such a series only shows that the member was scraped.
@@ -180,18 +180,18 @@ export function createSeriesReader(statements: Statements): SeriesReader {
 }
 
 /** Caches parsed texts, because the same few hundred recur with every scrape. */
-function remembered<T>(parse: (text: string) => T): (text: string) => T {
+function memoized<T>(parse: (text: string) => T): (text: string) => T {
   const known = new Map<string, T>()
   return (text) => {
     const found = known.get(text)
     if (found !== undefined) return found
-    if (known.size >= rememberedMost) known.clear()
+    if (known.size >= maxMemoized) known.clear()
     const parsed = parse(text)
     known.set(text, parsed)
     return parsed
   }
 }
-const rememberedMost = 10_000
+const maxMemoized = 10_000
 
 const widestMs = Math.max(...sampleLevels.map((level) => level.widthMs))
 
@@ -206,7 +206,7 @@ function sampleOf(row: SampleRow, level: SampleLevel, kind: Kind): StoredSample 
   return level.widthMs === 0 ? sample : { ...sample, bucket: { min, max, sum, count } }
 }
 
-function refuseUnfit(metric: string, kind: Kind, agg: Agg): void {
+function checkAggregation(metric: string, kind: Kind, agg: Agg): void {
   if (aggsOf[kind].includes(agg)) return
   throw new ScopeError('BAD_REQUEST', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`, {
     subject: 'agg',
@@ -222,5 +222,5 @@ function labelsOf(text: string): Record<string, string> {
   return Object.fromEntries(Object.entries(parsed ?? {}).map(([name, value]) => [name, String(value)]))
 }
 
-const knownLabels = remembered(labelsOf)
-const knownBounds = remembered(boundsOf)
+const knownLabels = memoized(labelsOf)
+const knownBounds = memoized(boundsOf)

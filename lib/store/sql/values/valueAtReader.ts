@@ -1,18 +1,18 @@
 import { errorMessage, ScopeError } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
-import type { RecordReader, ValueRow } from '../../store'
+import type { StoreReader, ValueRow } from '../../store'
 import {
   changeColumns,
   changeOfRow,
-  type RowWords,
   type StoredChange,
+  type StringReaders,
   withSummaries,
   withValue,
 } from '../changes/changeReader'
 import { int, int64 } from '../engine/columns'
-import { gathered } from '../engine/gathered'
+import { batchCalls } from '../engine/gathered'
 import type { Statements } from '../engine/statements'
-import type { ThinnedState } from '../retention/thinnedState'
+import type { PrunedState } from '../retention/thinnedState'
 import type { ValueReader } from './valueReader'
 
 const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
@@ -20,11 +20,11 @@ const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 /** Reads a key's value at a revision. Rejects with NOT_COVERED if retention has pruned that state. */
 export function createValueAt(parts: {
   statements: Statements
-  words: RowWords
+  strings: StringReaders
   values: ValueReader
-  thinned: ThinnedState
-}): RecordReader['valueAt'] {
-  const { statements, words, values, thinned } = parts
+  pruned: PrunedState
+}): StoreReader['valueAt'] {
+  const { statements, strings, values, pruned } = parts
   const { dialect } = statements
   // Looks up the key's ID first. With a join, PostgreSQL would read and sort all changes of the key.
   const select = statements
@@ -35,31 +35,31 @@ export function createValueAt(parts: {
      ORDER BY c.revision DESC LIMIT 1`)
   const horizon = int64('(SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id)')
   const bounds = statements.select({ epochId: int('id'), cursor: int64('cursor_revision'), horizon }).from(ofEpoch)
-  return gathered((calls: readonly Parameters<RecordReader['valueAt']>[]) => {
+  return batchCalls((calls: readonly Parameters<StoreReader['valueAt']>[]) => {
     const changes = calls.map(
       ([{ id }, epoch, key, revision]) =>
         [select, id, key, id, epoch, minBigInt(revision, maxInt64), id, epoch] as const,
     )
     const epochs = new Map(calls.map(([{ id }, epoch]) => [`${id} ${epoch}`, [bounds, id, epoch] as const]))
-    const [found, epochRows] = statements.batches(changes, [...epochs.values()])
+    const [found, epochRows] = statements.batchPair(changes, [...epochs.values()])
     const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, epochRows[at]?.[0]]))
     const rows = found.flat()
-    if (epochs.size === 1) withSummaries(rows, words)
+    if (epochs.size === 1) withSummaries(rows, strings)
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
     return (at, cluster, epoch, key, revision) => {
       const [row, own] = [found[at]?.[0], boundsOf.get(`${cluster.id} ${epoch}`)]
       if (own === undefined) return null
-      thinned.refuseUnknown({ clusterId: cluster.id, ...own }, key, minBigInt(revision, own.cursor), row !== undefined)
+      pruned.throwIfUnknown({ clusterId: cluster.id, ...own }, key, minBigInt(revision, own.cursor), row !== undefined)
       return row === undefined ? null : versionOf(row, epoch)
     }
   })
 
   function versionOf(row: StoredChange, epoch: number): ValueRow {
-    const change = changeOfRow(row, epoch, words)
+    const change = changeOfRow(row, epoch, strings)
     const { valueId } = row
     if (valueId === null) return withValue(change, null)
     try {
-      return withValue(change, statements.reading(() => values.read(valueId)).raw)
+      return withValue(change, statements.readTransaction(() => values.read(valueId)).raw)
     } catch (error) {
       throw new ScopeError(
         'INTERNAL',

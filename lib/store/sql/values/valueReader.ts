@@ -25,20 +25,20 @@ const fetchLimit = 10_000
 /** Larger rows are not prefetched. They justify their own round trip, and thousands would exhaust memory. */
 const fetchedBytes = 8 * 1024
 
-const linkColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
-type Link = RowOf<typeof linkColumns>
+const valueColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
+type ValueRecord = RowOf<typeof valueColumns>
 
 export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
   const { dialect } = statements
   const cache = createBoundedCache<number, StoredValue>(cacheBytes)
-  const select = statements.select(linkColumns).from('value WHERE id = ?')
+  const select = statements.select(valueColumns).from('value WHERE id = ?')
   const small = `value WHERE length(bytes) <= ${fetchedBytes}`
-  const own = () => statements.select(linkColumns).from(`${small} AND id ${dialect.inIntegers}`)
+  const own = () => statements.select(valueColumns).from(`${small} AND id ${dialect.inIntegers}`)
   /** Values and all their sources. Only PostgreSQL accepts this statement, so it is prepared on demand. */
   const closure = () =>
     statements
       .select(
-        linkColumns,
+        valueColumns,
         `WITH RECURSIVE source (id) AS (
          SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} UNION
          SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source ${dialect.lookupJoin('value', 'v', 'v.id = source.id')}
@@ -47,64 +47,64 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
       .from(`${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`)
 
   /** Prefetched rows that have not been decoded yet. */
-  let fetched = new Map<number, Link>()
+  let fetched = new Map<number, ValueRecord>()
 
   /**
    * The rows of a value and of all its uncached sources, which can be thousands. Cached ones are added to `decoded`.
    */
-  function linksOf(id: number, atHand: Map<number, StoredValue>): Link[] {
-    const links = new Map<number, Link>()
+  function recordsOf(id: number, decoded: Map<number, StoredValue>): ValueRecord[] {
+    const records = new Map<number, ValueRecord>()
     const wanted = [id]
     for (let next = wanted.pop(); next !== undefined; next = wanted.pop()) {
-      if (links.has(next) || atHand.has(next)) continue
+      if (records.has(next) || decoded.has(next)) continue
       const cached = cache.get(next)
       if (cached !== undefined) {
-        atHand.set(next, cached)
+        decoded.set(next, cached)
         continue
       }
-      const link = fetched.get(next) ?? linkOf(next, id)
-      links.set(next, link)
-      for (const source of sourcesOf(link)) {
+      const record = fetched.get(next) ?? recordOf(next, id)
+      records.set(next, record)
+      for (const source of sourcesOf(record)) {
         // Sources are always older, which rules out cycles.
-        if (source >= next) throw damaged(id, `value ${next} depends on the later value ${source}`)
+        if (source >= next) throw corruptError(id, `value ${next} depends on the later value ${source}`)
         wanted.push(source)
       }
       // Prefetches the remaining sources, because a chain is often dozens of values long.
       if (!fetched.has(next)) fetchWith(closure, wanted)
     }
-    return [...links.values()].sort((a, b) => a.id - b.id)
+    return [...records.values()].sort((a, b) => a.id - b.id)
   }
 
-  function fetchWith(prepare: () => Select<Link>, ids: readonly number[]): Link[] {
+  function fetchWith(prepare: () => Select<ValueRecord>, ids: readonly number[]): ValueRecord[] {
     const missing = statements.isRemote ? ids.filter((id) => !fetched.has(id) && cache.get(id) === undefined) : []
     if (missing.length === 0) return []
     if (fetched.size > fetchLimit) fetched = new Map()
-    const links = prepare().all(JSON.stringify(missing))
-    for (const link of links) fetched.set(link.id, link)
-    return links
+    const records = prepare().all(JSON.stringify(missing))
+    for (const record of records) fetched.set(record.id, record)
+    return records
   }
 
-  function linkOf(id: number, ofValue: number): Link {
+  function recordOf(id: number, ofValue: number): ValueRecord {
     const row = select.get(id)
-    if (row === undefined) throw damaged(ofValue, `its base value ${id} is missing`)
+    if (row === undefined) throw corruptError(ofValue, `its base value ${id} is missing`)
     return row
   }
 
   function readOnce(id: number): StoredValue {
     const known = cache.get(id)
     if (known !== undefined) return known
-    const atHand = new Map<number, StoredValue>()
-    const links = linksOf(id, atHand)
+    const decoded = new Map<number, StoredValue>()
+    const records = recordsOf(id, decoded)
     const lastUse = new Map<number | null, number>()
-    for (const link of links) lastUse.set(link.baseId, link.id).set(link.aidId, link.id)
-    for (const link of links) {
-      const value = restored(link, atHand)
-      for (const source of sourcesOf(link)) if (lastUse.get(source) === link.id) atHand.delete(source)
-      atHand.set(link.id, value)
-      cache.set(link.id, value, value.raw.byteLength)
+    for (const record of records) lastUse.set(record.baseId, record.id).set(record.aidId, record.id)
+    for (const record of records) {
+      const value = decodeRecord(record, decoded)
+      for (const source of sourcesOf(record)) if (lastUse.get(source) === record.id) decoded.delete(source)
+      decoded.set(record.id, value)
+      cache.set(record.id, value, value.raw.byteLength)
     }
-    const value = atHand.get(id)
-    if (value === undefined) throw damaged(id, 'it is missing')
+    const value = decoded.get(id)
+    if (value === undefined) throw corruptError(id, 'it is missing')
     return value
   }
 
@@ -123,20 +123,20 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
   }
 }
 
-const sourcesOf = ({ baseId, aidId }: Link): number[] => [baseId, aidId].filter((id) => id !== null)
+const sourcesOf = ({ baseId, aidId }: ValueRecord): number[] => [baseId, aidId].filter((id) => id !== null)
 
-function restored(link: Link, atHand: ReadonlyMap<number, StoredValue>): StoredValue {
-  const base = link.baseId === null ? null : (atHand.get(link.baseId) ?? null)
-  const aid = link.aidId === null ? null : (atHand.get(link.aidId) ?? null)
-  const length = Number(BigInt.asUintN(63, link.hash) >> 32n)
+function decodeRecord(record: ValueRecord, decoded: ReadonlyMap<number, StoredValue>): StoredValue {
+  const base = record.baseId === null ? null : (decoded.get(record.baseId) ?? null)
+  const aid = record.aidId === null ? null : (decoded.get(record.aidId) ?? null)
+  const length = Number(BigInt.asUintN(63, record.hash) >> 32n)
   let raw: Uint8Array
   try {
-    raw = decodeValue(link.encoding, link.bytes, length, { base: base?.raw ?? null, aid: aid?.raw ?? null })
+    raw = decodeValue(record.encoding, record.bytes, length, { base: base?.raw ?? null, aid: aid?.raw ?? null })
   } catch (error) {
-    throw damaged(link.id, `it cannot be decoded (${error instanceof Error ? error.message : String(error)})`)
+    throw corruptError(record.id, `it cannot be decoded (${error instanceof Error ? error.message : String(error)})`)
   }
-  if (hashOf(raw) !== link.hash) throw damaged(link.id, 'it does not match its hash')
-  return { id: link.id, raw, hash: link.hash, depth: depthOver(base, aid) }
+  if (hashOf(raw) !== record.hash) throw corruptError(record.id, 'it does not match its hash')
+  return { id: record.id, raw, hash: record.hash, depth: depthOver(base, aid) }
 }
 
 /** The depth of a value that is encoded against these sources. */
@@ -144,6 +144,6 @@ export function depthOver(base: StoredValue | null, aid: StoredValue | null): nu
   return Math.max(base?.depth ?? -1, aid?.depth ?? -1) + 1
 }
 
-function damaged(id: number, why: string): ScopeError {
+function corruptError(id: number, why: string): ScopeError {
   return new ScopeError('INTERNAL', `Stored value ${id} is corrupt: ${why}.`)
 }

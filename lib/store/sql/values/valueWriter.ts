@@ -1,9 +1,9 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { encodeValue, hashOf, type Sources } from '../../value/encoding'
 import { int, int64 } from '../engine/columns'
-import { createNumbers } from '../engine/numbers'
+import { createIdAllocator } from '../engine/numbers'
 import type { Insert, Statements } from '../engine/statements'
-import type { Sweep } from '../retention/sweepTurns'
+import type { SweepState } from '../retention/sweepTurns'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
 /**
@@ -17,9 +17,9 @@ export interface ValueWriter {
   /** Prefetches stored copies of these values, and the given previous values, before a series of `put` calls. */
   fetch(values: readonly Uint8Array[], previousIds: readonly number[]): void
   /** Whether the key's previous value is cached. */
-  isAtHand(keyId: number): boolean
+  isCached(keyId: number): boolean
   /** Stores the value or finds an equal one, and returns its ID and hash. */
-  put(value: Uint8Array, place: ValuePlace): Pick<StoredValue, 'id' | 'hash'>
+  put(value: Uint8Array, context: ValueContext): Pick<StoredValue, 'id' | 'hash'>
   /** Decodes a key's newest value, and caches it as the base for the key's next change. */
   newestOfKey(keyId: number, valueId: number): StoredValue
   /** Evicts a deleted key's value, so that it is not used as a base. */
@@ -29,31 +29,31 @@ export interface ValueWriter {
   /** If set, it is called for each value that a new change refers to or that a new value is encoded against. */
   onUse: ((id: number) => void) | null
   /** The number of this process's last sweep. That sweep learns of used values through `onUse`. */
-  ownTurn: number | null
+  ownSweepId: number | null
   /**
    * Call at the start of each transaction. A sweep in another process cannot see which values are used here. The values
    * that it examines are therefore not used while it runs, and the caches are cleared.
    */
-  meetSweep(sweep: Sweep): void
+  applySweepState(sweep: SweepState): void
 }
 
-export interface ValuePlace {
+export interface ValueContext {
   readonly keyId: number
   /** A set of similar values: a resource, or a folder of plain keys. */
   readonly group: string
   /** Sibling keys, such as the Pods of a ReplicaSet or the Events of a Pod. Their first versions are similar. */
   readonly family: string
   /** The type of change, in a word or two. Changes of the same type in a group tend to add the same content. */
-  readonly turn: string
+  readonly changeType: string
   /** False if the value never recurs, as with a heartbeat. It is then left out of the content index. */
-  readonly mayReturn: boolean
+  readonly mayRepeat: boolean
   /** Returns the ID of the key's previous value, or null if there is none. Only called on a cache miss. */
   readonly previousId: () => number | null
 }
 
 const keyCacheBytes = 32 * 1024 * 1024
 const familyCacheBytes = 8 * 1024 * 1024
-const turnCacheBytes = 16 * 1024 * 1024
+const changeTypeCacheBytes = 16 * 1024 * 1024
 const readCacheBytes = 8 * 1024 * 1024
 /** Larger values are not sources for other keys. They resemble no other value and would evict many from the cache. */
 const sharedLimitBytes = 128 * 1024
@@ -62,9 +62,9 @@ const sharedLimitBytes = 128 * 1024
  * sources are shallower, because each version can use a different one. See docs/adr/0004-size-and-search.md.
  */
 const ownDepth = 96
-const turnInFamilyDepth = 48
+const changeTypeInFamilyDepth = 48
 const familyDepth = 32
-const turnDepth = 16
+const changeTypeDepth = 16
 /** Large values get shorter chains, because decoding a long one would exhaust memory. */
 const largeBytes = 64 * 1024
 const largeDepth = 16
@@ -83,7 +83,7 @@ const valueRows: Insert = {
 export function createValueWriter(statements: Statements): ValueWriter {
   const ofKey = createBoundedCache<number, StoredValue>(keyCacheBytes)
   const ofFamily = createBoundedCache<string, StoredValue>(familyCacheBytes)
-  const ofTurn = createBoundedCache<string, StoredValue>(turnCacheBytes)
+  const ofChangeType = createBoundedCache<string, StoredValue>(changeTypeCacheBytes)
   let reader = createValueReader(statements, readCacheBytes)
   const byHash = statements
     .select(int('id'))
@@ -92,44 +92,49 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const among = statements
     .select({ hash: int64, id: int })
     .from(`value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers} ORDER BY id DESC`)
-  const numbers = createNumbers(statements, 'value')
+  const allocator = createIdAllocator(statements, 'value')
   const hashes = new Map<Uint8Array, bigint>()
   /** The prefetched value IDs by hash, newest first. */
   const fetched = new Map<bigint, number[]>()
-  let metTurn: number | null = null
+  let lastSweepId: number | null = null
   /** Values up to this one may be deleted by another process. */
   let sweptThrough = 0
 
-  function put(value: Uint8Array, place: ValuePlace): StoredValue {
+  function put(value: Uint8Array, context: ValueContext): StoredValue {
     const hash = hashes.get(value) ?? hashOf(value)
-    const previous = previousOf(place)
-    const circles = circlesOf(place)
-    const alike = ofTurn.get(circles.turnInFamily) ?? ofTurn.get(circles.turn) ?? ofTurn.get(circles.group) ?? null
+    const previous = previousOf(context)
+    const similarityKeys = similarityKeysOf(context)
+    const alike =
+      ofChangeType.get(similarityKeys.turnInFamily) ??
+      ofChangeType.get(similarityKeys.turn) ??
+      ofChangeType.get(similarityKeys.group) ??
+      null
     const stored =
       sameContent(previous, hash, value) ??
       sameContent(alike, hash, value) ??
-      (place.mayReturn ? storedBefore(hash, value) : null) ??
-      store(value, hash, sourcesOf(value, place, previous, alike), place.mayReturn)
+      (context.mayRepeat ? storedBefore(hash, value) : null) ??
+      store(value, hash, sourcesOf(value, context, previous, alike), context.mayRepeat)
     writer.onUse?.(stored.id)
-    keepForKey(place.keyId, stored)
-    if (stored !== previous && stored.raw.length <= sharedLimitBytes) keepForOthers(stored, circles, previous === null)
+    keepForKey(context.keyId, stored)
+    if (stored !== previous && stored.raw.length <= sharedLimitBytes)
+      keepForOthers(stored, similarityKeys, previous === null)
     return stored
   }
 
-  function previousOf(place: ValuePlace): StoredValue | null {
-    const atHand = ofKey.get(place.keyId)
-    if (atHand !== undefined) return atHand
-    const id = place.previousId()
+  function previousOf(context: ValueContext): StoredValue | null {
+    const cached = ofKey.get(context.keyId)
+    if (cached !== undefined) return cached
+    const id = context.previousId()
     return id === null ? null : reader.read(id)
   }
 
   function sourcesOf(
     value: Uint8Array,
-    place: ValuePlace,
+    context: ValueContext,
     previous: StoredValue | null,
     aid: StoredValue | null,
   ): Sources<StoredValue> {
-    const sibling = previous === null ? (ofFamily.get(place.family) ?? null) : null
+    const sibling = previous === null ? (ofFamily.get(context.family) ?? null) : null
     const limit = value.length > largeBytes ? largeDepth : ownDepth
     const own = previous ?? sibling
     const base = own !== null && own.id > sweptThrough ? own : null
@@ -140,13 +145,13 @@ export function createValueWriter(statements: Statements): ValueWriter {
     ofKey.set(keyId, stored, stored.raw.length)
   }
 
-  function keepForOthers(stored: StoredValue, circles: Circles, first: boolean): void {
+  function keepForOthers(stored: StoredValue, similarityKeys: SimilarityKeys, first: boolean): void {
     const bytes = stored.raw.length
-    if (first && stored.depth < familyDepth) ofFamily.set(circles.family, stored, bytes)
-    if (stored.depth <= turnInFamilyDepth) ofTurn.set(circles.turnInFamily, stored, bytes)
-    if (stored.depth > turnDepth) return
-    ofTurn.set(circles.turn, stored, bytes)
-    ofTurn.set(circles.group, stored, bytes)
+    if (first && stored.depth < familyDepth) ofFamily.set(similarityKeys.family, stored, bytes)
+    if (stored.depth <= changeTypeInFamilyDepth) ofChangeType.set(similarityKeys.turnInFamily, stored, bytes)
+    if (stored.depth > changeTypeDepth) return
+    ofChangeType.set(similarityKeys.turn, stored, bytes)
+    ofChangeType.set(similarityKeys.group, stored, bytes)
   }
 
   function storedBefore(hash: bigint, value: Uint8Array): StoredValue | null {
@@ -159,15 +164,15 @@ export function createValueWriter(statements: Statements): ValueWriter {
     return null
   }
 
-  function store(value: Uint8Array, hash: bigint, sources: Sources<StoredValue>, mayReturn: boolean): StoredValue {
+  function store(value: Uint8Array, hash: bigint, sources: Sources<StoredValue>, mayRepeat: boolean): StoredValue {
     const encoded = encodeValue(value, { base: sources.base?.raw ?? null, aid: sources.aid?.raw ?? null })
     const base = encoded.usesBase ? sources.base : null
     const aid = encoded.usesAid ? sources.aid : null
     if (base !== null) writer.onUse?.(base.id)
     if (aid !== null) writer.onUse?.(aid.id)
     // A source must have a lower ID than its dependents. The sweep relies on this.
-    const id = numbers.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
-    const isIndexed = mayReturn && (base === null || encoded.bytes.length >= indexedFromBytes)
+    const id = allocator.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
+    const isIndexed = mayRepeat && (base === null || encoded.bytes.length >= indexedFromBytes)
     if (isIndexed) fetched.get(hash)?.unshift(id)
     insert([id, hash, encoded.encoding, base && id - base.id, aid && id - aid.id, isIndexed ? 1 : 0, encoded.bytes])
     // Copies the bytes, because they are a view of a network message that the cache must not keep alive.
@@ -176,19 +181,19 @@ export function createValueWriter(statements: Statements): ValueWriter {
 
   const writer: ValueWriter = {
     onUse: null,
-    ownTurn: null,
-    meetSweep({ turn, through }) {
-      const isOwn = turn === writer.ownTurn
-      if (turn !== metTurn && !isOwn) writer.forgetAll()
-      metTurn = turn
+    ownSweepId: null,
+    applySweepState({ turn: sweepId, through }) {
+      const isOwn = sweepId === writer.ownSweepId
+      if (sweepId !== lastSweepId && !isOwn) writer.forgetAll()
+      lastSweepId = sweepId
       sweptThrough = isOwn ? 0 : through
     },
     begin() {
-      numbers.begin()
+      allocator.begin()
       hashes.clear()
       fetched.clear()
     },
-    isAtHand: (keyId) => ofKey.get(keyId) !== undefined,
+    isCached: (keyId) => ofKey.get(keyId) !== undefined,
     fetch(values, previousIds) {
       hashes.clear()
       fetched.clear()
@@ -206,20 +211,20 @@ export function createValueWriter(statements: Statements): ValueWriter {
     },
     put,
     newestOfKey(keyId, valueId) {
-      const atHand = ofKey.get(keyId)
-      if (atHand !== undefined && atHand.id === valueId) return atHand
+      const cached = ofKey.get(keyId)
+      if (cached !== undefined && cached.id === valueId) return cached
       const stored = reader.read(valueId)
       keepForKey(keyId, stored)
       return stored
     },
     forgetKey: (keyId) => ofKey.delete(keyId),
     forgetAll() {
-      numbers.forget()
+      allocator.forget()
       hashes.clear()
       fetched.clear()
       ofKey.clear()
       ofFamily.clear()
-      ofTurn.clear()
+      ofChangeType.clear()
       reader = createValueReader(statements, readCacheBytes)
     },
   }
@@ -227,10 +232,10 @@ export function createValueWriter(statements: Statements): ValueWriter {
 }
 
 /** The cache keys for similar values, where `turn` is the change type. The aid comes from the most specific match. */
-type Circles = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
+type SimilarityKeys = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
 
-function circlesOf({ group, family, turn }: ValuePlace): Circles {
-  return { turnInFamily: `${family} ${turn}`, turn: `${group} ${turn}`, family, group }
+function similarityKeysOf({ group, family, changeType }: ValueContext): SimilarityKeys {
+  return { turnInFamily: `${family} ${changeType}`, turn: `${group} ${changeType}`, family, group }
 }
 
 function sameContent(candidate: StoredValue | null, hash: bigint, value: Uint8Array): StoredValue | null {

@@ -1,13 +1,13 @@
 import { ScopeError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
-import { codeOf, FIRST_MEANINGLESS, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
+import { codeOf, FIRST_INSIGNIFICANT, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
 import type { ClusterRef } from '../../store'
 import type {
   DerivationEpoch,
   DerivationGap,
   ObjectFilter,
   ObjectRow,
-  TrackedRest,
+  TrackedResumeState,
   WorkloadStepRow,
   WorkloadWriter,
 } from '../../workloadStore'
@@ -23,14 +23,14 @@ import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColum
 
 /** The reads that workload derivation performs on the writer's connection. */
 
-type Reads = Omit<WorkloadWriter, 'writeDerived' | 'stepBackDerived'>
+type Reads = Omit<WorkloadWriter, 'writeDerived' | 'rewindDerived'>
 
 /** The keys read per batch, before yielding to the event loop. */
 const keysPerPage = 300
 /** The number of earlier runs of a Job or CronJob that the next run is compared with. */
-const runsKept = 20
+const maxRuns = 20
 /** The transitions that are read per object at first. More are read if they do not reach back far enough. */
-const firstSteps = 40
+const initialLimit = 40
 
 export function createDerivationReader(parts: {
   statements: Statements
@@ -48,7 +48,7 @@ export function createDerivationReader(parts: {
 
   function objectsOf(rows: readonly RowOf<typeof objectColumns>[]): ObjectRow[] {
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
-    return statements.reading(() =>
+    return statements.readTransaction(() =>
       rows.map(({ revision, op, atMs, createRevision, valueId, keyName }) => {
         const value = op === 'delete' || valueId === null ? null : readable(valueId)
         return Object.assign(keyName(), { revision, op, atMs, createRevision, value })
@@ -78,8 +78,8 @@ export function createDerivationReader(parts: {
     first: readonly WorkloadStepRow[],
     insights: WorkloadStepRow['insights'],
   ): WorkloadStepRow[] {
-    for (let limit = firstSteps; ; limit *= 4) {
-      const steps = limit === firstSteps ? first : newestSteps.all(keyId, epochId, limit)
+    for (let limit = initialLimit; ; limit *= 4) {
+      const steps = limit === initialLimit ? first : newestSteps.all(keyId, epochId, limit)
       const outside = steps.findIndex((step) => step.atMs < sinceMs)
       if (outside === -1 && steps.length === limit) continue
       const recent = outside === -1 ? steps : steps.slice(0, outside + 1)
@@ -142,29 +142,29 @@ export function createDerivationReader(parts: {
       .all(through, epochId, through)
     const horizon = removed[0]?.toRevision ?? through
     const known = declared.filter(({ toRevision }) => horizon === through || toRevision > horizon)
-    const whole = [
+    const complete = [
       ...removed.map((gap) => ({ ...gap, fromRevision: through + 1n, resources: null })),
       ...known.filter((gap) => gap.resources === null),
     ]
-    return [...whole.sort(byStart).reduce(joinedGaps, []), ...known.filter((gap) => gap.resources !== null)].sort(
+    return [...complete.sort(byStart).reduce(joinedGaps, []), ...known.filter((gap) => gap.resources !== null)].sort(
       byStart,
     )
   }
 
-  function rolloutRest(
+  function rolloutResumeState(
     rows: readonly RowOf<typeof rolloutColumns>[],
-  ): Pick<TrackedRest, 'open' | 'templates' | 'runs'> {
+  ): Pick<TrackedResumeState, 'open' | 'templates' | 'runs'> {
     const runs = rows.flatMap((row) => (row.cause === 'run' && row.convergedMs !== null ? [row.convergedMs] : []))
     return {
       open: rows.find((row) => row.endedRevision === null) ?? null,
       templates: [...new Set(rows.flatMap(({ template }) => (template === null ? [] : [template])))],
-      runs: runs.slice(-runsKept),
+      runs: runs.slice(-maxRuns),
     }
   }
 
   /** A condition on the change `c` and its key `k`. Binds the two lists from {@link wantedIds}. */
   const wantedRows = `k.resource_id ${dialect.inIntegers}
-    AND (c.significance < ${FIRST_MEANINGLESS} OR c.op = ${OP_DELETE}
+    AND (c.significance < ${FIRST_INSIGNIFICANT} OR c.op = ${OP_DELETE}
          OR k.resource_id ${dialect.inIntegers})`
 
   /** State that was derived before a retention cutoff cannot be derived again. */
@@ -173,8 +173,8 @@ export function createDerivationReader(parts: {
 
   function wantedIds(filter: ObjectFilter): [all: string, noisy: string] {
     const wanted = resources.of(filter)
-    const noisy = wanted.filter(({ text }) => filter.withHeartbeats.has(text))
-    return [JSON.stringify(wanted.map(({ id }) => id)), JSON.stringify(noisy.map(({ id }) => id))]
+    const withHeartbeats = wanted.filter(({ text }) => filter.withHeartbeats.has(text))
+    return [JSON.stringify(wanted.map(({ id }) => id)), JSON.stringify(withHeartbeats.map(({ id }) => id))]
   }
 
   /**
@@ -250,7 +250,7 @@ export function createDerivationReader(parts: {
         .all()
     },
 
-    async derivationRest(cluster, epoch, recentMs) {
+    async derivationResumeState(cluster, epoch, recentMs) {
       const epochId = epochIdOf(statements, cluster.id, epoch)
       const alive = statements
         .select({
@@ -274,12 +274,12 @@ export function createDerivationReader(parts: {
       const allRollouts = statements
         .select(rolloutColumns)
         .from('rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision')
-      const tracked: TrackedRest[] = []
+      const tracked: TrackedResumeState[] = []
       for (let from = 0; from < alive.length; from += keysPerPage) {
         if (from > 0) await new Promise(setImmediate)
         const some = alive.slice(from, from + keysPerPage)
         const insightRows = statements.each(some, ({ keyId }) => [newestInsights, keyId, epochId])
-        const steps = statements.each(some, ({ keyId }) => [newestSteps, keyId, epochId, firstSteps])
+        const steps = statements.each(some, ({ keyId }) => [newestSteps, keyId, epochId, initialLimit])
         const rollouts = statements.each(some, ({ keyId }) => [allRollouts, keyId, epochId])
         for (const [at, row] of some.entries()) {
           const newest = insightRows[at]?.[0]
@@ -288,7 +288,7 @@ export function createDerivationReader(parts: {
             endedRevision: null,
             recent: recentSteps(row.keyId, epochId, sinceMs, steps[at] ?? [], newest?.insights ?? []),
             insightRevision: newest?.revision ?? null,
-            ...rolloutRest(rollouts[at] ?? []),
+            ...rolloutResumeState(rollouts[at] ?? []),
           })
         }
       }
@@ -318,22 +318,23 @@ export function createDerivationReader(parts: {
 
     async objectChanges(cluster, epoch, { after, through }, filter, limit) {
       const epochId = epochIdOf(statements, cluster.id, epoch)
-      const [all, noisy] = wantedIds(filter)
+      const [all, withHeartbeats] = wantedIds(filter)
       const select = statements
         .select(objectColumns)
         .from(`change AS c ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE c.epoch_id = ? AND c.revision > ? AND c.revision <= ?
            AND ${wantedRows}
          ORDER BY c.revision, c.ordinal LIMIT ?`)
-      let rows = select.all(epochId, after, through, all, noisy, limit)
+      let rows = select.all(epochId, after, through, all, withHeartbeats, limit)
       let reached = through
       const last = rows.at(-1)
       if (rows.length === limit && last !== undefined) {
         // The limit may have cut the last revision. Read it in full if it is the only one, and otherwise defer it.
         const cut = last.revision
-        const whole = rows.filter(({ revision }) => revision < cut)
-        reached = whole.length > 0 ? cut - 1n : cut
-        rows = whole.length > 0 ? whole : select.all(epochId, after, cut, all, noisy, Number.MAX_SAFE_INTEGER)
+        const complete = rows.filter(({ revision }) => revision < cut)
+        reached = complete.length > 0 ? cut - 1n : cut
+        rows =
+          complete.length > 0 ? complete : select.all(epochId, after, cut, all, withHeartbeats, Number.MAX_SAFE_INTEGER)
       }
       return { rows: objectsOf(rows), through: reached }
     },

@@ -4,7 +4,7 @@ import type { DerivedBatch } from '../../workloadStore'
 import { findEpochId } from '../clusters/epochReader'
 import type { LabelWriter } from '../clusters/labels'
 import type { OwnershipTable } from '../clusters/ownership'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
@@ -14,10 +14,10 @@ import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumn
  * replaced, so a derivation can be repeated.
  */
 export function writeDerivedInTransaction(
-  parts: { statements: Statements; labels: LabelWriter; owners: OwnershipTable; pulses: PulseWriter },
+  parts: { statements: Statements; labels: LabelWriter; owners: OwnershipTable; counters: ChangeCounterWriter },
   batch: DerivedBatch,
 ): void {
-  const { statements, labels, owners, pulses } = parts
+  const { statements, labels, owners, counters } = parts
   owners.check(batch.cluster.id, batch.ownership)
   const epochId = epochIdOf(statements, batch.cluster.id, batch.epoch)
 
@@ -60,11 +60,13 @@ export function writeDerivedInTransaction(
   const before = statements
     .select(text.orNull('insights'))
     .from('workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ? ORDER BY revision DESC LIMIT 1')
-  const unsay = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
+  const deleteInsights = statements.run(
+    'DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?',
+  )
   for (const { keyId, revision, insights } of batch.insights) {
     // An empty list that follows an empty list needs no row. Delete any row from a derivation that was rewound.
     const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
-    if (isIdle) unsay.run(keyId, epochId, revision)
+    if (isIdle) deleteInsights.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))
   }
   const podStep = statements.upsert(
@@ -113,7 +115,7 @@ export function writeDerivedInTransaction(
     .run(epochId, batch.through, batch.chainSeq, batch.rules)
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
   if (rows.some((list) => list.length > 0))
-    pulses.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
+    counters.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
 }
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {

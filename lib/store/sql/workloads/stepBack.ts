@@ -1,7 +1,7 @@
 import { causeCodes, codeOf, outcomeCodes, stepStatusCodes } from '../../codes'
-import type { DerivedStepBack } from '../../workloadStore'
+import type { DerivedRewind } from '../../workloadStore'
 import type { OwnershipTable } from '../clusters/ownership'
-import type { PulseWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/pulses'
 import { flag, int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { epochIdOf } from './derivedWriter'
@@ -11,11 +11,11 @@ import { rolloutColumns, textOfFailures, textOfReplaced } from './workloadColumn
  * Rewinds an epoch's derived rows to their state at an earlier revision. A Pod's node and purely time-based insights
  * can still reflect later times, until the next derivation overwrites them.
  */
-export function stepBackInTransaction(
-  parts: { statements: Statements; owners: OwnershipTable; pulses: PulseWriter },
-  { cluster, epoch, ownership, through, chainSeq, rules }: DerivedStepBack,
+export function rewindDerivedInTransaction(
+  parts: { statements: Statements; owners: OwnershipTable; counters: ChangeCounterWriter },
+  { cluster, epoch, ownership, through, chainSeq, rules }: DerivedRewind,
 ): void {
-  const { statements, owners, pulses } = parts
+  const { statements, owners, counters } = parts
   owners.check(cluster.id, ownership)
   const epochId = epochIdOf(statements, cluster.id, epoch)
   for (const table of ['workload_step', 'workload_insight', 'pod_step']) {
@@ -42,7 +42,7 @@ export function stepBackInTransaction(
          rules = ?, through = min(through, ?), late_seq = ? WHERE epoch_id = ?`,
     )
     .run(rules, rules, through, chainSeq, epochId)
-  pulses.bump(cluster.id, 'workloads', `${epoch}:${through}`)
+  counters.bump(cluster.id, 'workloads', `${epoch}:${through}`)
 }
 
 function reopenRollouts(statements: Statements, epochId: number, through: bigint): void {

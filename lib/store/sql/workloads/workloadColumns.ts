@@ -1,12 +1,12 @@
 import {
   causeCodes,
   codeOf,
+  fromCode,
   healthCodes,
   insightCodes,
   outcomeCodes,
   podPhaseCodes,
   stepStatusCodes,
-  wordOf,
 } from '../../codes'
 import type { KeyName, RolloutFailure, StoredInsight } from '../../workloadStore'
 import { describeKey, keyColumns } from '../changes/keys'
@@ -86,7 +86,7 @@ function insightsOfText(text: string | null): readonly StoredInsight[] {
   // Only textOfInsights writes this JSON.
   const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
   return stored.map(([code, fromMs, untilMs, count, detail, ...keyIds]) => ({
-    kind: wordOf(insightCodes, code),
+    kind: fromCode(insightCodes, code),
     fromMs: fromMs || null,
     untilMs: untilMs || null,
     count,

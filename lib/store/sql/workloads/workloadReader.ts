@@ -14,7 +14,7 @@ import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, mapped, type RowOf } from '../engine/columns'
-import { gathered } from '../engine/gathered'
+import { batchCalls } from '../engine/gathered'
 import type { Query, Statements } from '../engine/statements'
 import type { ValueReader } from '../values/valueReader'
 import {
@@ -28,9 +28,9 @@ import {
 } from './workloadColumns'
 
 /** The objects read per batch, before yielding to the event loop. */
-const perTurn = 2_000
+const batchSize = 2_000
 /** Lanes are read in smaller batches, because each can have thousands of transitions. */
-const lanesPerTurn = 100
+const lanesPerBatch = 100
 
 export function createWorkloadReader(parts: {
   statements: Statements
@@ -84,9 +84,9 @@ export function createWorkloadReader(parts: {
 
   async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => Query<T>): Promise<T[]> {
     const found: T[] = []
-    for (let from = 0; from < keyIds.length; from += perTurn) {
+    for (let from = 0; from < keyIds.length; from += batchSize) {
       if (from > 0) await new Promise(setImmediate)
-      for (const row of statements.each(keyIds.slice(from, from + perTurn), queryOf).flat()) found.push(row)
+      for (const row of statements.each(keyIds.slice(from, from + batchSize), queryOf).flat()) found.push(row)
     }
     return found
   }
@@ -120,13 +120,13 @@ export function createWorkloadReader(parts: {
          ${dialect.lookupJoin('workload_step', 's', stepAtRevision)}
          WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND (w.ended_revision IS NULL OR w.ended_revision > ?)
            AND s.status < ${FIRST_NO_STATUS}
-         ORDER BY w.key_id LIMIT ${perTurn}`)
+         ORDER BY w.key_id LIMIT ${batchSize}`)
       const found: TrackedRow[] = []
       for (let after = 0; ; ) {
         const rows = page.all(revision, revision, epochId, codeOf(roleCodes, role), after, revision)
         for (const { keyName, kind, group, step } of rows) found.push(Object.assign(keyName, { kind, group, step }))
         const last = found.at(-1)
-        if (rows.length < perTurn || last === undefined) return found
+        if (rows.length < batchSize || last === undefined) return found
         after = last.keyId
         await new Promise(setImmediate)
       }
@@ -168,10 +168,10 @@ export function createWorkloadReader(parts: {
       return null
     },
 
-    workloadSteps: gathered((calls: readonly Parameters<WorkloadReader['workloadSteps']>[]) => {
+    workloadSteps: batchCalls((calls: readonly Parameters<WorkloadReader['workloadSteps']>[]) => {
       const select = statements
         .select(stepColumns(labels))
-        .from(`workload_step AS s WHERE ${stepsInForce} ORDER BY s.revision DESC LIMIT ?`)
+        .from(`workload_step AS s WHERE ${transitionsInRange} ORDER BY s.revision DESC LIMIT ?`)
       const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit }]) => {
         const epochId = epochIdOf(cluster, epoch)
         return [select, keyId, epochId, to, keyId, epochId, minBigInt(from, to), limit]
@@ -186,11 +186,13 @@ export function createWorkloadReader(parts: {
         .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
            WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`)
         .all(epochId, codeOf(roleCodes, role), from)
-      const select = statements.select(laneStep).from(`workload_step AS s WHERE ${stepsInForce} ORDER BY revision`)
+      const select = statements
+        .select(laneStep)
+        .from(`workload_step AS s WHERE ${transitionsInRange} ORDER BY revision`)
       const lanes: StatusLane[] = []
-      for (let at = 0; at < workloads.length; at += lanesPerTurn) {
+      for (let at = 0; at < workloads.length; at += lanesPerBatch) {
         if (at > 0) await new Promise(setImmediate)
-        const some = workloads.slice(at, at + lanesPerTurn)
+        const some = workloads.slice(at, at + lanesPerBatch)
         const steps = statements.each(some, ({ keyName: { keyId } }) => [
           select,
           keyId,
@@ -273,7 +275,7 @@ export function createWorkloadReader(parts: {
 }
 
 /** The transitions `s` from the one in effect at `from` up to `to`. Binds: key, epoch, to, key, epoch, from. */
-const stepsInForce = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
+const transitionsInRange = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
   (SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1), 0)`
 
 const laneColumns = {

@@ -1,17 +1,17 @@
 import postgres, { type ReservedSql } from 'postgres'
 import {
-  type Answer,
   type Cell,
   type Failure,
   type Message,
-  type Question,
-  type RowsQuestion,
-  type Run,
+  type PipelinedStatement,
+  type RowsRequest,
   readText,
   type Settings,
+  type ThreadRequest,
+  type ThreadResponse,
 } from './messages'
 
-const [answered, commits] = [0, 1]
+const [responded, commits] = [0, 1]
 
 /** Bounds the wait for an unresponsive server or network. Our own statements are much shorter. */
 const statementSeconds = 60
@@ -20,7 +20,7 @@ const statementSeconds = 60
  * planner follow it. With stale statistics, it would scan entire tables and JIT-compile queries that are faster
  * without.
  */
-const asWritten = {
+const plannerSettings = {
   enable_seqscan: 'off',
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
@@ -31,15 +31,15 @@ const asWritten = {
   jit: 'off',
 }
 /** The polling interval for commits if LISTEN is not available. */
-const lookEveryMs = 500
+const pollIntervalMs = 500
 
-const whole = (text: string): bigint => BigInt(text)
+const parseInteger = (text: string): bigint => BigInt(text)
 
-function truthOf(value: unknown): string {
+function serializeBoolean(value: unknown): string {
   return value === true || value === 1 || value === 1n ? 't' : 'f'
 }
 
-const keptCounts = 1_000
+const maxRowCounts = 1_000
 
 /** Identifies the server. A promoted standby has a new timeline, and a rebuilt copy has a new system identifier. */
 const identitySql = `SELECT (pg_control_system()).system_identifier, substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)`
@@ -77,18 +77,18 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  * Serves one store's connection in the connection thread. Statements without a result are pipelined. The first one that
  * fails is reported in the next response, and its transaction is rolled back.
  */
-export function holdConnection(given: Settings): void {
-  const { url, schema, readOnly, lockTimeoutMs, counters, answers, news } = given
+export function serveConnection(options: Settings): void {
+  const { url, schema, readOnly, lockTimeoutMs, counters, responses, notifications } = options
   const counts = new Int32Array(counters)
   // For `read-write`, the driver checks only the session default. It would accept a standby and fail for a reader.
-  const wantsLeading = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
+  const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
   // These are set by a statement, because PgBouncer rejects them in the startup packet. A value in the URL wins.
   const settings = Object.entries({
     statement_timeout: statementSeconds * 1_000,
     lock_timeout: lockTimeoutMs,
-    ...asWritten,
+    ...plannerSettings,
     ...(quotedSchema !== null && { search_path: quotedSchema }),
   }).filter(([name]) => !new RegExp(`[?&]${name}=`).test(url))
   const setSession = [...settings, ['default_transaction_read_only', readOnly]]
@@ -99,7 +99,7 @@ export function holdConnection(given: Settings): void {
     .join('; ')
 
   const sql = postgres(url, {
-    ...(wantsLeading && { target_session_attrs: 'primary' as const }),
+    ...(wantsPrimary && { target_session_attrs: 'primary' as const }),
     max: 2,
     fetch_types: false,
     max_lifetime: null,
@@ -107,31 +107,31 @@ export function holdConnection(given: Settings): void {
     onnotice: () => undefined,
     connection: { application_name: 'etcdscope' },
     types: {
-      whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: whole },
+      whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: parseInteger },
       // Both sums and averages of integers have this type.
       numeric: {
         to: 1700,
         from: [1700],
         serialize: String,
-        parse: (text: string) => (text.includes('.') ? Number(text) : whole(text)),
+        parse: (text: string) => (text.includes('.') ? Number(text) : parseInteger(text)),
       },
-      truth: { to: 16, from: [16], serialize: truthOf, parse: (text: string) => (text === 't' ? 1n : 0n) },
+      truth: { to: 16, from: [16], serialize: serializeBoolean, parse: (text: string) => (text === 't' ? 1n : 0n) },
     },
   })
 
   /** Behind a pooler, nothing may stay in the session: no settings, no prepared statements and no LISTEN. */
   let isPooled = false
   const reads = new Set<{ cancel(): unknown }>()
-  const query = (on: ReservedSql, { text, values }: Run) =>
+  const query = (on: ReservedSql, { text, values }: PipelinedStatement) =>
     on
       .unsafe(text, values as never[], { prepare: !isPooled })
       .values()
       .execute()
 
-  let held: Promise<ReservedSql> | null = null
+  let reservation: Promise<ReservedSql> | null = null
   let servers = 0
   /** The identity of the connected server. Null if it does not report one. */
-  let known: string | null = null
+  let serverIdentity: string | null = null
   let isOpen = false
   /** The error that broke the current transaction. Its remaining statements must not run on the next connection. */
   let broken: Failure | null = null
@@ -140,7 +140,7 @@ export function holdConnection(given: Settings): void {
   /** The row counts of the latest statements, by statement number. */
   const changed = new Map<number, number>()
   let runs = 0
-  let looking: ReturnType<typeof setInterval> | undefined
+  let pollTimer: ReturnType<typeof setInterval> | undefined
 
   async function identify(on: ReservedSql): Promise<void> {
     const identity = await on
@@ -148,29 +148,29 @@ export function holdConnection(given: Settings): void {
       .values()
       .execute()
       .then(String, () => null)
-    if (identity === null || identity !== known) servers++
-    known = identity
+    if (identity === null || identity !== serverIdentity) servers++
+    serverIdentity = identity
   }
 
   function connected(): Promise<ReservedSql> {
-    held ??= sql.reserve().then(async (reserved) => {
+    reservation ??= sql.reserve().then(async (reserved) => {
       try {
-        isPooled = given.isPooled ?? (await isBehindPooler(reserved))
+        isPooled = options.isPooled ?? (await isBehindPooler(reserved))
         if (!isPooled) await reserved.unsafe(setSession).simple()
         if (quotedSchema !== null && !readOnly) await createSchema(reserved, quotedSchema)
       } catch (error) {
         reserved.release()
-        held = null
+        reservation = null
         throw error
       }
       await identify(reserved)
       return reserved
     })
-    return held
+    return reservation
   }
 
   /** Keeps a transaction on one connection. If the connection breaks, the rest of the transaction fails. */
-  async function ask<T>(text: string, work: (on: ReservedSql) => Promise<T>, isAgain = false): Promise<T> {
+  async function execute<T>(text: string, work: (on: ReservedSql) => Promise<T>, isRetry = false): Promise<T> {
     const ends = /^(COMMIT|ROLLBACK)/.test(text)
     if (broken !== null) {
       const { message, code } = broken
@@ -188,7 +188,7 @@ export function holdConnection(given: Settings): void {
       const script = (statements: string) => reserved.unsafe(statements).simple().execute()
       const start = begins ? work(reserved) : script('BEGIN')
       // A pooler can move to another server without closing this connection.
-      const setup = [script(setTransaction), known === null ? null : identify(reserved)]
+      const setup = [script(setTransaction), serverIdentity === null ? null : identify(reserved)]
       const main = begins ? start : work(reserved)
       const [result] = await Promise.all([main, start, ...setup, begins ? null : script('COMMIT')])
       return result as T
@@ -197,10 +197,10 @@ export function holdConnection(given: Settings): void {
       // A five-character SQLSTATE comes from the server, so the connection is intact, except for these classes.
       if (!/^[0-9A-Z]{5}$/.test(failed.code) || /^(57P|08|25P03)/.test(failed.code)) {
         // A concurrent request may already have opened the next connection.
-        if (held === on) held = null
+        if (reservation === on) reservation = null
         if (isOpen && !ends) broken = failed
         // A read is retried once on a new connection, in case the server restarted.
-        else if (!isAgain && /^SELECT\b/.test(text)) return ask(text, work, true)
+        else if (!isRetry && /^SELECT\b/.test(text)) return execute(text, work, true)
       }
       throw error
     } finally {
@@ -208,12 +208,12 @@ export function holdConnection(given: Settings): void {
     }
   }
 
-  function begin(run: Run): void {
+  function begin(run: PipelinedStatement): void {
     const number = ++runs
-    const done = ask(run.text, (on) => query(on, run)).then(
+    const done = execute(run.text, (on) => query(on, run)).then(
       ({ count }) => {
         changed.set(number, count)
-        if (changed.size > keptCounts) changed.delete(number - keptCounts)
+        if (changed.size > maxRowCounts) changed.delete(number - maxRowCounts)
       },
       (error: unknown) => {
         failure ??= failureOf(error)
@@ -222,76 +222,76 @@ export function holdConnection(given: Settings): void {
     pending.push(done)
   }
 
-  async function rowsOf(question: RowsQuestion): Promise<Cell[][]> {
-    const rows = await ask(question.text, (on) => {
-      const running = query(on, question)
+  async function rowsOf(request: RowsRequest): Promise<Cell[][]> {
+    const rows = await execute(request.text, (on) => {
+      const running = query(on, request)
       reads.add(running)
       return running.finally(() => reads.delete(running))
     })
-    return cellsOf(rows as unknown as unknown[][], question.bigIntegers)
+    return cellsOf(rows as unknown as unknown[][], request.bigIntegers)
   }
 
-  async function answerTo(question: Exclude<Question, { kind: 'cancel' }>): Promise<Answer> {
-    switch (question.kind) {
+  async function respondTo(request: Exclude<ThreadRequest, { kind: 'cancel' }>): Promise<ThreadResponse> {
+    switch (request.kind) {
       case 'rows':
-        return { rows: await rowsOf(question) }
+        return { rows: await rowsOf(request) }
       case 'together':
-        return { together: await Promise.all(question.questions.map(rowsOf)) }
+        return { together: await Promise.all(request.requests.map(rowsOf)) }
       case 'count':
-        return { count: (await ask(question.text, (on) => query(on, question))).count }
+        return { count: (await execute(request.text, (on) => query(on, request))).count }
       case 'script':
-        await ask(question.text, (on) => on.unsafe(question.text).simple().execute())
+        await execute(request.text, (on) => on.unsafe(request.text).simple().execute())
         return { count: 0 }
       case 'countOf':
-        return { count: changed.get(question.run) ?? 0 }
+        return { count: changed.get(request.run) ?? 0 }
       case 'listen':
         void listen()
         return { count: 0 }
       case 'close':
-        clearInterval(looking)
+        clearInterval(pollTimer)
         await sql.end({ timeout: 0 })
         return { count: 0 }
     }
   }
 
-  function heard(): void {
+  function notifyCommit(): void {
     Atomics.add(counts, commits, 1)
-    news.postMessage(null)
+    notifications.postMessage(null)
   }
 
   /** A reconnect counts as a commit, because notifications may have been missed. */
   async function listen(): Promise<void> {
     await connected().catch(() => undefined)
-    if (!isPooled && (await sql.listen('etcdscope', heard, heard).catch(() => null)) !== null) return
+    if (!isPooled && (await sql.listen('etcdscope', notifyCommit, notifyCommit).catch(() => null)) !== null) return
     let last = ''
-    looking = setInterval(async () => {
+    pollTimer = setInterval(async () => {
       const newest = `SELECT max(seq)::text FROM ${quotedSchema === null ? '' : `${quotedSchema}.`}pulse`
       const now = await sql
         .unsafe(newest)
         .values()
         .then(String, () => last)
-      if (now !== last) heard()
+      if (now !== last) notifyCommit()
       last = now
-    }, lookEveryMs)
+    }, pollIntervalMs)
   }
 
-  async function take({ runs: begun, question, number }: Message): Promise<void> {
+  async function handleMessage({ runs: begun, request, number }: Message): Promise<void> {
     for (const run of begun) begin(run)
-    if (question === null) return
-    if (question.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
+    if (request === null) return
+    if (request.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
     const waited = pending
     pending = []
     // A row count is known only after the statement finishes. Other requests are pipelined immediately.
-    if (question.kind === 'countOf') await Promise.all(waited)
-    const asked = answerTo(question).catch((error: unknown): Answer => ({ failure: failureOf(error) }))
+    if (request.kind === 'countOf') await Promise.all(waited)
+    const responding = respondTo(request).catch((error: unknown): ThreadResponse => ({ failure: failureOf(error) }))
     await Promise.all(waited)
-    const answer = await asked
+    const response = await responding
     const first = failure
     failure = null
-    answers.postMessage({ number, server: servers, answer: first === null ? answer : { failure: first } })
-    Atomics.store(counts, answered, number)
-    Atomics.notify(counts, answered)
+    responses.postMessage({ number, server: servers, response: first === null ? response : { failure: first } })
+    Atomics.store(counts, responded, number)
+    Atomics.notify(counts, responded)
   }
 
-  answers.on('message', (message: Message) => void take(message))
+  responses.on('message', (message: Message) => void handleMessage(message))
 }

@@ -3,18 +3,18 @@ import { ScopeError } from '@/lib/core/errors'
 import type { Database } from '../database'
 
 /** An advisory lock ID that only this check uses. */
-const triedLock = 7_310_579_629
+const probeLockId = 7_310_579_629
 
 /**
  * Some PostgreSQL-compatible databases accept advisory locks but do not enforce them. Two collectors would silently
  * corrupt the history on such a database.
  */
-export function refuseWithoutLocks(url: string, open: () => Database): void {
+export function checkAdvisoryLocks(url: string, open: () => Database): void {
   const [first, second] = [open(), open()]
   try {
     first.exec('BEGIN')
-    first.prepare(`SELECT pg_advisory_xact_lock(${triedLock})`).get()
-    const taken = second.prepare(`SELECT pg_try_advisory_xact_lock(${triedLock})`).get()?.[0]
+    first.prepare(`SELECT pg_advisory_xact_lock(${probeLockId})`).get()
+    const taken = second.prepare(`SELECT pg_try_advisory_xact_lock(${probeLockId})`).get()?.[0]
     first.exec('ROLLBACK')
     if (taken === 0) return
     const why = 'the server does not enforce advisory locks, so concurrent collectors would corrupt the history'

@@ -1,4 +1,4 @@
-import type { SharedPart } from '../database'
+import type { SharedLock } from '../database'
 
 /**
  * The advisory locks that serialize writers. A transaction without a scope takes the writers' lock exclusively. A
@@ -6,7 +6,7 @@ import type { SharedPart } from '../database'
  */
 
 const writersLock = 7_310_579_628
-const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedPart, number>
+const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedLock, number>
 /** A paused process would keep its locks forever. This is shorter than a lease, so another collector can take over. */
 const idleTransactionMs = 5_000
 
@@ -29,7 +29,7 @@ const lockAllWriters = `DO $$ DECLARE patience text := current_setting('lock_tim
     PERFORM set_config('lock_timeout', patience, true);
   END $$`
 
-export const lockPart = (part: SharedPart): string => lock(partLocks[part])
+export const lockPart = (part: SharedLock): string => lock(partLocks[part])
 
 /** The statements that follow BEGIN in every write transaction. The notification is delivered on commit. */
 export function transactionPreamble(scope: number | undefined): string[] {

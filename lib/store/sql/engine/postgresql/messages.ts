@@ -15,27 +15,27 @@ export interface Settings {
   readonly lockTimeoutMs: number
   /** Two Int32 values: the number of the last completed request, and the count of commit notifications. */
   readonly counters: SharedArrayBuffer
-  readonly answers: MessagePort
+  readonly responses: MessagePort
   /** Receives one message per commit. */
-  readonly news: MessagePort
+  readonly notifications: MessagePort
 }
 
 /** A pipelined statement. It has no response, but its row count can be requested later. */
-export interface Run {
+export interface PipelinedStatement {
   readonly text: string
   readonly values: readonly unknown[]
 }
 
-export interface RowsQuestion extends Run {
+export interface RowsRequest extends PipelinedStatement {
   readonly kind: 'rows'
   readonly bigIntegers: boolean
 }
 
-export type Question =
-  | RowsQuestion
+export type ThreadRequest =
+  | RowsRequest
   /** Pipelined queries with a single response. */
-  | { readonly kind: 'together'; readonly questions: readonly RowsQuestion[] }
-  | ({ readonly kind: 'count' } & Run)
+  | { readonly kind: 'together'; readonly requests: readonly RowsRequest[] }
+  | ({ readonly kind: 'count' } & PipelinedStatement)
   /** Several statements without parameters. */
   | { readonly kind: 'script'; readonly text: string }
   /** Requests the row count of the pipelined statement with this number. */
@@ -49,18 +49,18 @@ export type Question =
 export interface Message {
   /** The request number. It identifies a response that arrives after its timeout. */
   readonly number: number
-  readonly runs: readonly Run[]
-  readonly question: Question | null
+  readonly runs: readonly PipelinedStatement[]
+  readonly request: ThreadRequest | null
 }
 
-export interface Answered {
+export interface ResponseMessage {
   readonly number: number
   /** Increases when the connection reaches a different server. A restart of the same server does not count. */
   readonly server: number
-  readonly answer: Answer
+  readonly response: ThreadResponse
 }
 
-export type Answer =
+export type ThreadResponse =
   | { readonly rows: Cell[][] }
   | { readonly together: Cell[][][] }
   | { readonly count: number }
@@ -76,14 +76,14 @@ export interface Failure {
  * PostgreSQL text cannot contain NUL, but etcd keys can. NUL is stored as this character and "0". The character itself
  * is doubled.
  */
-const standIn = '\u{10ffff}'
+const escapeCharacter = '\u{10ffff}'
 
 export function storedText(text: string): string {
-  if (!text.includes('\0') && !text.includes(standIn)) return text
-  return text.replaceAll(standIn, standIn + standIn).replaceAll('\0', `${standIn}0`)
+  if (!text.includes('\0') && !text.includes(escapeCharacter)) return text
+  return text.replaceAll(escapeCharacter, escapeCharacter + escapeCharacter).replaceAll('\0', `${escapeCharacter}0`)
 }
 
 export function readText(stored: string): string {
-  if (!stored.includes(standIn)) return stored
-  return stored.replace(/\u{10ffff}(0|\u{10ffff})/gu, (_, what: string) => (what === '0' ? '\0' : standIn))
+  if (!stored.includes(escapeCharacter)) return stored
+  return stored.replace(/\u{10ffff}(0|\u{10ffff})/gu, (_, what: string) => (what === '0' ? '\0' : escapeCharacter))
 }

@@ -3,20 +3,20 @@ import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
 import { isCancelled, throwIfCancelled } from '../cancellation'
 import type { Database, OpenOptions, Query, Row, Statement } from '../database'
-import { createHeldRows } from '../heldRows'
+import { createRowBuffer } from '../heldRows'
 import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
 import { lockPart, transactionPreamble } from './locks'
 import {
-  type Answer,
-  type Answered,
   type Cell,
   type Message,
-  type Question,
-  type RowsQuestion,
-  type Run,
+  type PipelinedStatement,
+  type ResponseMessage,
+  type RowsRequest,
   type Settings,
   storedText,
+  type ThreadRequest,
+  type ThreadResponse,
 } from './messages'
 import { type Translated, translate } from './placeholders'
 import { PostgresError } from './postgresError'
@@ -28,13 +28,13 @@ import { usageOf } from './usage'
  */
 
 /** Longer than the statement timeout, which the thread enforces. */
-const answerTimeoutMs = 90_000
+const responseTimeoutMs = 90_000
 const cancelCheckMs = 200
-const runsAMessage = 64
+const statementsPerMessage = 64
 /** A full batch of rows is sent at once, so that the server stores it while the next one is built. */
-const rowsAMessage = 256
+const rowsPerMessage = 256
 /** Limits pipelined statements and rows, because they take memory in three places. */
-const runsUnanswered = 5_000
+const maxPipelined = 5_000
 
 let thread: Worker | null = null
 
@@ -51,85 +51,92 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   const connection = connectionOf(url, process.env)
   const counters = new SharedArrayBuffer(8)
   const counts = new Int32Array(counters)
-  const { port1: port, port2: answers } = new MessageChannel()
-  const { port1: commits, port2: news } = new MessageChannel()
-  const settings: Settings = { ...connection, readOnly, lockTimeoutMs: busyTimeoutMs, counters, answers, news }
+  const { port1: port, port2: responses } = new MessageChannel()
+  const { port1: commits, port2: notifications } = new MessageChannel()
+  const settings: Settings = {
+    ...connection,
+    readOnly,
+    lockTimeoutMs: busyTimeoutMs,
+    counters,
+    responses,
+    notifications,
+  }
   thread ??= startThread()
-  thread.postMessage(settings, [answers, news])
+  thread.postMessage(settings, [responses, notifications])
   const listeners = new Set<() => void>()
-  const forgetters: (() => void)[] = []
+  const failoverListeners: (() => void)[] = []
   let server = 0
   let isOpen = true
   let inTransaction = false
-  let waiting: Run[] = []
-  const held = createHeldRows(rowsAMessage, (insert, cells) => {
+  let waiting: PipelinedStatement[] = []
+  const buffer = createRowBuffer(rowsPerMessage, (insert, cells) => {
     const rows = cells.length / insert.columns.length
-    unanswered += rows
+    pipelined += rows
     runLater(insertOfArrays(insert, cells, shapeOf(insert.table)))
-    if (rows === rowsAMessage) send(null)
+    if (rows === rowsPerMessage) send(null)
   })
-  let asked = 0
+  let requestNumber = 0
   let sent = 0
-  let unanswered = 0
+  let pipelined = 0
   let isListening = false
 
-  function send(question: Question | null): void {
-    const message: Message = { runs: waiting, question, number: asked }
+  function send(request: ThreadRequest | null): void {
+    const message: Message = { runs: waiting, request, number: requestNumber }
     waiting = []
     port.postMessage(message)
   }
 
-  function ask(question: Question): Answer {
+  function sendAndWait(request: ThreadRequest): ThreadResponse {
     if (!isOpen) throw new TypeError('The connection is closed.')
-    const isRead = readOnly && (question.kind === 'rows' || question.kind === 'together')
+    const isRead = readOnly && (request.kind === 'rows' || request.kind === 'together')
     if (isRead) throwIfCancelled()
-    const untilMs = performance.now() + answerTimeoutMs
-    held.release()
-    asked++
-    send(question)
-    unanswered = 0
+    const untilMs = performance.now() + responseTimeoutMs
+    buffer.flush()
+    requestNumber++
+    send(request)
+    pipelined = 0
     for (;;) {
-      const found = receiveMessageOnPort(port) as { message: Answered } | undefined
+      const found = receiveMessageOnPort(port) as { message: ResponseMessage } | undefined
       if (found === undefined) {
         const last = Atomics.load(counts, 0)
-        if (last === asked || Atomics.wait(counts, 0, last, cancelCheckMs) !== 'timed-out') continue
+        if (last === requestNumber || Atomics.wait(counts, 0, last, cancelCheckMs) !== 'timed-out') continue
         if (performance.now() > untilMs) throw new PostgresError('the server did not respond in time', 'TIMEOUT', null)
         if (isRead && isCancelled()) send({ kind: 'cancel' })
         continue
       }
-      const { number, server: answering, answer } = found.message
+      const { number, server: respondingServer, response } = found.message
       // This is a late response to a request that timed out.
-      if (number !== asked) continue
-      const isOther = server !== 0 && answering !== server
-      server = answering
-      if (isOther && forgetters.length > 0) {
-        for (const forget of forgetters) forget()
+      if (number !== requestNumber) continue
+      const isOther = server !== 0 && respondingServer !== server
+      server = respondingServer
+      if (isOther && failoverListeners.length > 0) {
+        for (const forget of failoverListeners) forget()
         throw new PostgresError('the connection switched to a different server', '08006', null)
       }
-      if (!('failure' in answer)) return answer
-      const { message, code } = answer.failure
-      throw new PostgresError(message, code, 'text' in question ? question.text : null)
+      if (!('failure' in response)) return response
+      const { message, code } = response.failure
+      throw new PostgresError(message, code, 'text' in request ? request.text : null)
     }
   }
 
-  const tell = () => {
+  const notifyListeners = () => {
     for (const listener of [...listeners]) listener()
   }
 
   /** Queues a statement without waiting for it, and returns its number. */
-  function runLater(run: Run): number {
-    held.release()
+  function runLater(run: PipelinedStatement): number {
+    buffer.flush()
     waiting.push(run)
     const number = ++sent
-    if (++unanswered >= runsUnanswered) ask({ kind: 'countOf', run: 0 })
-    else if (waiting.length >= runsAMessage) send(null)
+    if (++pipelined >= maxPipelined) sendAndWait({ kind: 'countOf', run: 0 })
+    else if (waiting.length >= statementsPerMessage) send(null)
     return number
   }
 
-  const countOf = (answer: Answer): number => ('count' in answer ? answer.count : 0)
-  const rowsOf = (answer: Answer): Cell[][] => ('rows' in answer ? answer.rows : [])
+  const countOf = (response: ThreadResponse): number => ('count' in response ? response.count : 0)
+  const rowsOf = (response: ThreadResponse): Cell[][] => ('rows' in response ? response.rows : [])
   const rows = (text: string, values: readonly unknown[] = [], bigIntegers = false) =>
-    rowsOf(ask({ kind: 'rows', text, values, bigIntegers }))
+    rowsOf(sendAndWait({ kind: 'rows', text, values, bigIntegers }))
 
   let shapes: ReadonlyMap<string, TableShape> | null = null
   const allShapes = () => {
@@ -143,21 +150,21 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
 
   /** For each statement of this connection, the function that builds its request. */
-  const questions = new WeakMap<Statement, (values: unknown[]) => RowsQuestion>()
+  const requestBuilders = new WeakMap<Statement, (values: unknown[]) => RowsRequest>()
 
-  function prepare(written: string, bigIntegers = false): Statement {
+  function prepare(sourceSql: string, bigIntegers = false): Statement {
     let translated: Translated | null = null
-    const bound = (values: unknown[]): Run => {
-      translated ??= translate(written)
-      return { text: translated.sql, values: placed(translated, values, written) }
+    const bound = (values: unknown[]): PipelinedStatement => {
+      translated ??= translate(sourceSql)
+      return { text: translated.sql, values: bindValues(translated, values, sourceSql) }
     }
-    const question = (values: unknown[]): RowsQuestion => ({ kind: 'rows', bigIntegers, ...bound(values) })
-    const all = (values: unknown[]): Row[] => rowsOf(ask(question(values)))
+    const request = (values: unknown[]): RowsRequest => ({ kind: 'rows', bigIntegers, ...bound(values) })
+    const all = (values: unknown[]): Row[] => rowsOf(sendAndWait(request(values)))
     const statement: Statement = {
       run(...values) {
         const run = bound(values)
         if (!inTransaction) {
-          const changes = countOf(ask({ kind: 'count', ...run }))
+          const changes = countOf(sendAndWait({ kind: 'count', ...run }))
           return {
             changes,
             get lastInsertRowid() {
@@ -168,7 +175,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         const number = runLater(run)
         return {
           get changes() {
-            return countOf(ask({ kind: 'countOf', run: number }))
+            return countOf(sendAndWait({ kind: 'countOf', run: number }))
           },
           get lastInsertRowid() {
             return Number(rows('SELECT lastval()')[0]?.[0])
@@ -181,23 +188,26 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         yield* all(values)
       },
     }
-    questions.set(statement, question)
+    requestBuilders.set(statement, request)
     return statement
   }
 
-  function together(queries: readonly Query[]): Row[][] {
+  function batch(queries: readonly Query[]): Row[][] {
     if (queries.length === 0) return []
-    const asked = queries.map(([statement, ...values]) => {
-      const question = questions.get(statement)
-      if (question === undefined) throw new TypeError('The statement belongs to another connection.')
-      return question(values)
+    const requests = queries.map(([statement, ...values]) => {
+      const request = requestBuilders.get(statement)
+      if (request === undefined) throw new TypeError('The statement belongs to another connection.')
+      return request(values)
     })
-    const answer = ask({ kind: 'together', questions: asked })
-    return 'together' in answer ? answer.together : []
+    const response = sendAndWait({ kind: 'together', requests })
+    return 'together' in response ? response.together : []
   }
 
   const exec = (text: string) =>
-    void ask({ kind: 'script', text: text === 'BEGIN' ? 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY' : text })
+    void sendAndWait({
+      kind: 'script',
+      text: text === 'BEGIN' ? 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY' : text,
+    })
 
   const begin = (text: string) => runLater({ text, values: [] })
 
@@ -207,10 +217,10 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       return isOpen
     },
     prepare,
-    inserter: held.inserter,
-    together,
+    inserter: buffer.inserter,
+    batch,
     exec,
-    immediately: (work, scope) =>
+    writeTransaction: (work, scope) =>
       traced('store transaction', { attributes: { 'db.system.name': 'postgresql' } }, () => {
         inTransaction = true
         try {
@@ -218,12 +228,12 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
           for (const text of transactionPreamble(scope)) begin(text)
           const result = work()
-          ask({ kind: 'count', text: 'COMMIT', values: [] })
+          sendAndWait({ kind: 'count', text: 'COMMIT', values: [] })
           return result
         } catch (error) {
-          held.drop()
+          buffer.drop()
           try {
-            ask({ kind: 'count', text: 'ROLLBACK', values: [] })
+            sendAndWait({ kind: 'count', text: 'ROLLBACK', values: [] })
           } catch {
             // The connection is lost, which has already ended the transaction.
           }
@@ -232,36 +242,36 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           inTransaction = false
         }
       }),
-    reading: (work) => work(),
-    inTurn: (part) => void begin(lockPart(part)),
+    readTransaction: (work) => work(),
+    lock: (part) => void begin(lockPart(part)),
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
-    continueIds() {
+    syncSequences() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
         // Never lowers a sequence, because reserved IDs may still be stored. Value IDs come from the key sequence.
-        const behind = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
+        const nextIdOf = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
         const next = [
           'last_value + is_called::INT',
-          behind(String(table)),
-          ...(table === 'key' ? [behind('value')] : []),
+          nextIdOf(String(table)),
+          ...(table === 'key' ? [nextIdOf('value')] : []),
         ]
         rows(`SELECT setval('${sequence}', greatest(${next.join(', ')}), false) FROM ${sequence}`)
       }
     },
     version() {
-      if (!isListening) ask({ kind: 'listen' })
+      if (!isListening) sendAndWait({ kind: 'listen' })
       isListening = true
       return Atomics.load(counts, 1)
     },
-    onOtherServer: (forget) => void forgetters.push(forget),
-    onCommit(heard) {
+    onFailover: (forget) => void failoverListeners.push(forget),
+    onCommit(listener) {
       // Subscribes only while there are listeners, so that commits do not wake this thread needlessly.
-      if (listeners.size === 0) commits.on('message', tell)
+      if (listeners.size === 0) commits.on('message', notifyListeners)
       commits.unref()
-      listeners.add(heard)
+      listeners.add(listener)
       return () => {
-        listeners.delete(heard)
-        if (listeners.size === 0) commits.off('message', tell)
+        listeners.delete(listener)
+        if (listeners.size === 0) commits.off('message', notifyListeners)
       }
     },
     usage: () => usageOf({ readOnly, rows, exec }),
@@ -269,7 +279,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     close() {
       if (!isOpen) return
       try {
-        ask({ kind: 'close' })
+        sendAndWait({ kind: 'close' })
       } catch {
         // The connection was already lost.
       }
@@ -280,12 +290,12 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
 }
 
-function placed({ names, places }: Translated, values: readonly unknown[], written: string): unknown[] {
+function bindValues({ names, places }: Translated, values: readonly unknown[], sourceSql: string): unknown[] {
   const [first] = values
   const ordered = names === null ? values : names.map((name) => (first as Readonly<Record<string, unknown>>)[name])
-  if (ordered.length !== places) throw missing(places, written)
+  if (ordered.length !== places) throw missing(places, sourceSql)
   return ordered.map((value) => {
-    if (value === undefined) throw missing(places, written)
+    if (value === undefined) throw missing(places, sourceSql)
     if (typeof value === 'string') return storedText(value)
     // Copies only the view's bytes. Posting a view would copy its entire underlying network buffer.
     if (value instanceof Uint8Array && value.byteLength < value.buffer.byteLength) return new Uint8Array(value)
@@ -293,8 +303,8 @@ function placed({ names, places }: Translated, values: readonly unknown[], writt
   })
 }
 
-const missing = (places: number, written: string) =>
-  new TypeError(`missing or extra SQL parameters, expected ${places}: ${written}`)
+const missing = (places: number, sourceSql: string) =>
+  new TypeError(`missing or extra SQL parameters, expected ${places}: ${sourceSql}`)
 
 const identitiesSql = `SELECT table_name::text, column_name::text, pg_get_serial_sequence(quote_ident(table_name), column_name)
   FROM information_schema.columns
@@ -309,11 +319,11 @@ const shapesSql = `SELECT c.relname, a.attname, coalesce(array_position(i.indkey
 
 function readShapes(found: readonly Row[]): Map<string, TableShape> {
   const shapes = new Map<string, { columns: string[]; types: string[]; primaryKey: string[] }>()
-  for (const [table, column, place, type] of found) {
+  for (const [table, column, position, type] of found) {
     const shape = shapes.get(String(table)) ?? { columns: [], types: [], primaryKey: [] }
     shape.columns.push(String(column))
     shape.types.push(String(type))
-    if (Number(place) >= 0) shape.primaryKey[Number(place)] = String(column)
+    if (Number(position) >= 0) shape.primaryKey[Number(position)] = String(column)
     shapes.set(String(table), shape)
   }
   return shapes

@@ -10,10 +10,10 @@ export interface Translated {
 /** Matches placeholders. It also matches literals and quoted names, so that their content is skipped. */
 const placeholders = /'[^']*'|"[^"]*"|\?|@\w+/g
 
-export function translate(written: string): Translated {
+export function translate(sourceSql: string): Translated {
   const names: string[] = []
   let places = 0
-  const sql = written.replace(placeholders, (found) => {
+  const sql = sourceSql.replace(placeholders, (found) => {
     if (found === '?') return `$${++places}`
     if (!found.startsWith('@')) return found
     if (!names.includes(found.slice(1))) names.push(found.slice(1))

@@ -9,7 +9,7 @@ import { PostgresError } from './postgresError'
  */
 
 const fullShare = 0.93
-const rowHeadBytes = 28
+const rowHeaderBytes = 28
 
 /** These tables contain nearly all data. Without their statistics, free space cannot be estimated. */
 const largest = ['change', 'value']
@@ -20,7 +20,7 @@ const usageColumns = columnOf({
   analyzed: int(`count(free) FILTER (WHERE relname IN ('${largest.join("', '")}'))`),
 })
 const usageSql = `SELECT ${sqlOf(usageColumns)}
-  FROM (SELECT s.relname, pg_total_relation_size(s.relid) * greatest(0, 1 - s.n_live_tup * (${rowHeadBytes} + w.bytes) /
+  FROM (SELECT s.relname, pg_total_relation_size(s.relid) * greatest(0, 1 - s.n_live_tup * (${rowHeaderBytes} + w.bytes) /
           ${fullShare} / nullif(pg_relation_size(s.relid), 0)) AS free
         FROM pg_stat_user_tables AS s
         JOIN (SELECT tablename, sum(avg_width * (1 - null_frac)) AS bytes FROM pg_stats
@@ -35,7 +35,7 @@ interface Server {
 }
 
 export function usageOf({ readOnly, rows, exec }: Server): StoreUsage {
-  const look = (): StoreUsage => {
+  const estimate = (): StoreUsage => {
     const { databaseBytes, freeBytes, analyzed } = usageColumns.read(rows(usageSql)[0] ?? [], 0)
     return {
       databaseBytes,
@@ -44,13 +44,13 @@ export function usageOf({ readOnly, rows, exec }: Server): StoreUsage {
     }
   }
   try {
-    if (readOnly) return look()
+    if (readOnly) return estimate()
     // Without a flush, rows that this connection has just deleted would be counted for another second.
     rows('SELECT pg_stat_force_next_flush()')
-    const found = look()
+    const found = estimate()
     if (found.tellsFreed !== false) return found
     exec(`ANALYZE ${largest.map((table) => `"${table}"`).join(', ')}`)
-    return look()
+    return estimate()
   } catch (error) {
     // Some PostgreSQL-compatible databases do not have these statistics.
     if (!(error instanceof PostgresError) || !error.code.startsWith('42')) throw error
