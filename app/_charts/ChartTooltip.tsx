@@ -1,7 +1,7 @@
 'use client'
 
 import type { ReactNode } from 'react'
-import { formatSecond } from '../_client/format'
+import { formatTimestampWithSeconds } from '../_client/format'
 import { useRestingRevision } from '../_client/useRevisions'
 import { Revision } from '../_ui/Figures'
 import { useChartScope } from './ChartScope'
@@ -22,7 +22,7 @@ export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
   return (
     <div role="tooltip" className="plot-tooltip" style={{ left: `${place * 100}%` }} data-flipped={place > 0.5}>
       <p>
-        <b>{formatSecond(ms, Date.now())}</b>
+        <b>{formatTimestampWithSeconds(ms, Date.now())}</b>
         {revision !== null && (
           <small>
             revision <Revision value={revision} />

@@ -1,6 +1,6 @@
 'use client'
 
-import { formatDuration, formatMoment } from '../_client/format'
+import { formatDuration, formatTimestamp } from '../_client/format'
 import { MarkTag } from '../_ui/MarkTag'
 import { Tooltip } from '../_ui/Tooltip'
 import { useChartScope } from './ChartScope'
@@ -15,9 +15,9 @@ const percent = (place: number) => `${place * 100}%`
 const LABEL_MIN_PX = 150
 
 export function gapLabel(gap: ChartGap, nowMs: number): string {
-  if (gap.kind === 'before') return `${gap.reason}, ${formatMoment(gap.toMs, nowMs)}`
+  if (gap.kind === 'before') return `${gap.reason}, ${formatTimestamp(gap.toMs, nowMs)}`
   const length = formatDuration(gap.toMs - gap.fromMs)
-  return `Not recorded ${formatMoment(gap.fromMs, nowMs)} to ${formatMoment(gap.toMs, nowMs)}, ${length}: ${gap.reason}`
+  return `Not recorded ${formatTimestamp(gap.fromMs, nowMs)} to ${formatTimestamp(gap.toMs, nowMs)}, ${length}: ${gap.reason}`
 }
 
 export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {

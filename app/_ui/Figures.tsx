@@ -4,15 +4,15 @@ import { Fragment } from 'react'
 import {
   digitGroups,
   exactBytes,
-  exactMoment,
   exactNumber,
+  exactTimestamp,
   formatBytes,
   formatClock,
   formatCount,
   formatDuration,
-  formatMoment,
-  formatSecond,
   formatSpan,
+  formatTimestamp,
+  formatTimestampWithSeconds,
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
@@ -71,10 +71,10 @@ export function Time({ value, as = 'moment', nowMs }: TimeProps) {
       : as === 'ago'
         ? formatSpan(Math.max(0, now - ms))
         : as === 'second'
-          ? formatSecond(ms, now)
-          : formatMoment(ms, now)
+          ? formatTimestampWithSeconds(ms, now)
+          : formatTimestamp(ms, now)
   return (
-    <time dateTime={value} title={inBrowser ? exactMoment(ms) : undefined}>
+    <time dateTime={value} title={inBrowser ? exactTimestamp(ms) : undefined}>
       {inBrowser ? text : ''}
     </time>
   )

@@ -1,5 +1,5 @@
 import type { Change } from '../contract'
-import { formatSecond } from '../words/format'
+import { formatTimestampWithSeconds } from '../words/format'
 import type { Column } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
@@ -7,7 +7,7 @@ import type { Tone } from './terminal/terminal'
 
 export const timeColumn: Column<{ readonly at: string }> = {
   head: 'TIME',
-  text: ({ at }) => formatSecond(Date.parse(at), Date.now()),
+  text: ({ at }) => formatTimestampWithSeconds(Date.parse(at), Date.now()),
 }
 
 export function changeTone({ op, significance }: Change): Tone | null {

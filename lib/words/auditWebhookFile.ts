@@ -1,6 +1,6 @@
 /** Builds the file for `--audit-webhook-config-file`. The API server resolves relative paths against its directory. */
 export function auditWebhookFile(url: string, needsToken: boolean): string {
-  const authority = url.startsWith('https:')
+  const caLines = url.startsWith('https:')
     ? '      # Remove this line if a public CA signed the certificate.\n      certificate-authority: etcdscope-ca.crt\n'
     : ''
   return `apiVersion: v1
@@ -9,7 +9,7 @@ clusters:
   - name: etcdscope
     cluster:
       server: ${url}
-${authority}users:
+${caLines}users:
   - name: apiserver
     user:${needsToken ? '\n      tokenFile: etcdscope-token' : ' {}'}
 contexts:

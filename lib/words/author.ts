@@ -6,19 +6,19 @@ export function shortUser(user: string): string {
   return account === null ? user : `${account[1]}/${account[2]}`
 }
 
-export function personOf({ user, actingAs }: Pick<AuditRequestItem, 'user' | 'actingAs'>): string {
+export function formatUser({ user, actingAs }: Pick<AuditRequestItem, 'user' | 'actingAs'>): string {
   const name = user === '' ? 'unknown user' : shortUser(user)
   return actingAs === null ? name : `${name} as ${shortUser(actingAs)}`
 }
 
 /** Formats the author of a change. An uncertain attribution lists every candidate, so that it is not taken as fact. */
 export function authorOf(by: NonNullable<Change['by']>): string {
-  if (by.certainty !== 'oneOf') return personOf(by)
-  const others = by.alternatives?.map(personOf) ?? []
+  if (by.certainty !== 'oneOf') return formatUser(by)
+  const others = by.alternatives?.map(formatUser) ?? []
   // The count comes first, because a narrow column cuts the text off.
   return others.length === 0
-    ? `possibly ${personOf(by)}`
-    : `one of ${others.length + 1}: ${[personOf(by), ...others].join(', ')}`
+    ? `possibly ${formatUser(by)}`
+    : `one of ${others.length + 1}: ${[formatUser(by), ...others].join(', ')}`
 }
 
 /** Formats the author for the CLI. The certainty suffix also distinguishes a user from a field manager. */

@@ -6,7 +6,7 @@ import type { StatusTone } from './statusTone'
 
 export interface Health {
   readonly tone: StatusTone
-  readonly words: string
+  readonly label: string
   readonly detail: string
 }
 
@@ -24,20 +24,20 @@ const nearlyFullShare = 0.8
 /** Returns the most severe problem, or the member count if there is no problem. */
 export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
   const { quorum, state, error, source } = cluster
-  if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'history only, not recorded' }
+  if (state === 'archived') return { tone: 'unknown', label: 'Archived', detail: 'history only, not recorded' }
   const [worst] = clusterProblems(cluster, nowMs)
-  if (worst !== undefined) return { tone: worst.tone, words: worst.words, detail: worst.detail }
+  if (worst !== undefined) return { tone: worst.tone, label: worst.label, detail: worst.detail }
   if (source === 'apiserver') {
     const detail = ['the source is the apiserver', error].filter(Boolean).join('. ')
-    return { tone: 'unknown', words: 'Members not visible', detail }
+    return { tone: 'unknown', label: 'Members not visible', detail }
   }
-  if (quorum.voters === 0) return { tone: 'unknown', words: 'Members not seen yet', detail: 'connecting' }
-  return { tone: 'ok', words: memberCount(quorum), detail: tolerance(quorum) }
+  if (quorum.voters === 0) return { tone: 'unknown', label: 'Members not seen yet', detail: 'connecting' }
+  return { tone: 'ok', label: memberCount(quorum), detail: tolerance(quorum) }
 }
 
 /** "3 of 3 members healthy, tolerates 1 failure", or "No quorum: ...". */
-export function healthSentence({ words, detail }: Health): string {
-  return `${words}${/^\d|:/.test(words) ? ',' : ':'} ${detail}`
+export function formatHealth({ label, detail }: Health): string {
+  return `${label}${/^\d|:/.test(label) ? ',' : ':'} ${detail}`
 }
 
 /** Lists the problems of a cluster, most severe first. */
@@ -46,7 +46,7 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Probl
   // Without a collector, all other data is stale.
   if (cluster.state === 'stopped') return recordingProblems(cluster)
   const problems = [
-    ...splitProblems(cluster),
+    ...clusterIdProblems(cluster),
     ...quorumProblems(cluster),
     ...dataProblems(cluster),
     ...(isUnreachable(cluster) ? [] : recordingProblems(cluster)),
@@ -55,8 +55,8 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Probl
   return problems.sort((a, b) => Number(b.tone === 'critical') - Number(a.tone === 'critical'))
 }
 
-const critical = (words: string, detail: string, predicate: string): Problem[] => [
-  { tone: 'critical', words, detail, predicate },
+const critical = (label: string, detail: string, predicate: string): Problem[] => [
+  { tone: 'critical', label, detail, predicate },
 ]
 
 function memberCount({ healthy, voters, unknown }: Cluster['quorum']): string {
@@ -70,9 +70,9 @@ function tolerance({ healthy, needed, unknown, tolerates }: Cluster['quorum']): 
 }
 
 const isUnreachable = ({ quorum }: Cluster) => quorum.voters > 0 && quorum.responding === 0 && quorum.healthy === 0
-const causeOf = ({ error }: Cluster, otherwise: string) => error?.replace(/[.\s]+$/, '') ?? otherwise
+const causeOf = ({ error }: Cluster, fallback: string) => error?.replace(/[.\s]+$/, '') ?? fallback
 
-function splitProblems({ foreign, clusterId }: Cluster): Problem[] {
+function clusterIdProblems({ foreign, clusterId }: Cluster): Problem[] {
   if (foreign.length === 0) return []
   const found = foreign.map((one) => `${one.endpoint} belongs to cluster ${one.clusterId}`).join(' and ')
   const detail = `${found}, expected ${clusterId}`
@@ -96,12 +96,12 @@ function quorumProblems(cluster: Cluster): Problem[] {
   if (hasLeader(cluster) === false) return critical('No leader', count, 'has no leader')
   if (state === 'unknown') {
     const detail = causeOf(cluster, count)
-    return [{ tone: 'warn', words: 'Quorum not confirmed', detail, predicate: `has no confirmed quorum (${detail})` }]
+    return [{ tone: 'warn', label: 'Quorum not confirmed', detail, predicate: `has no confirmed quorum (${detail})` }]
   }
   // Two voters are less available than one: a failure of either stops the cluster.
   if (healthy === voters && voters !== 2) return []
   const predicate = healthy === needed && quorum.unknown === 0 ? 'tolerates no further failure' : `has ${count}`
-  return [{ tone: 'warn', words: count, detail: tolerance(quorum), predicate }]
+  return [{ tone: 'warn', label: count, detail: tolerance(quorum), predicate }]
 }
 
 function dataProblems(cluster: Cluster): Problem[] {
@@ -138,7 +138,7 @@ function recordingProblems(cluster: Cluster): Problem[] {
   if (state !== 'stopped' && state !== 'reconnecting') return []
   const detail = causeOf(cluster, state === 'stopped' ? 'the collector is not running' : 'reconnecting')
   const tone = state === 'stopped' || quorum.voters === 0 ? 'critical' : 'warn'
-  return [{ tone, words: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
+  return [{ tone, label: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
 }
 
 /** Returns the time until the database reaches its quota and the urgency, or null without a forecast. */
@@ -157,5 +157,5 @@ function quotaProblems(cluster: Cluster, nowMs: number): Problem[] {
   const prefix = quota.mainPrefix === null ? '' : `, most writes go to ${quota.mainPrefix}`
   const detail = `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used${prefix}`
   const predicate = `reaches its quota in ${left} (${detail})`
-  return [{ tone: forecast.tone, words: `Database full in ${left}`, detail, predicate }]
+  return [{ tone: forecast.tone, label: `Database full in ${left}`, detail, predicate }]
 }

@@ -6,33 +6,33 @@ import type { StatusTone } from './statusTone'
 /** Formats the quota, backup, recording and workload status of a cluster. */
 
 /** The label for a cluster without a known quota. etcd defaults to 2 GiB if no quota is configured. */
-export const missingQuota = ({ noQuota }: { noQuota: boolean }) =>
+export const missingQuotaLabel = ({ noQuota }: { noQuota: boolean }) =>
   noQuota ? 'no quota' : 'quota unknown (default 2 GiB)'
 
-export interface QuotaWords {
+export interface QuotaStatus {
   readonly tone: 'neutral' | 'warn' | 'critical'
-  readonly words: string
+  readonly label: string
 }
 
-export function quotaWords(cluster: Cluster, nowMs: number): QuotaWords {
+export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = cluster
   if (cluster.alarms.some((alarm) => alarm.type === 'NOSPACE')) {
-    const words = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
-    return { tone: 'critical', words }
+    const label = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
+    return { tone: 'critical', label }
   }
   const forecast = timeToQuota(cluster, nowMs)
   if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
-    return { tone: forecast.tone, words: `full in ${formatSpan(forecast.leftMs)} at this rate` }
+    return { tone: forecast.tone, label: `full in ${formatSpan(forecast.leftMs)} at this rate` }
   }
-  if (dbSizeBytes === null) return { tone: 'neutral', words: 'size unknown' }
+  if (dbSizeBytes === null) return { tone: 'neutral', label: 'size unknown' }
   if (quotaBytes !== null && cluster.quota.growthBytesPerDay !== null)
-    return { tone: 'neutral', words: 'not full within 90 days' }
-  if (quotaBytes === null) return { tone: 'neutral', words: missingQuota(cluster) }
-  return { tone: 'neutral', words: dbSizeInUseBytes === null ? '' : `${formatBytes(dbSizeInUseBytes)} in use` }
+    return { tone: 'neutral', label: 'not full within 90 days' }
+  if (quotaBytes === null) return { tone: 'neutral', label: missingQuotaLabel(cluster) }
+  return { tone: 'neutral', label: dbSizeInUseBytes === null ? '' : `${formatBytes(dbSizeInUseBytes)} in use` }
 }
 
 /** etcd only reports that it served a snapshot, not that the file was kept. */
-export function backupWords({ backup }: Pick<Cluster, 'backup'>, nowMs: number): string {
+export function formatBackupStatus({ backup }: Pick<Cluster, 'backup'>, nowMs: number): string {
   if (backup === null) return 'unknown (no member metrics)'
   const age = formatSpan(Math.max(0, nowMs - Date.parse(backup.lastSnapshotAt ?? backup.observedSince)))
   return backup.lastSnapshotAt === null ? `no snapshot seen in ${age}` : `last snapshot ${age} ago`
@@ -50,7 +50,7 @@ export function backfillProgress({ backfill, revision, storedRevision }: Cluster
   return `${formatCount(Math.max(0, Number(BigInt(revision) - BigInt(storedRevision))))} revisions to go`
 }
 
-export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string {
+export function formatRecordingStatus(cluster: Cluster, gaps: readonly unknown[]): string {
   const lag = cluster.lagMs === null ? 'lag unknown' : `${formatLag(cluster.lagMs)} behind`
   const { heldBack, keys } = cluster.backfill ?? {}
   if (heldBack) return `throttled: etcd takes ${formatLag(heldBack.latencyMs)} for a read`
@@ -61,31 +61,34 @@ export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string 
   return cluster.state === 'archived' ? state : `${state}, ${lag}`
 }
 
-export interface WorkloadWords {
+export interface WorkloadsStatus {
   /** Null if the cluster has no workloads. */
   readonly tone: StatusTone | null
-  readonly words: string
+  readonly label: string
   readonly detail: string
 }
 
 export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
 
 /** Summarizes the health of workloads, most severe state first. */
-export function workloadWords({
+export function workloadsStatus({
   healthCounts: counts,
   withInsight = 0,
-}: Pick<WorkloadsResponse, 'healthCounts'> & Partial<Pick<WorkloadsResponse, 'withInsight'>>): WorkloadWords {
-  if (counts.total === 0) return { tone: null, words: 'none', detail: '' }
-  const bad = notConverged(counts)
+}: Pick<WorkloadsResponse, 'healthCounts'> & Partial<Pick<WorkloadsResponse, 'withInsight'>>): WorkloadsStatus {
+  if (counts.total === 0) return { tone: null, label: 'none', detail: '' }
+  const unconverged = notConverged(counts)
   const insights = withInsight === 0 ? '' : `${withInsight} with findings`
-  if (counts.Healthy === counts.total) return { tone: 'ok', words: `All ${counts.total} converged`, detail: insights }
+  if (counts.Healthy === counts.total) return { tone: 'ok', label: `All ${counts.total} converged`, detail: insights }
   const parts = (['Degraded', 'Progressing', 'Unknown', 'Suspended'] as const)
     .filter((health) => counts[health] > 0)
     .map((health) => `${counts[health]} ${health}`)
-  const tone = counts.Degraded > 0 ? 'critical' : bad > 0 ? 'progress' : counts.Unknown > 0 ? 'unknown' : 'ok'
+  const tone = counts.Degraded > 0 ? 'critical' : unconverged > 0 ? 'progress' : counts.Unknown > 0 ? 'unknown' : 'ok'
   return {
     tone,
-    words: bad > 0 ? `${bad} of ${counts.total} not converged` : `${counts.Healthy} of ${counts.total} converged`,
+    label:
+      unconverged > 0
+        ? `${unconverged} of ${counts.total} not converged`
+        : `${counts.Healthy} of ${counts.total} converged`,
     detail: [...parts, insights].filter((part) => part !== '').join(', '),
   }
 }

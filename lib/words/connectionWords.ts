@@ -1,7 +1,7 @@
 import type { ConnectionStep } from '../contract/words'
 
 /** Labels of the connection check steps, in the UI and the CLI. */
-export const stepWords: Readonly<Record<ConnectionStep, string>> = {
+export const connectionStepLabels: Readonly<Record<ConnectionStep, string>> = {
   name: 'DNS',
   tcp: 'Connection',
   tls: 'TLS',

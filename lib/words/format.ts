@@ -6,9 +6,9 @@
 /** Adds thousands separators. It avoids `Intl.NumberFormat` where it can, because creating one delays page load. */
 const grouped = {
   format(value: number): string {
-    const [, sign = '', whole = '', rest = ''] = /^(-?)(\d+)(\.\d+)?$/.exec(String(value)) ?? []
-    if (whole === '') return value.toLocaleString('en-US', { maximumFractionDigits: 20 })
-    return sign + whole.replace(/\B(?=(?:\d{3})+$)/g, ',') + rest
+    const [, sign = '', integer = '', fraction = ''] = /^(-?)(\d+)(\.\d+)?$/.exec(String(value)) ?? []
+    if (integer === '') return value.toLocaleString('en-US', { maximumFractionDigits: 20 })
+    return sign + integer.replace(/\B(?=(?:\d{3})+$)/g, ',') + fraction
   },
 }
 
@@ -39,15 +39,15 @@ export function formatCount(value: number): string {
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
 /** Returns the number and the unit separately, for text such as "5.9 of 8 GiB". `unitOf` selects the unit. */
-export function splitBytes(bytes: number, unitOf = bytes): { readonly figure: string; readonly unit: string } {
+export function splitBytes(bytes: number, unitOf = bytes): { readonly amount: string; readonly unit: string } {
   const power = Math.min(byteUnits.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(unitOf))) / 10)))
   const scaled = bytes / 1024 ** power
   const digits = power === 0 ? 0 : Math.abs(scaled) >= 100 ? 0 : 1
-  return { figure: grouped.format(Number(scaled.toFixed(digits))), unit: byteUnits[power] ?? 'B' }
+  return { amount: grouped.format(Number(scaled.toFixed(digits))), unit: byteUnits[power] ?? 'B' }
 }
 
 export function formatBytes(bytes: number): string {
-  const { figure, unit } = splitBytes(bytes)
+  const { amount: figure, unit } = splitBytes(bytes)
   return `${figure} ${unit}`
 }
 
@@ -65,20 +65,20 @@ export function formatDuration(ms: number): string {
   const abs = Math.abs(ms)
   if (abs < SECOND_MS) return `${grouped.format(abs < 10 ? Number(abs.toFixed(1)) : Math.round(abs))} ms`
   if (abs < MINUTE_MS) return `${grouped.format(Number((abs / SECOND_MS).toPrecision(3)))} s`
-  if (abs < HOUR_MS) return pair(abs, MINUTE_MS, 'min', SECOND_MS, 's')
-  if (abs < DAY_MS) return pair(abs, HOUR_MS, 'h', MINUTE_MS, 'min')
+  if (abs < HOUR_MS) return formatTwoUnits(abs, MINUTE_MS, 'min', SECOND_MS, 's')
+  if (abs < DAY_MS) return formatTwoUnits(abs, HOUR_MS, 'h', MINUTE_MS, 'min')
   const days = Math.floor(abs / DAY_MS)
   return `${grouped.format(days)} ${days === 1 ? 'day' : 'days'}`
 }
 
-function pair(ms: number, big: number, bigUnit: string, small: number, smallUnit: string): string {
+function formatTwoUnits(ms: number, big: number, bigUnit: string, small: number, smallUnit: string): string {
   const whole = Math.floor(ms / big)
   const rest = Math.floor((ms - whole * big) / small)
   return rest === 0 ? `${whole} ${bigUnit}` : `${whole} ${bigUnit} ${rest} ${smallUnit}`
 }
 
 /** Formats a rounded duration: 2 min 30 s, 40 min, 3 h 41 min, 25 days. */
-export function formatAbout(ms: number): string {
+export function formatRoundedDuration(ms: number): string {
   const abs = Math.abs(ms)
   if (abs === 0) return '0 s'
   if (abs < 10 * MINUTE_MS) return formatDuration(abs)
@@ -141,7 +141,7 @@ export function digitGroups(revision: string): readonly string[] {
   return groups
 }
 
-const two = (n: number) => String(n).padStart(2, '0')
+const padTwoDigits = (n: number) => String(n).padStart(2, '0')
 
 let zone: 'local' | 'utc' = 'local'
 
@@ -158,13 +158,13 @@ const wallClock = (ms: number) => new Date(ms + zoneOffsetMs(ms))
 
 /** 14:02:11 */
 export function formatClock(ms: number): string {
-  return `${formatClockShort(ms)}:${two(wallClock(ms).getUTCSeconds())}`
+  return `${formatClockShort(ms)}:${padTwoDigits(wallClock(ms).getUTCSeconds())}`
 }
 
 /** 14:02 */
 export function formatClockShort(ms: number): string {
   const d = wallClock(ms)
-  return `${two(d.getUTCHours())}:${two(d.getUTCMinutes())}`
+  return `${padTwoDigits(d.getUTCHours())}:${padTwoDigits(d.getUTCMinutes())}`
 }
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'] as const
@@ -178,17 +178,17 @@ export function formatDay(ms: number): string {
 const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
 
 /** 14:02:11 for today, and 21 Nov 14:02 for another day. */
-export function formatMoment(ms: number, nowMs: number): string {
+export function formatTimestamp(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClockShort(ms)}`
 }
 
 /** Like `formatTimestamp`, but always with seconds. */
-export function formatSecond(ms: number, nowMs: number): string {
+export function formatTimestampWithSeconds(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 
 /** Formats a time for a tooltip: the local time with milliseconds, then UTC. */
-export function exactMoment(ms: number): string {
+export function exactTimestamp(ms: number): string {
   const text = (date: Date) => date.toISOString().replace('T', ' ').replace('Z', '')
   return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
 }
@@ -200,7 +200,7 @@ export const dateTimeField = (ms: number): string => wallClock(ms).toISOString()
 export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
 /** Formats a key's version, which counts the writes since its creation. An API server source has none and stores 0. */
-export function versionWords(version: string): string {
+export function formatKeyVersion(version: string): string {
   return version === '0' ? 'version unknown' : `version ${formatCount(Number(version))}`
 }
 

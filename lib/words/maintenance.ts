@@ -23,10 +23,10 @@ export const etcdctlSetup =
 /** Lists the applicable procedures, most urgent first. Without a confirmed quorum, none is known to be safe. */
 export function maintenanceProcedures(cluster: Cluster, members: readonly Member[]): readonly Procedure[] {
   if (members.length === 0 || cluster.quorum.state !== 'available' || cluster.state === 'archived') return []
-  const sound = members
+  const healthyVoters = members
     .filter((member) => member.healthy && !member.isLearner && member.agrees !== false)
     .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
-  const [source] = sound
+  const [source] = healthyVoters
   const isCorrupt = hasAlarm(cluster, 'CORRUPT')
   if (source === undefined || (isCorrupt && cluster.diverged.length === 0)) {
     const text = 'It is not known which member has the correct data. Compare the members before you replace one.'
@@ -46,8 +46,8 @@ export function maintenanceProcedures(cluster: Cluster, members: readonly Member
     return [{ title: 'Compare the members', isUrgent: true, steps }]
   }
   return [
-    ...replaceMember(cluster, members, sound, source),
-    reclaimSpace(cluster, sound, source),
+    ...replaceMember(cluster, members, healthyVoters, source),
+    reclaimSpace(cluster, healthyVoters, source),
     { title: 'Back up', isUrgent: false, steps: [snapshot(source)] },
   ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
 }
@@ -56,7 +56,7 @@ export function maintenanceProcedures(cluster: Cluster, members: readonly Member
 function replaceMember(
   cluster: Cluster,
   members: readonly Member[],
-  sound: readonly Member[],
+  healthyVoters: readonly Member[],
   source: Member,
 ): Procedure[] {
   const isForeign = (one: Member) =>
@@ -72,11 +72,14 @@ function replaceMember(
     name === ''
       ? `Remove ${id} if it will not be started`
       : `Replace ${name}${isUrgent ? '' : ' if it cannot be restarted'}`
-  if (sound.length < cluster.quorum.needed) {
+  if (healthyVoters.length < cluster.quorum.needed) {
     const text = 'Too few other members are known to be healthy to change the membership safely. Recover them first.'
     return [{ title, isUrgent, steps: [{ text }] }]
   }
-  const remove = { text: 'Remove the member from the cluster.', command: etcdctl(sound, 'member', 'remove', id) }
+  const remove = {
+    text: 'Remove the member from the cluster.',
+    command: etcdctl(healthyVoters, 'member', 'remove', id),
+  }
   if (name === '') return [{ title, isUrgent: false, steps: [remove] }]
   const steps = [
     snapshot(source),
@@ -84,38 +87,41 @@ function replaceMember(
     remove,
     {
       text: 'Add it again as a learner, which does not count towards quorum.',
-      command: etcdctl(sound, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
+      command: etcdctl(healthyVoters, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
     },
     { text: `Start etcd on ${name} with the settings that the previous command printed.` },
     {
       text: 'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
-      command: etcdctl(sound, 'member', 'promote', 'NEW_ID'),
+      command: etcdctl(healthyVoters, 'member', 'promote', 'NEW_ID'),
     },
     ...(hasAlarm(cluster, 'CORRUPT') && cluster.diverged.every(({ memberId }) => memberId === id)
-      ? [disarm(sound)]
+      ? [disarm(healthyVoters)]
       : []),
   ]
   return [{ title, isUrgent, steps }]
 }
 
-function reclaimSpace(cluster: Cluster, sound: readonly Member[], source: Member): Procedure {
+function reclaimSpace(cluster: Cluster, healthyVoters: readonly Member[], source: Member): Procedure {
   const isFull = hasAlarm(cluster, 'NOSPACE')
   const procedure = (...steps: Step[]) => {
     return { title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment', isUrgent: isFull, steps }
   }
   // A full cluster already rejects writes, so a member that is down is no reason to wait.
-  if (cluster.diverged.length > 0 || (!isFull && sound.length < cluster.quorum.voters)) {
+  if (cluster.diverged.length > 0 || (!isFull && healthyVoters.length < cluster.quorum.voters)) {
     return procedure({ text: 'Wait until all voting members are healthy and have the same data.' })
   }
-  if (isFull && hasFreeSpace(cluster)) return procedure(disarm(sound))
+  if (isFull && hasFreeSpace(cluster)) return procedure(disarm(healthyVoters))
   const autoCompaction = 'This cluster has never been compacted. Set --auto-compaction-retention on every member.'
   const stillFull = 'If a database is still near its quota, delete keys and repeat, or raise --quota-backend-bytes.'
   return procedure(
     snapshot(source),
     ...compact(cluster, source),
-    ...sound.map((member) => defragment(member, sound)),
-    { text: `Check the new sizes. ${stillFull}`, command: etcdctl(sound, 'endpoint', 'status', '--write-out=table') },
-    ...(isFull ? [disarm(sound)] : []),
+    ...healthyVoters.map((member) => defragment(member, healthyVoters)),
+    {
+      text: `Check the new sizes. ${stillFull}`,
+      command: etcdctl(healthyVoters, 'endpoint', 'status', '--write-out=table'),
+    },
+    ...(isFull ? [disarm(healthyVoters)] : []),
     ...(wasNeverCompacted(cluster) ? [{ text: autoCompaction }] : []),
   )
 }

@@ -1,12 +1,12 @@
 import type { Alert, Cluster, LeaderChange, WorkloadsResponse } from '../contract'
-import { clusterHealth, clusterProblems, healthSentence } from './clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth } from './clusterHealth'
 import { formatClockShort, plural } from './format'
-import { gravest } from './severity'
+import { highestSeverity } from './severity'
 import type { StatusTone } from './statusTone'
 
 /** Builds the headline of the overview page from the most severe problems of all clusters. */
 
-export interface OverviewVerdict {
+export interface OverviewSummary {
   readonly tone: StatusTone
   readonly sentence: string
   readonly reasons: string
@@ -29,12 +29,12 @@ interface Reason {
 const RECENT_MS = 3_600_000
 
 /** Lists why a cluster needs attention, in order of importance: members, recording, database, workloads, alerts. */
-export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
+export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
   const reasons: Reason[] = clusterProblems(cluster, nowMs).map(({ tone, predicate }) => ({ tone, text: predicate }))
-  const lost = (facts.leaderChanges ?? []).filter(
+  const unplanned = (facts.leaderChanges ?? []).filter(
     (change) => change.classification === 'unplanned' && nowMs - Date.parse(change.at) < RECENT_MS,
   )
-  const [last] = [...lost].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
+  const [last] = [...unplanned].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
     reasons.push({ tone: 'warn', text: `had an unplanned leader change at ${formatClockShort(Date.parse(last.at))}` })
   const failed = facts.workloads?.healthCounts.Degraded ?? 0
@@ -45,37 +45,39 @@ export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number):
 
 /** Ignores alerts of severity `info`. */
 function alertReason(alerts: readonly Pick<Alert, 'severity'>[]): Reason | null {
-  const worst = gravest(alerts)
+  const worst = highestSeverity(alerts)
   if (worst === null || worst === 'info') return null
   const count = alerts.filter(({ severity }) => severity === worst).length
   if (worst === 'critical') return { tone: 'critical', text: `has ${plural(count, 'critical alert')}` }
   return { tone: 'warn', text: `has ${plural(count, 'warning')}` }
 }
 
-export function overviewVerdict(
+export function overviewSummary(
   all: readonly Cluster[],
   factsOf: (cluster: string) => ClusterFacts,
   nowMs: number,
-): OverviewVerdict {
+): OverviewSummary {
   const clusters = all.filter((cluster) => cluster.state !== 'archived')
   if (clusters.length === 0) return { tone: 'unknown', sentence: 'No cluster is watched', reasons: '' }
-  const worried = clusters
-    .map((cluster) => ({ cluster, reasons: reasonsOf(cluster, factsOf(cluster.name), nowMs) }))
+  const affected = clusters
+    .map((cluster) => ({ cluster, reasons: attentionReasons(cluster, factsOf(cluster.name), nowMs) }))
     .filter(({ reasons }) => reasons.length > 0)
-  if (worried.length === 0) {
+  if (affected.length === 0) {
     const isKnown = clusters.every(({ name }) => {
       const { leaderChanges, workloads, alerts } = factsOf(name)
       return leaderChanges !== undefined && workloads !== undefined && alerts !== undefined
     })
-    const well = allWell(clusters, nowMs)
+    const healthy = healthySummary(clusters, nowMs)
     // The tone is only `ok` once all data has loaded.
-    return isKnown ? well : { ...well, tone: 'unknown' }
+    return isKnown ? healthy : { ...healthy, tone: 'unknown' }
   }
-  const critical = worried.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))
+  const critical = affected.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))
   // The summary names only the most severely affected clusters. The cluster list shows the others.
-  const named = worried.toSorted((a, b) => graveness(b.reasons) - graveness(a.reasons)).slice(0, mostNamed)
-  const sentences = named.map(({ cluster, reasons }) => `${cluster.name} ${joined(reasons.map((r) => r.text))}.`)
-  const others = worried.length - named.length
+  const named = affected
+    .toSorted((a, b) => severityRank(b.reasons) - severityRank(a.reasons))
+    .slice(0, maxNamedClusters)
+  const sentences = named.map(({ cluster, reasons }) => `${cluster.name} ${joinClauses(reasons.map((r) => r.text))}.`)
+  const others = affected.length - named.length
   if (others > 0) sentences.push(`${plural(others, 'other cluster')} too.`)
   const [only] = clusters
   return {
@@ -83,32 +85,32 @@ export function overviewVerdict(
     sentence:
       clusters.length === 1 && only !== undefined
         ? `${only.name} needs attention`
-        : `${worried.length} of ${clusters.length} clusters ${worried.length === 1 ? 'needs' : 'need'} attention`,
+        : `${affected.length} of ${clusters.length} clusters ${affected.length === 1 ? 'needs' : 'need'} attention`,
     reasons: sentences.join(' '),
   }
 }
 
-const mostNamed = 4
-const graveness = (reasons: readonly Reason[]) => (reasons.some(({ tone }) => tone === 'critical') ? 1 : 0)
+const maxNamedClusters = 4
+const severityRank = (reasons: readonly Reason[]) => (reasons.some(({ tone }) => tone === 'critical') ? 1 : 0)
 
-function allWell(clusters: readonly Cluster[], nowMs: number): OverviewVerdict {
+function healthySummary(clusters: readonly Cluster[], nowMs: number): OverviewSummary {
   const [only] = clusters
   if (clusters.length === 1 && only !== undefined) {
     const health = clusterHealth(only, nowMs)
-    return { tone: health.tone, sentence: healthSentence(health), reasons: '' }
+    return { tone: health.tone, sentence: formatHealth(health), reasons: '' }
   }
   const unknown = clusters.filter((cluster) => clusterHealth(cluster, nowMs).tone === 'unknown')
   if (unknown.length === clusters.length) return { tone: 'unknown', sentence: 'No members are visible', reasons: '' }
   return {
     tone: 'ok',
     sentence: `${unknown.length === 0 ? 'All' : `${clusters.length - unknown.length} of`} ${clusters.length} clusters are healthy`,
-    reasons: unknown.length === 0 ? '' : `Members of ${joined(unknown.map((one) => one.name))} are not visible.`,
+    reasons: unknown.length === 0 ? '' : `Members of ${joinClauses(unknown.map((one) => one.name))} are not visible.`,
   }
 }
 
 /** Joins clauses: "tolerates no further failure, has 7 failed workloads and 3 critical alerts". */
-function joined(parts: readonly string[]): string {
-  const said = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
-  const last = said[said.length - 1]
-  return said.length < 2 || last === undefined ? (last ?? '') : `${said.slice(0, -1).join(', ')} and ${last}`
+function joinClauses(parts: readonly string[]): string {
+  const clauses = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
+  const last = clauses[clauses.length - 1]
+  return clauses.length < 2 || last === undefined ? (last ?? '') : `${clauses.slice(0, -1).join(', ')} and ${last}`
 }

@@ -1,7 +1,7 @@
 import type { Alert, Severity } from '../contract'
 import type { StatusTone } from './statusTone'
 
-export const gravestFirst: readonly Severity[] = ['critical', 'warning', 'info']
+export const severitiesDescending: readonly Severity[] = ['critical', 'warning', 'info']
 
 export const severityTone: Readonly<Record<Severity, StatusTone>> = {
   critical: 'critical',
@@ -10,11 +10,11 @@ export const severityTone: Readonly<Record<Severity, StatusTone>> = {
 }
 
 /** Returns the alerts that are neither silenced nor inhibited by a more severe alert. */
-export function heard<T extends Pick<Alert, 'silencedBy' | 'supersededBy'>>(firing: readonly T[]): readonly T[] {
+export function unsuppressed<T extends Pick<Alert, 'silencedBy' | 'supersededBy'>>(firing: readonly T[]): readonly T[] {
   return firing.filter((one) => one.silencedBy === null && one.supersededBy === null)
 }
 
 /** Returns the highest severity of the alerts, or null if there are none. */
-export function gravest(alerts: readonly Pick<Alert, 'severity'>[]): Severity | null {
-  return gravestFirst.find((one) => alerts.some(({ severity }) => severity === one)) ?? null
+export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity | null {
+  return severitiesDescending.find((one) => alerts.some(({ severity }) => severity === one)) ?? null
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { useState } from 'react'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
 import { Button, LinkButton } from '@/app/_ui/Button'
@@ -49,7 +49,7 @@ export function AlertActions({ alert, wholeRule = false }: { alert: Alert; whole
 function stateWords(alert: Alert, nowMs: number): string {
   if (alert.acknowledged !== null) {
     const { at, by, note } = alert.acknowledged
-    return `acknowledged by ${by} ${formatMoment(Date.parse(at), nowMs)}${note === '' ? '' : `: ${note}`}`
+    return `acknowledged by ${by} ${formatTimestamp(Date.parse(at), nowMs)}${note === '' ? '' : `: ${note}`}`
   }
   if (alert.silencedBy !== null) return 'silenced'
   if (alert.supersededBy !== null) return 'a more severe alert of the same rule is firing'

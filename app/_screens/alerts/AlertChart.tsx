@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
-import { formatMetric, formatMoment } from '@/app/_client/format'
+import { formatMetric, formatTimestamp } from '@/app/_client/format'
 import { useBacktest } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
@@ -23,7 +23,7 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
     <ChartScope cluster={alert.cluster} span={span}>
       <div className="alert-chart">
         <Chart
-          label={`${alert.rule}, measured since ${formatMoment(span.fromMs, nowMs)}`}
+          label={`${alert.rule}, measured since ${formatTimestamp(span.fromMs, nowMs)}`}
           kind={series.length === 1 ? 'area' : 'line'}
           unit={alert.unit}
           series={series}

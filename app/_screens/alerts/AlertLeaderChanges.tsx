@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { classificationCounts, leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Button } from '@/app/_ui/Button'
@@ -27,7 +27,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
   return (
     <Panel
       title="Leader changes"
-      note={`${classificationCounts(changes).join(', ')} since ${formatMoment(fromMs, nowMs)}`}
+      note={`${classificationCounts(changes).join(', ')} since ${formatTimestamp(fromMs, nowMs)}`}
       foot={
         shown.length < changes.length ? (
           <Button onClick={() => setShowsAll(true)}>Show all {changes.length}</Button>

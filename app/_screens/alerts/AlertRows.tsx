@@ -1,6 +1,6 @@
 'use client'
 
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
@@ -29,7 +29,7 @@ export function AlertRows({ alerts, toneOf, noteOf }: AlertRowsProps) {
           <time dateTime={alert.startsAt}>
             {openWords(alert, nowMs)}
             <br />
-            {formatMoment(Date.parse(alert.startsAt), nowMs)}
+            {formatTimestamp(Date.parse(alert.startsAt), nowMs)}
           </time>
         </li>
       ))}

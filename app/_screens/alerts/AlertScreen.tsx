@@ -12,8 +12,8 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Alert } from '@/lib/contract'
-import { clusterHealth, healthSentence } from '@/lib/words/clusterHealth'
-import { formatAbout } from '@/lib/words/format'
+import { clusterHealth, formatHealth } from '@/lib/words/clusterHealth'
+import { formatRoundedDuration } from '@/lib/words/format'
 import { severityTone } from '@/lib/words/severity'
 import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
@@ -44,7 +44,7 @@ function Shown({ alert }: { alert: Alert }) {
   const minuteMs = Math.ceil(nowMs / 60_000) * 60_000
   useOwnRange({ kind: 'absolute', ...chartSpan(alert, minuteMs) })
   const endMs = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
-  const lasted = formatAbout(Math.max(0, endMs - Date.parse(alert.startsAt)))
+  const lasted = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isOver = alert.endsAt !== null
   const subject = subjectWords(alert.labels)
   const rules = useAlertRules(null)
@@ -121,7 +121,7 @@ function CurrentHealth({ name, nowMs }: { name: string; nowMs: number }) {
   const health = cluster === undefined ? null : clusterHealth(cluster, nowMs)
   return (
     <Status tone={health?.tone ?? 'unknown'}>
-      Current health: {health === null ? 'unknown' : healthSentence(health)}
+      Current health: {health === null ? 'unknown' : formatHealth(health)}
     </Status>
   )
 }

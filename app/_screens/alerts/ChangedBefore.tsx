@@ -1,6 +1,6 @@
 'use client'
 
-import { exactMoment, formatClock } from '@/app/_client/format'
+import { exactTimestamp, formatClock } from '@/app/_client/format'
 import { useChanges } from '@/app/_client/queries'
 import { LinkButton } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
@@ -47,7 +47,7 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
         <ul className="moment-list">
           {changes.map((change) => (
             <li key={`${change.epoch}-${change.revision}-${change.ordinal}`}>
-              <time className="mono" title={exactMoment(Date.parse(change.at))} dateTime={change.at}>
+              <time className="mono" title={exactTimestamp(Date.parse(change.at))} dateTime={change.at}>
                 {formatClock(Date.parse(change.at))}
               </time>
               <ChangeLine cluster={cluster} change={change} />

@@ -9,8 +9,8 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
-import { formatAbout, plural } from '@/lib/words/format'
-import { heard, severityTone } from '@/lib/words/severity'
+import { formatRoundedDuration, plural } from '@/lib/words/format'
+import { severityTone, unsuppressed } from '@/lib/words/severity'
 import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
@@ -33,7 +33,7 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
     isEmpty: alerts.length === 0,
     empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
-  const loud = heard(alerts)
+  const loud = unsuppressed(alerts)
   const groups = [...groupAlerts(loud), ...groupAlerts(alerts.filter((alert) => !loud.includes(alert)))]
   return (
     <Panel title="Firing" flush>
@@ -51,7 +51,7 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
 function FiringGroup({ group, withChart }: { group: AlertGroup; withChart: boolean }) {
   const { nowMs } = useRange()
   const { newest, alerts } = group
-  const isQuiet = heard(alerts).length === 0
+  const isQuiet = unsuppressed(alerts).length === 0
   const [only] = alerts.length === 1 ? alerts : []
   return (
     <li data-quiet={isQuiet}>
@@ -63,7 +63,7 @@ function FiringGroup({ group, withChart }: { group: AlertGroup; withChart: boole
             {only === undefined && <span className="alert-count">{alerts.length}</span>}
           </b>
           <span className="visually-hidden">{group.severity}</span>
-          <time dateTime={group.since}>{formatAbout(nowMs - Date.parse(group.since))}</time>
+          <time dateTime={group.since}>{formatRoundedDuration(nowMs - Date.parse(group.since))}</time>
         </div>
         {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{summaryWords(only)}</p>}
         {withChart && <AlertChart alert={newest} />}

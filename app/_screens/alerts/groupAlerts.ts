@@ -1,5 +1,5 @@
 import type { Alert, Severity } from '@/lib/contract'
-import { gravest, gravestFirst } from '@/lib/words/severity'
+import { highestSeverity, severitiesDescending } from '@/lib/words/severity'
 import { subjectWords, summaryWords } from './prepareAlerts'
 
 /** The alerts of one rule on one cluster, which usually have a common cause. */
@@ -27,7 +27,7 @@ export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
     const id = `${alert.cluster} ${alert.ruleId}`
     byRule.set(id, [...(byRule.get(id) ?? []), alert])
   }
-  const rank = ({ severity }: { readonly severity: Severity }) => gravestFirst.indexOf(severity)
+  const rank = ({ severity }: { readonly severity: Severity }) => severitiesDescending.indexOf(severity)
   const groups = [...byRule].flatMap(([id, found]): AlertGroup[] => {
     const own = found.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.startsAt) - Date.parse(a.startsAt))
     const [newest] = own
@@ -40,7 +40,7 @@ export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
         rule,
         ruleId,
         cluster,
-        severity: gravest(own) ?? newest.severity,
+        severity: highestSeverity(own) ?? newest.severity,
         since,
         newest,
         alerts: own,

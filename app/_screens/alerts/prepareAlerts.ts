@@ -1,7 +1,7 @@
-import { formatAbout, formatClock, formatMoment, plural } from '@/app/_client/format'
+import { formatClock, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, Channel, Severity, Silence } from '@/lib/contract'
-import { gravest, gravestFirst, heard, severityTone } from '@/lib/words/severity'
+import { highestSeverity, severitiesDescending, severityTone, unsuppressed } from '@/lib/words/severity'
 
 /** Sorting and text for the alert screens. */
 
@@ -34,14 +34,14 @@ export function prepareVerdict(input: {
   readonly nowMs: number
 }): AlertsVerdict {
   const { cluster, firing, pending, nowMs } = input
-  const loud = heard(firing)
+  const loud = unsuppressed(firing)
   const notes = [...severityNotes(loud, nowMs), ...quietNotes(firing, input.silences, nowMs)]
   if (pending > 0) notes.push(`${pending} pending`)
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
     notes.push('No notification channel is enabled')
   const failing = (input.channels ?? []).filter(({ enabled, health }) => enabled && health.state === 'failing')
   if (failing.length > 0) notes.push(`${failing.map(({ name }) => name).join(', ')} cannot be reached`)
-  const worst = gravest(loud)
+  const worst = highestSeverity(loud)
   return {
     tone: worst === null ? 'ok' : severityTone[worst],
     sentence:
@@ -53,12 +53,12 @@ export function prepareVerdict(input: {
 }
 
 function severityNotes(loud: readonly Alert[], nowMs: number): string[] {
-  const parts = gravestFirst.flatMap((severity) => {
+  const parts = severitiesDescending.flatMap((severity) => {
     const own = loud.filter((one) => one.severity === severity)
     if (own.length === 0) return []
     const since = Math.min(...own.map(({ startsAt }) => Date.parse(startsAt)))
     return [
-      `${severity === 'warning' ? plural(own.length, severity) : `${own.length} ${severity}`} since ${formatMoment(since, nowMs)}`,
+      `${severity === 'warning' ? plural(own.length, severity) : `${own.length} ${severity}`} since ${formatTimestamp(since, nowMs)}`,
     ]
   })
   return parts.length === 0 ? [] : [parts.join(', ')]
@@ -70,7 +70,7 @@ function quietNotes(firing: readonly Alert[], silences: readonly Silence[], nowM
   const ends = silences
     .filter(({ id }) => held.some((one) => one.silencedBy === id))
     .map(({ endsAt }) => Date.parse(endsAt))
-  const until = ends.length === 0 ? '' : ` until ${formatMoment(Math.min(...ends), nowMs)}`
+  const until = ends.length === 0 ? '' : ` until ${formatTimestamp(Math.min(...ends), nowMs)}`
   return [`${held.length} silenced${until}`]
 }
 
@@ -92,7 +92,7 @@ export function notifiedWords(alert: Alert): string {
 /** Formats how long the alert has been firing, or how long it fired. */
 export function openWords(alert: Pick<Alert, 'startsAt' | 'endsAt'>, nowMs: number): string {
   const end = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
-  return formatAbout(Math.max(0, Math.round((end - Date.parse(alert.startsAt)) / 1000) * 1000))
+  return formatRoundedDuration(Math.max(0, Math.round((end - Date.parse(alert.startsAt)) / 1000) * 1000))
 }
 
 /** Returns the alert's summary without the cluster prefix, because the screen already shows the cluster. */

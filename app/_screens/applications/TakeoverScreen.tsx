@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Tracks } from '@/app/_charts/Tracks'
 import { ask } from '@/app/_client/api'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers, useSeries } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -78,7 +78,7 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
     <div className="stack">
       <Verdict
         tone={tone}
-        sentence={`${title} of ${name}: ${change.from ?? 'unknown'} → ${change.to}, ${change.estimated ? 'at or before ' : ''}${formatMoment(Date.parse(change.at), nowMs)}`}
+        sentence={`${title} of ${name}: ${change.from ?? 'unknown'} → ${change.to}, ${change.estimated ? 'at or before ' : ''}${formatTimestamp(Date.parse(change.at), nowMs)}`}
         reasons={change.detail ?? undefined}
         actions={
           <>

@@ -2,7 +2,7 @@
 
 import { plural } from '@/app/_client/format'
 import type { AuditRequestItem, Change } from '@/lib/contract'
-import { certaintyText, personOf } from '@/lib/words/author'
+import { certaintyText, formatUser } from '@/lib/words/author'
 import { objectTitle } from './objectWords'
 import { useAuthor } from './useAuthor'
 
@@ -27,7 +27,7 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
           <span className="dim">{certaintyText.oneOf}</span>
           <ul className="because">
             {[request, ...data.alternatives].map((candidate) => (
-              <li key={`${candidate.id} ${personOf(candidate)}`}>
+              <li key={`${candidate.id} ${formatUser(candidate)}`}>
                 <Requester request={candidate} />
               </li>
             ))}
@@ -72,7 +72,7 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
                   {objectTitle(step.change)}: {step.change.summary}
                   {step.request !== null && (
                     <>
-                      , <b>{personOf(step.request)}</b> with {step.request.tool}
+                      , <b>{formatUser(step.request)}</b> with {step.request.tool}
                     </>
                   )}
                 </li>
@@ -101,7 +101,7 @@ function Requester({ request }: { request: AuditRequestItem }) {
   const forwarded = request.from.slice(0, -1)
   return (
     <>
-      <b>{personOf(request)}</b> with {request.tool || 'an unnamed client'}
+      <b>{formatUser(request)}</b> with {request.tool || 'an unnamed client'}
       {request.from.length > 0 && ` from ${request.from.at(-1)}`}
       {forwarded.length > 0 && <span className="dim"> (forwarded for {forwarded.join(', ')}, unverified)</span>}
     </>

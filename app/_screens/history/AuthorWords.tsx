@@ -1,7 +1,7 @@
 'use client'
 
 import type { Change } from '@/lib/contract'
-import { personOf, writerOf } from '@/lib/words/author'
+import { formatUser, writerOf } from '@/lib/words/author'
 import { useAuthor } from './useAuthor'
 
 /** Renders " by alice with kubectl". If a controller made the change, also names the user who triggered it. */
@@ -14,7 +14,7 @@ export function AuthorWords({ cluster, change }: { cluster: string; change: Chan
       {writer !== null && ` by ${writer}`}
       {first != null && (
         <>
-          , for <b>{personOf(first)}</b> with {first.tool}
+          , for <b>{formatUser(first)}</b> with {first.tool}
         </>
       )}
     </>

@@ -1,7 +1,7 @@
 'use client'
 
 import { ApiProblem } from '@/app/_client/apiProblem'
-import { versionWords } from '@/app/_client/format'
+import { formatKeyVersion } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useChanges, useDiff } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -121,7 +121,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         <dt>Revision</dt>
         <dd>
           <Revision value={change.revision} />
-          {change.op !== 'delete' && `, ${versionWords(change.version)}`}
+          {change.op !== 'delete' && `, ${formatKeyVersion(change.version)}`}
         </dd>
         <dt>Seen</dt>
         <dd>

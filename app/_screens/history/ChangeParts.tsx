@@ -1,4 +1,4 @@
-import { exactMoment } from '@/app/_client/format'
+import { exactTimestamp } from '@/app/_client/format'
 import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
@@ -44,7 +44,7 @@ export function ObjectName({
 /** Marks a time that was not observed as an estimate. */
 export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
   if (change.atSource === 'observed') return <Time value={change.at} as={as} />
-  const words = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactMoment(Date.parse(change.at))}`
+  const words = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`
   return (
     <span className="bound-time" title={words}>
       <span role="img" aria-label="about">

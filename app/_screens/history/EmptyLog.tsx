@@ -1,6 +1,6 @@
 'use client'
 
-import { formatCount, formatMoment } from '@/app/_client/format'
+import { formatCount, formatTimestamp } from '@/app/_client/format'
 import { useChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Button, LinkButton } from '@/app/_ui/Button'
@@ -30,7 +30,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
         <p className="mid">
           The latest match is from{' '}
           <a className="link" href={aroundHref(newestMs)}>
-            {formatMoment(newestMs, nowMs)}
+            {formatTimestamp(newestMs, nowMs)}
           </a>
           .
         </p>

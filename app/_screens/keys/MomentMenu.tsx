@@ -1,7 +1,7 @@
 'use client'
 
 import { type FormEvent, useState } from 'react'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { Button } from '@/app/_ui/Button'
 import { Revision } from '@/app/_ui/Figures'
@@ -76,7 +76,7 @@ function readWords(read: Moment | null, typed: string, nowMs: number): string {
   if (typed.trim() === '') return 'Also: now, 2025-11-22 13:20'
   if (read === null) return 'Enter a revision or a time'
   if (read.kind === 'now') return 'Now'
-  return read.kind === 'revision' ? `Revision ${read.revision}` : `At ${formatMoment(read.ms, nowMs)}`
+  return read.kind === 'revision' ? `Revision ${read.revision}` : `At ${formatTimestamp(read.ms, nowMs)}`
 }
 
 interface ChoiceProps {
@@ -107,7 +107,7 @@ function TimeChoice({ name, ms, nowMs, shown, onChoose }: TimeChoiceProps) {
   const moment: Moment = { kind: 'time', ms: Math.round(ms) }
   return (
     <Choice name={name} pressed={momentAt(moment) === shown.at} onChoose={() => onChoose(moment)}>
-      {formatMoment(ms, nowMs)}
+      {formatTimestamp(ms, nowMs)}
     </Choice>
   )
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { versionWords } from '@/app/_client/format'
+import { formatKeyVersion } from '@/app/_client/format'
 import { leaseHex } from '@/app/_client/keyName'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import type { KeyName, ResponseOf } from '@/lib/contract'
@@ -23,7 +23,7 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
       <dt>Revision</dt>
       <dd>
         <Revision value={value.modRevision} />
-        {value.version === '1' ? ', first version' : `, ${versionWords(value.version)}`}
+        {value.version === '1' ? ', first version' : `, ${formatKeyVersion(value.version)}`}
       </dd>
       <dt>Written</dt>
       <dd>

@@ -1,4 +1,4 @@
-import { formatMoment, timeZone } from '@/app/_client/format'
+import { formatTimestamp, timeZone } from '@/app/_client/format'
 import type { Cluster, Problem } from '@/lib/contract'
 import { readRevision, readTime } from '@/lib/core/typedTime'
 
@@ -28,7 +28,7 @@ export function momentAt(moment: Moment): string {
 
 export function momentLabel(moment: Moment, nowMs: number): string {
   if (moment.kind === 'now') return 'Now'
-  return moment.kind === 'revision' ? `Revision ${moment.revision}` : formatMoment(moment.ms, nowMs)
+  return moment.kind === 'revision' ? `Revision ${moment.revision}` : formatTimestamp(moment.ms, nowMs)
 }
 
 /**

@@ -9,7 +9,7 @@ import { type SteadyCluster, useCluster, useMemberStates, useSeries } from '@/ap
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { missingQuota } from '@/lib/words/clusterWords'
+import { missingQuotaLabel } from '@/lib/words/clusterWords'
 import { memberMetrics } from './memberMetrics'
 import { isUnmeasured, worstSeries } from './prepareMemberSeries'
 import { useUnobserved } from './useUnobserved'
@@ -66,7 +66,7 @@ function Outlook({ cluster: name }: { cluster: string }) {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   const used =
     dbSizeBytes === null || quotaBytes === null
-      ? missingQuota(cluster)
+      ? missingQuotaLabel(cluster)
       : `${formatShare(dbSizeBytes / quotaBytes)} of the quota of ${formatBytes(quotaBytes)}`
   const full = quota.fullAt === null ? null : `full in ${formatSpan(Date.parse(quota.fullAt) - nowMs)} at this rate`
   const back =

@@ -7,7 +7,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Member } from '@/lib/contract'
-import { backupWords } from '@/lib/words/clusterWords'
+import { formatBackupStatus } from '@/lib/words/clusterWords'
 import { etcdctlSetup, maintenanceProcedures, type Procedure } from '@/lib/words/maintenance'
 import './maintenance.css'
 
@@ -22,7 +22,7 @@ export function MaintenancePanel({ name, members }: { name: string; members: rea
   const isListed = open === null || current.some(({ title }) => title === open.title)
   const shown = isListed ? current.map((one) => (one.title === open?.title ? open : one)) : [open, ...current]
   return (
-    <Panel title="Maintenance" note={`Backup: ${backupWords(cluster, nowMs)}`}>
+    <Panel title="Maintenance" note={`Backup: ${formatBackupStatus(cluster, nowMs)}`}>
       <div id="maintenance" className="maintenance">
         {current.length === 0 && <Status tone="warn">Do not perform maintenance until quorum is confirmed.</Status>}
         {shown.map((procedure) => (

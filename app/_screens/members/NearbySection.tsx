@@ -1,6 +1,6 @@
 'use client'
 
-import { exactMoment, formatClock } from '@/app/_client/format'
+import { exactTimestamp, formatClock } from '@/app/_client/format'
 import { useChanges, useMemberStates, useSeries } from '@/app/_client/queries'
 import { LoadingState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
@@ -53,7 +53,7 @@ export function NearbySection({ cluster, change }: { cluster: string; change: Le
         <ul className="moment-list">
           {found.map((one) => (
             <li key={one.id}>
-              <time className="mono" title={exactMoment(one.atMs)} dateTime={new Date(one.atMs).toISOString()}>
+              <time className="mono" title={exactTimestamp(one.atMs)} dateTime={new Date(one.atMs).toISOString()}>
                 {formatClock(one.atMs)}
               </time>
               <What cluster={cluster} one={one} />

@@ -3,7 +3,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import { QuotaBar } from '@/app/_ui/QuotaBar'
 import { Status } from '@/app/_ui/StatusMark'
-import { missingQuota } from '@/lib/words/clusterWords'
+import { missingQuotaLabel } from '@/lib/words/clusterWords'
 import { warnsFromSeconds } from './memberMetrics'
 import { memberName } from './memberNames'
 import type { MemberRow } from './prepareMembers'
@@ -162,7 +162,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
         <QuotaBar inUseBytes={dbSizeInUseBytes} sizeBytes={dbSizeBytes} quotaBytes={quotaBytes} tone={tone} />
         <small>
           {share === null || quotaBytes === null
-            ? missingQuota(member)
+            ? missingQuotaLabel(member)
             : `${formatShare(share)} of ${formatBytes(quotaBytes)}`}
         </small>
       </span>

@@ -1,9 +1,9 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { formatClock, formatMoment, formatSpan } from '@/app/_client/format'
+import { formatClock, formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
-import { clusterHealth, clusterProblems, healthSentence } from '@/lib/words/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth } from '@/lib/words/clusterHealth'
 import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
@@ -35,13 +35,13 @@ const answers = (member: Member) => member.latencyMs !== null && member.revision
 export function prepareVerdict(input: VerdictInput): MembersVerdict {
   const { cluster, members, nowMs } = input
   const health = clusterHealth(cluster, nowMs)
-  const headline = { tone: health.tone, sentence: healthSentence(health) }
+  const headline = { tone: health.tone, sentence: formatHealth(health) }
   if (cluster.state === 'archived' || members.length === 0) return { ...headline, leader: null, notes: [] }
   if (cluster.state === 'stopped') {
-    const since = formatMoment(Date.parse(cluster.since), nowMs)
+    const since = formatTimestamp(Date.parse(cluster.since), nowMs)
     return { ...headline, leader: null, notes: [`Member health has been unknown since ${since}`] }
   }
-  const otherProblems = clusterProblems(cluster, nowMs).slice(1).map(healthSentence)
+  const otherProblems = clusterProblems(cluster, nowMs).slice(1).map(formatHealth)
   return { ...headline, leader: leaderWords(input), notes: [...otherProblems, ...notesOf(input)] }
 }
 
@@ -78,7 +78,7 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
   const since = leaderSince(cluster, changes ?? [])
   if (since === null) return { name: name || memberId, words: `since before the collector started${term}` }
   const sinceMs = Date.parse(since)
-  const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatMoment(sinceMs, nowMs)
+  const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatTimestamp(sinceMs, nowMs)
   return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 
@@ -103,7 +103,7 @@ export function troubleOf(member: Member, nowMs: number): string {
   const last =
     answers(member) || member.seenAt === null
       ? ''
-      : `, last responded ${formatMoment(Date.parse(member.seenAt), nowMs)}`
+      : `, last responded ${formatTimestamp(Date.parse(member.seenAt), nowMs)}`
   return `${memberName(member)}: ${what}${last}`
 }
 

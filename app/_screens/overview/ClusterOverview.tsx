@@ -8,7 +8,7 @@ import { Below } from '@/app/_ui/Below'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { LoadingState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import { overviewVerdict } from '@/lib/words/overviewVerdict'
+import { overviewSummary } from '@/lib/words/overviewVerdict'
 import { takeoversOf } from '../applications/prepareApplications'
 import { TakeoversPanel } from '../applications/TakeoversPanel'
 import { useApplications } from '../applications/useApplications'
@@ -31,7 +31,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const { tone, sentence, reasons } =
     cluster.state === 'archived'
       ? ({ tone: 'unknown', sentence: `${name} is an archive`, reasons: '' } as const)
-      : overviewVerdict([cluster], factsOf, nowMs)
+      : overviewSummary([cluster], factsOf, nowMs)
   const facts = factsOf(name)
   return (
     <>

@@ -15,8 +15,8 @@ import type { Cluster } from '@/lib/contract'
 import { alertsHref, screenHref } from '@/lib/contract/plain'
 import { labelCaptions } from '@/lib/core/clusterLabels'
 import { clusterHealth } from '@/lib/words/clusterHealth'
-import { quotaWords, recordWords, workloadWords } from '@/lib/words/clusterWords'
-import { gravest, severityTone } from '@/lib/words/severity'
+import { formatRecordingStatus, quotaStatus, workloadsStatus } from '@/lib/words/clusterWords'
+import { highestSeverity, severityTone } from '@/lib/words/severity'
 import { groupClusters } from './chooseClusters'
 import { newestRate } from './clusterFigures'
 import type { KnownFacts } from './useClusterFacts'
@@ -71,7 +71,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
   const health = clusterHealth(cluster, nowMs)
   const gaps = useMemo(() => recordGaps(cluster, outer), [cluster, outer])
   const held = gaps.filter((gap) => gap.kind !== 'before')
-  const record = recordWords(cluster, held)
+  const record = formatRecordingStatus(cluster, held)
   const away = cluster.state === 'stopped' || cluster.state === 'reconnecting'
   return (
     <tr>
@@ -86,7 +86,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
         </a>
       </td>
       <td data-label="Health">
-        <Status tone={health.tone}>{health.words}</Status>
+        <Status tone={health.tone}>{health.label}</Status>
         <small className="clusters-indent" title={health.detail}>
           {health.detail}
         </small>
@@ -135,7 +135,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFa
   const search = useSharedSearch()
   if (workloads === undefined) return <Reading />
   if (workloads === null || workloads.healthCounts.total === 0) return null
-  const { tone, words, detail } = workloadWords(workloads)
+  const { tone, label: words, detail } = workloadsStatus(workloads)
   const isWell = tone === 'ok' || tone === null
   return (
     <a
@@ -164,7 +164,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFa
 function Alerts({ cluster, alerts }: { cluster: string; alerts: KnownFacts['alerts'] }) {
   const search = useSharedSearch()
   if (alerts === undefined) return <Reading />
-  const worst = gravest(alerts ?? [])
+  const worst = highestSeverity(alerts ?? [])
   if (worst === null || alerts === null) return null
   return (
     <a className="clusters-way" href={alertsHref(cluster, 'firing', search)}>
@@ -198,20 +198,20 @@ function ChangeRate({ cluster, written }: { cluster: Cluster; written: KnownFact
 function Database({ cluster, nowMs }: { cluster: Cluster; nowMs: number }) {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = cluster
   if (dbSizeBytes === null) return <span className="dim">Unknown</span>
-  const quota = quotaWords(cluster, nowMs)
+  const quota = quotaStatus(cluster, nowMs)
   const size = splitBytes(dbSizeBytes)
   const of = quotaBytes === null ? null : splitBytes(quotaBytes)
   return (
     <div className="clusters-database">
       <span>
         <b>
-          {size.figure}
+          {size.amount}
           {of !== null && of.unit === size.unit ? '' : ` ${size.unit}`}
         </b>
-        {of === null ? '' : ` of ${of.figure} ${of.unit}`}
+        {of === null ? '' : ` of ${of.amount} ${of.unit}`}
       </span>
       <QuotaBar sizeBytes={dbSizeBytes} inUseBytes={dbSizeInUseBytes} quotaBytes={quotaBytes} tone={quota.tone} />
-      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`}>{quota.words}</small>
+      <small className={quota.tone === 'neutral' ? undefined : `tone-${quota.tone}`}>{quota.label}</small>
     </div>
   )
 }

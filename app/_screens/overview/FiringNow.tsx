@@ -10,7 +10,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
 import { formatSpan, plural } from '@/lib/words/format'
-import { heard, severityTone } from '@/lib/words/severity'
+import { severityTone, unsuppressed } from '@/lib/words/severity'
 
 const SHOWN = 6
 
@@ -20,7 +20,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   const names = new Set(clusters.map(({ name }) => name))
-  const alerts = heard(query.data?.items ?? []).filter(({ cluster }) => names.has(cluster))
+  const alerts = unsuppressed(query.data?.items ?? []).filter(({ cluster }) => names.has(cluster))
   const groups = groupAlerts(alerts)
   const several = clusters.length > 1
   const [first] = groups

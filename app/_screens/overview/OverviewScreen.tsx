@@ -10,7 +10,7 @@ import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Cluster } from '@/lib/contract'
-import { overviewVerdict, reasonsOf } from '@/lib/words/overviewVerdict'
+import { attentionReasons, overviewSummary } from '@/lib/words/overviewVerdict'
 import { ClusterBar } from './ClusterBar'
 import { ClusterTable } from './ClusterTable'
 import { withLabels } from './chooseClusters'
@@ -28,7 +28,7 @@ export function OverviewScreen() {
   const [need] = useUrlParam('need')
   const factsOf = useClusterFacts()
   const labelled = withLabels(query.data ?? [], wanted)
-  const worried = labelled.filter((cluster) => reasonsOf(cluster, factsOf(cluster.name), nowMs).length > 0)
+  const worried = labelled.filter((cluster) => attentionReasons(cluster, factsOf(cluster.name), nowMs).length > 0)
   const clusters = need === '1' ? worried : labelled
   const seesLeaders = useRefusal('leaderChanges') === null
   const seesGrowth = useRefusal('growth') === null
@@ -43,7 +43,7 @@ export function OverviewScreen() {
       </section>
     )
   }
-  const { tone, sentence, reasons } = overviewVerdict(labelled, factsOf, nowMs)
+  const { tone, sentence, reasons } = overviewSummary(labelled, factsOf, nowMs)
   const demo = clusters.find((cluster) => cluster.demo)
   const fullest = fullestOf(clusters)
   return (

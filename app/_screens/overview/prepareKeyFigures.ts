@@ -1,10 +1,10 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { formatBytes, formatCount, formatMoment, plural } from '@/app/_client/format'
+import { formatBytes, formatCount, formatTimestamp, plural } from '@/app/_client/format'
 import type { Application, Cluster } from '@/lib/contract'
 import { clusterHealth } from '@/lib/words/clusterHealth'
-import { quotaWords, workloadWords } from '@/lib/words/clusterWords'
+import { quotaStatus, workloadsStatus } from '@/lib/words/clusterWords'
 import type { ClusterFacts } from '@/lib/words/overviewVerdict'
-import { gravest, severityTone } from '@/lib/words/severity'
+import { highestSeverity, severityTone } from '@/lib/words/severity'
 import type { StatusTone } from '@/lib/words/statusTone'
 import { convergence } from '../applications/prepareApplications'
 
@@ -24,7 +24,7 @@ export function prepareKeyFigures(
   nowMs: number,
   applications?: readonly Application[],
 ) {
-  const { tone, words, detail } = clusterHealth(cluster, nowMs)
+  const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
   return [
     { title: 'etcd health', screen: 'members', tone, value: words, detail },
     { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
@@ -54,14 +54,14 @@ function leaderChanges(
   return {
     tone: changes.some(({ classification }) => classification === 'unplanned') ? 'warn' : 'info',
     value: classificationCounts(changes).join(', '),
-    detail: `Last at ${formatMoment(lastMs, nowMs)}. ${now}`,
+    detail: `Last at ${formatTimestamp(lastMs, nowMs)}. ${now}`,
   }
 }
 
 function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
   if (facts.workloads === undefined) return loading
   if (facts.workloads === null) return unknown('Nothing is recorded yet')
-  const { tone, words, detail } = workloadWords(facts.workloads)
+  const { tone, label: words, detail } = workloadsStatus(facts.workloads)
   if (tone === null) return { tone: 'unknown', value: 'None', detail: 'No Kubernetes workloads were found' }
   return state === 'live'
     ? { tone, value: words, detail }
@@ -77,7 +77,7 @@ function converged({ state }: Cluster, applications: readonly Application[] | un
 function database(cluster: Cluster, nowMs: number): Figure {
   const { dbSizeBytes, quotaBytes } = cluster
   if (dbSizeBytes === null) return unknown('')
-  const { tone, words } = quotaWords(cluster, nowMs)
+  const { tone, label: words } = quotaStatus(cluster, nowMs)
   return {
     tone: tone === 'neutral' ? (quotaBytes === null ? 'unknown' : 'ok') : tone,
     value: `${formatBytes(dbSizeBytes)}${quotaBytes === null ? '' : ` of ${formatBytes(quotaBytes)}`}`,
@@ -87,7 +87,7 @@ function database(cluster: Cluster, nowMs: number): Figure {
 
 function alerts({ alerts: firing }: ClusterFacts): Figure {
   if (firing == null) return loading
-  const worst = gravest(firing)
+  const worst = highestSeverity(firing)
   if (worst === null) return { tone: 'ok', value: 'None firing', detail: '' }
   const count = firing.filter(({ severity }) => severity === worst).length
   return {

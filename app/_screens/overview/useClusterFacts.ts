@@ -3,7 +3,7 @@
 import { useFiringAlerts } from '@/app/_client/queries'
 import type { OverviewItem } from '@/lib/contract'
 import type { ClusterFacts } from '@/lib/words/overviewVerdict'
-import { heard } from '@/lib/words/severity'
+import { unsuppressed } from '@/lib/words/severity'
 import { useOverview } from './useOverview'
 
 export interface KnownFacts extends ClusterFacts {
@@ -22,7 +22,7 @@ export function useClusterFacts(): (cluster: string) => KnownFacts {
       leaderChanges: item?.leaderChanges,
       workloads: counts == null ? counts : { healthCounts: counts },
       written: item?.written,
-      alerts: alerts === undefined ? undefined : heard(alerts.items.filter((alert) => alert.cluster === name)),
+      alerts: alerts === undefined ? undefined : unsuppressed(alerts.items.filter((alert) => alert.cluster === name)),
     }
   }
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { ApiProblem } from '@/app/_client/apiProblem'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { MIN_SPAN_MS } from '@/app/_client/urlState'
 import { useUrlState } from '@/app/_client/useUrlState'
@@ -32,7 +32,7 @@ export function NotCovered({ problem }: { problem: ApiProblem }) {
             })
           }
         >
-          Show {formatMoment(fromMs, nowMs)} to {formatMoment(toMs, nowMs)}
+          Show {formatTimestamp(fromMs, nowMs)} to {formatTimestamp(toMs, nowMs)}
         </Button>
       )}
     </UnknownState>

@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useHasApplications, useHasKubernetes } from '@/app/_client/useContents'
 import { useWorkloads } from '@/app/_client/workloadQueries'
@@ -44,7 +44,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
       : listVerdict({
           list: query.data,
           endMs,
-          when: live ? '' : `at ${formatMoment(endMs, range.nowMs)}`,
+          when: live ? '' : `at ${formatTimestamp(endMs, range.nowMs)}`,
           filtered: narrows(filters),
         })
   const uncovered = query.data === undefined && isNotCovered(query.error)

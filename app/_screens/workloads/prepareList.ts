@@ -2,7 +2,7 @@ import { formatSpan, plural } from '@/app/_client/format'
 import type { WorkloadList } from '@/app/_client/workloadQueries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { InsightKind, WorkloadItem } from '@/lib/contract'
-import { notConverged, workloadWords } from '@/lib/words/clusterWords'
+import { notConverged, workloadsStatus } from '@/lib/words/clusterWords'
 import { healthForMs, healthTone, insightWords, isLong, isUnhealthy, placeName, worstTone } from './workloadWords'
 
 /** Builds the grouped rows and the headline of the workload list. */
@@ -72,7 +72,7 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
   const bad = notConverged(counts)
   const calm = list.items.filter((item) => item.health === 'Healthy' && item.insights.length > 0).length
   if (bad === 0 && counts.Healthy < counts.total) {
-    const { tone, detail } = workloadWords(list)
+    const { tone, detail } = workloadsStatus(list)
     return {
       tone: tone ?? 'unknown',
       sentence: `${counts.Healthy} of ${plural(counts.total, 'workload')}${match} converged${then}`,

@@ -5,7 +5,7 @@ import { useClusters, useFiringAlerts } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
 import type { HealthCounts } from '@/lib/contract'
-import { gravest, heard, severityTone } from '@/lib/words/severity'
+import { highestSeverity, severityTone, unsuppressed } from '@/lib/words/severity'
 import { StatusMark } from '../StatusMark'
 
 /** The props of a sidebar badge that counts items needing attention. A null cluster means all clusters. */
@@ -14,8 +14,8 @@ interface CountProps {
 }
 
 export function AlertCount({ cluster }: CountProps) {
-  const alerts = heard(useFiringAlerts(cluster).data?.items ?? [])
-  const worst = gravest(alerts)
+  const alerts = unsuppressed(useFiringAlerts(cluster).data?.items ?? [])
+  const worst = highestSeverity(alerts)
   if (worst === null) return null
   return (
     <span className="rail-count" title={`${plural(alerts.length, 'alert')} firing, highest severity ${worst}`}>

@@ -2,7 +2,7 @@
 
 import { Popover } from 'radix-ui'
 import { type FormEvent, useMemo, useState } from 'react'
-import { dateTimeField, formatMoment, readDateTimeField } from '@/app/_client/format'
+import { dateTimeField, formatTimestamp, readDateTimeField } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { durationLabel, MIN_SPAN_MS, offeredDurations, type RangeState, type UrlState } from '@/app/_client/urlState'
 import { chooseTimeZone, type TimeZone, zoneName } from '@/app/_client/useTimeZone'
@@ -14,7 +14,7 @@ import { Segmented } from '../Segmented'
 export function rangeLabel(state: RangeState, nowMs: number): string {
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
-  const short = (ms: number) => formatMoment(ms, nowMs).replace(/^(\d\d:\d\d):00$/, '$1')
+  const short = (ms: number) => formatTimestamp(ms, nowMs).replace(/^(\d\d:\d\d):00$/, '$1')
   return `${short(span.fromMs)} to ${short(span.toMs)}`
 }
 

@@ -1,5 +1,5 @@
 import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
-import { formatMoment, formatSpan } from '@/app/_client/format'
+import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectWords } from '@/app/_screens/history/objectWords'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
@@ -79,7 +79,7 @@ export function foundGroups(
           id: `change ${cluster} ${change.revision} ${change.ordinal}`,
           icon: 'history',
           label: objectWords(change).name,
-          note: note(cluster, [formatMoment(Date.parse(change.at), nowMs)]),
+          note: note(cluster, [formatTimestamp(Date.parse(change.at), nowMs)]),
           href: objectHref(cluster, change, { to: change.revision }),
         })),
       ),

@@ -3,7 +3,7 @@ import type { FailureLog } from '../../core/troubles'
 import { clusterOf } from '../../query/common/scope'
 import { clusterItem } from '../../query/service/clusters'
 import type { StoreReader } from '../../store'
-import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth } from '../../words/clusterHealth'
 import { builtInRules } from '../builtin'
 import { effectiveRules } from '../rules/effectiveRules'
 import { explain, utcTime } from './explain'
@@ -48,7 +48,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
 /** The line includes its time, because a receiver that was down gets the notification later. */
 function healthLine(cluster: Cluster, nowMs: number): string {
   const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
-  return `Current health (${utcTime(nowMs)}): ${findings.map(healthSentence).join('. ')}.`
+  return `Current health (${utcTime(nowMs)}): ${findings.map(formatHealth).join('. ')}.`
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */

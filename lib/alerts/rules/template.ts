@@ -1,4 +1,4 @@
-import { formatAbout, formatMetric } from '../../words/format'
+import { formatMetric, formatRoundedDuration } from '../../words/format'
 
 /**
  * A placeholder in a rule annotation or channel template: `{{ name }}`, or `{{ $name }}` as in Prometheus.
@@ -42,7 +42,7 @@ export function valueText(value: number | null, unit: string): string {
   if (value === null || Number.isNaN(value)) return 'no data'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'
   const unitMs = durationUnits[unit]
-  return unitMs === undefined ? formatMetric(value, unit) : formatAbout(value * unitMs)
+  return unitMs === undefined ? formatMetric(value, unit) : formatRoundedDuration(value * unitMs)
 }
 
 /** Values in these units are formatted as rounded durations. */

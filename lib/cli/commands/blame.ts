@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import { personOf } from '../../words/author'
+import { formatUser } from '../../words/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
@@ -43,7 +43,8 @@ const columns: readonly Column<Line>[] = [
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
   {
     head: 'BY',
-    text: ({ user, actingAs = null, manager }) => (user === undefined ? (manager ?? '') : personOf({ user, actingAs })),
+    text: ({ user, actingAs = null, manager }) =>
+      user === undefined ? (manager ?? '') : formatUser({ user, actingAs }),
     tone: () => 'name',
     minWidth: 9,
   },

@@ -1,4 +1,4 @@
-import { stepWords } from '../../words/connectionWords'
+import { connectionStepLabels } from '../../words/connectionWords'
 import { command } from '../command'
 import type { Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
@@ -37,7 +37,7 @@ export const check = command(
         for (const { step, outcome, detail, remedy } of steps) {
           if (outcome === 'not-tried') continue
           const sign = terminal.paint(tones[outcome], signs[outcome])
-          await terminal.write(`  ${sign} ${stepWords[step].padEnd(11)} ${visibleText(detail)}\n`)
+          await terminal.write(`  ${sign} ${connectionStepLabels[step].padEnd(11)} ${visibleText(detail)}\n`)
           if (remedy !== null) await terminal.write(`    ${' '.repeat(11)} ${remedy}\n`)
           if (outcome === 'failed') failures++
         }

@@ -2,12 +2,12 @@ import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
 import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
-import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
-import { backupWords, quotaWords, recordWords } from '../../words/clusterWords'
-import { formatBytes, formatDuration, formatSecond, formatSpan } from '../../words/format'
+import { clusterHealth, clusterProblems, formatHealth } from '../../words/clusterHealth'
+import { formatBackupStatus, formatRecordingStatus, quotaStatus } from '../../words/clusterWords'
+import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../words/format'
 import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../words/maintenance'
-import { reasonsOf } from '../../words/overviewVerdict'
-import { gravestFirst, heard } from '../../words/severity'
+import { attentionReasons } from '../../words/overviewVerdict'
+import { severitiesDescending, unsuppressed } from '../../words/severity'
 import type { StatusTone } from '../../words/statusTone'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../question'
@@ -57,7 +57,7 @@ export const status = queryCommand(
         await source.request('members', { cluster: cluster.name }).catch(emptyIfDenied),
         await source.request('alerts', { cluster: cluster.name, state: 'firing' }),
       ]
-      const firing = heard(alerts.items)
+      const firing = unsuppressed(alerts.items)
       found.push({ cluster, members: members.items, firing })
     }
     if (asJson) await printJson(found)
@@ -79,7 +79,7 @@ const tones: Readonly<Record<StatusTone, Tone | null>> = {
 function isHealthy({ cluster, firing }: ClusterStatus): boolean {
   if (cluster.state === 'archived') return true
   const alerts = firing.filter(({ severity }) => severity === 'critical')
-  return reasonsOf(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
+  return attentionReasons(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
 }
 
 /** Formats the health, details, alerts and members of one cluster. */
@@ -90,10 +90,10 @@ function formatClusterStatus({ cluster, members, firing }: ClusterStatus, termin
   const lines = [
     ...clusterProblems(cluster, nowMs)
       .slice(1)
-      .map((problem) => ['problem', healthSentence(problem)] as const),
+      .map((problem) => ['problem', formatHealth(problem)] as const),
     ['leader', formatLeader(cluster, nowMs)],
     ['database', formatDatabase(cluster, nowMs)],
-    ...(members.length === 0 ? [] : [['backup', backupWords(cluster, nowMs)] as const]),
+    ...(members.length === 0 ? [] : [['backup', formatBackupStatus(cluster, nowMs)] as const]),
     ['record', formatHistory(cluster)],
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...cluster.restrictions.map(
@@ -101,10 +101,10 @@ function formatClusterStatus({ cluster, members, firing }: ClusterStatus, termin
     ),
     ['alerts', firing.length === 0 ? 'none' : `${firing.length} firing`],
   ] as const
-  const inOrder = gravestFirst.flatMap((one) => firing.filter((alert) => alert.severity === one))
+  const inOrder = severitiesDescending.flatMap((one) => firing.filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
-    `${paint('strong', cluster.name)}  ${paint(tones[health.tone], visibleText(healthSentence(health)))}\n`,
+    `${paint('strong', cluster.name)}  ${paint(tones[health.tone], visibleText(formatHealth(health)))}\n`,
     ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
     indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
@@ -132,7 +132,7 @@ function formatLeader({ source, leader, raftTerm }: Cluster, nowMs: number): str
 
 function formatDatabase(cluster: Cluster, nowMs: number): string {
   const { dbSizeBytes, quotaBytes } = cluster
-  const { words: text } = quotaWords(cluster, nowMs)
+  const { label: text } = quotaStatus(cluster, nowMs)
   if (dbSizeBytes === null) return text
   const size = formatBytes(dbSizeBytes)
   return `${quotaBytes === null ? size : `${size} of ${formatBytes(quotaBytes)}`}, ${text}`
@@ -143,15 +143,17 @@ function formatHistory(cluster: Cluster): string {
   const gaps = cluster.gaps.filter(isMissing)
   // The headline or a problem line already shows why recording stopped.
   const text =
-    cluster.state === 'reconnecting' || cluster.state === 'stopped' ? cluster.state : recordWords(cluster, gaps)
+    cluster.state === 'reconnecting' || cluster.state === 'stopped'
+      ? cluster.state
+      : formatRecordingStatus(cluster, gaps)
   if (storedRevision === null) return `empty, ${text}`
-  const since = firstTime === null ? '' : ` since ${formatSecond(Date.parse(firstTime), Date.now())}`
+  const since = firstTime === null ? '' : ` since ${formatTimestampWithSeconds(Date.parse(firstTime), Date.now())}`
   return `up to revision ${storedRevision}${since}, ${text}`
 }
 
 const alertColumns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
-  { head: 'SINCE', text: ({ startsAt }) => formatSecond(Date.parse(startsAt), Date.now()) },
+  { head: 'SINCE', text: ({ startsAt }) => formatTimestampWithSeconds(Date.parse(startsAt), Date.now()) },
   { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
 ]
 

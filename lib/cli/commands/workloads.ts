@@ -1,5 +1,5 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
-import { workloadWords } from '../../words/clusterWords'
+import { workloadsStatus } from '../../words/clusterWords'
 import { formatSpan } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
@@ -46,7 +46,7 @@ export const workloads = queryCommand(
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columnsAt(Date.parse(first.at)), terminal).lines(items))
-    const { words, detail } = workloadWords(first)
+    const { label: words, detail } = workloadsStatus(first)
     terminal.note([words, detail].filter((part) => part !== '').join(': '))
   },
 )

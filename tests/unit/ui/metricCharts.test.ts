@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { prepareLines } from '@/app/_charts/prepareLines'
 import { readingOf } from '@/app/_charts/prepareSeries'
 import { timeScale } from '@/app/_charts/xScale'
-import { dateTimeField, formatMoment, readDateTimeField, setTimeZone } from '@/app/_client/format'
+import { dateTimeField, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
 import { durationMs, usualRange, zoomedOut } from '@/app/_client/urlState'
 import { newRuleFrom } from '@/app/_screens/alerts/rules/draft'
 import { median } from '@/app/_screens/members/prepareMemberSeries'
@@ -169,7 +169,7 @@ describe('time ranges and zones', () => {
     const ms = Date.UTC(2026, 10, 22, 23, 30, 5)
     expect(readDateTimeField(dateTimeField(ms))).toBe(ms)
     setTimeZone('utc')
-    expect([dateTimeField(ms), formatMoment(ms, ms + 3_600_000)]).toEqual(['2026-11-22T23:30:05', '22 Nov 23:30'])
+    expect([dateTimeField(ms), formatTimestamp(ms, ms + 3_600_000)]).toEqual(['2026-11-22T23:30:05', '22 Nov 23:30'])
     expect(readDateTimeField('2026-11-22T23:30:05')).toBe(ms)
   })
 })

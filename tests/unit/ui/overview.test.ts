@@ -8,8 +8,8 @@ import { recorderWords } from '@/app/_ui/frame/recorder'
 import type { Change, Cluster, LeaderChange, SeriesResponse, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
 import { clusterHealth } from '@/lib/words/clusterHealth'
-import { quotaWords, recordWords } from '@/lib/words/clusterWords'
-import { type ClusterFacts, overviewVerdict } from '@/lib/words/overviewVerdict'
+import { formatRecordingStatus, quotaStatus } from '@/lib/words/clusterWords'
+import { type ClusterFacts, overviewSummary } from '@/lib/words/overviewVerdict'
 import { member, silent } from './membersFixtures'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
@@ -124,14 +124,14 @@ describe('cluster health', () => {
     ],
     ['just started', { state: 'backfilling', quorum: quorum(0, 0) }, 'unknown', 'Members not seen yet', 'connecting'],
   ])('describes the case: %s', (_, facts, tone, words, detail) => {
-    expect(clusterHealth(cluster(facts))).toEqual({ tone, words, detail })
+    expect(clusterHealth(cluster(facts))).toEqual({ tone, label: words, detail })
   })
 })
 
 describe('overview headline', () => {
   const quiet: ClusterFacts = { leaderChanges: [], workloads: null, alerts: [] }
   const verdict = (clusters: readonly Cluster[], leaderChanges: readonly LeaderChange[] = []) =>
-    overviewVerdict(clusters, (name) => (name === 'prod' ? { ...quiet, leaderChanges } : quiet), now)
+    overviewSummary(clusters, (name) => (name === 'prod' ? { ...quiet, leaderChanges } : quiet), now)
 
   it.each<[string, readonly Cluster[], readonly LeaderChange[], string, string, string]>([
     ['none watched', [], [], 'unknown', 'No cluster is watched', ''],
@@ -217,7 +217,7 @@ describe('overview headline', () => {
     ['an info alert', { alerts: fires('info') }, 'ok', ''],
     ['workloads that are still loading', { workloads: undefined }, 'unknown', ''],
   ])('reflects %s', (_, facts, tone, reasons) => {
-    expect(overviewVerdict([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
+    expect(overviewSummary([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
   })
 
   it('mentions an unplanned leader change in the last hour with its time', () => {
@@ -254,7 +254,7 @@ it.each<[string, Partial<Cluster>, string, string]>([
   ['switched off', { quotaBytes: null, noQuota: true }, 'neutral', 'no quota'],
   ['not reported', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
 ])('describes the quota: %s', (_, facts, tone, words) => {
-  expect(quotaWords(cluster(facts), now)).toEqual({ tone, words })
+  expect(quotaStatus(cluster(facts), now)).toEqual({ tone, label: words })
 })
 
 it('describes backfill progress, completeness and lag', () => {
@@ -262,14 +262,14 @@ it('describes backfill progress, completeness and lag', () => {
     read: number,
     total: number | null,
     heldBack: { latencyMs: number; usualMs: number } | null = null,
-  ) => recordWords(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack } }), [])
+  ) => formatRecordingStatus(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack } }), [])
   expect(reading(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
   expect(reading(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
   expect(reading(500, null)).toBe('back-filling, 500 keys read')
   expect(reading(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('throttled: etcd takes 0.4 s for a read')
-  expect(recordWords(cluster(), [])).toBe('complete, 0.2 s behind')
-  expect(recordWords(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
-  expect(recordWords(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
+  expect(formatRecordingStatus(cluster(), [])).toBe('complete, 0.2 s behind')
+  expect(formatRecordingStatus(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
+  expect(formatRecordingStatus(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
 })
 
 describe('gaps in a time span', () => {

@@ -8,7 +8,7 @@ import { healthTone, isShort, reached, reachedWords } from '@/app/_screens/workl
 import type { Insight, WorkloadItem } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
 import { healthCountsOf } from '@/lib/query/workloads/list'
-import { workloadWords } from '@/lib/words/clusterWords'
+import { workloadsStatus } from '@/lib/words/clusterWords'
 import { ago, END_MS, item, MINUTE_MS, unwell } from './workloadFixtures'
 
 const insight: Insight = { kind: 'HpaAtLimit', severity: 'info', message: '12 of 12 replicas', objects: [] }
@@ -295,7 +295,7 @@ describe('workload summaries', () => {
       '1 Degraded, 1 Progressing',
     ],
   ] as const)('summarizes the workloads of a cluster for the overview', (list, tone, words, detail) => {
-    expect(workloadWords(list)).toEqual({ tone, words, detail })
+    expect(workloadsStatus(list)).toEqual({ tone, label: words, detail })
   })
 })
 

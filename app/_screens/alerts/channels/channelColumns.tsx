@@ -1,4 +1,4 @@
-import { formatMoment, formatSpan, plural } from '@/app/_client/format'
+import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
@@ -88,7 +88,7 @@ export function wantedWords({ minSeverity, matchers, quietHours }: Channel): str
 
 export function sentWords({ health }: Channel, nowMs: number): string {
   if (health.lastSentAt === null) return 'nothing sent yet'
-  return `sent ${formatMoment(Date.parse(health.lastSentAt), nowMs)}`
+  return `sent ${formatTimestamp(Date.parse(health.lastSentAt), nowMs)}`
 }
 
 export function troubleWords({ health }: Channel, nowMs: number): string {

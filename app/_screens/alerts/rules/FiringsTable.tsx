@@ -1,5 +1,5 @@
 import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
-import { exactMoment, formatDuration, formatMetric, formatMoment } from '@/app/_client/format'
+import { exactTimestamp, formatDuration, formatMetric, formatTimestamp } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { incidentHref } from '@/lib/contract/plain'
@@ -41,7 +41,7 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
                   <span className="mono">{row.subject}</span>
                 </span>
               </td>
-              <td title={exactMoment(row.fromMs)}>{formatMoment(row.fromMs, 0)}</td>
+              <td title={exactTimestamp(row.fromMs)}>{formatTimestamp(row.fromMs, 0)}</td>
               <td className="end num">{row.openMs === null ? 'ongoing' : formatDuration(row.openMs)}</td>
               <td className="end num">{row.peak === null ? 'no data' : formatMetric(row.peak, unit)}</td>
               <td>

@@ -1,5 +1,5 @@
 import type { AlertRuleInput, Channel } from '@/lib/contract'
-import { gravestFirst } from '@/lib/words/severity'
+import { severitiesDescending } from '@/lib/words/severity'
 
 /** Returns the channels that may receive a rule's alerts, judging by the labels that are known before it fires. */
 export function matchingChannels(
@@ -9,7 +9,9 @@ export function matchingChannels(
 ): readonly Channel[] {
   const severities = rule.thresholds.map(({ severity }) => severity)
   return channels.filter(({ enabled, minSeverity, matchers }) => {
-    const grave = severities.some((one) => gravestFirst.indexOf(one) <= gravestFirst.indexOf(minSeverity))
+    const grave = severities.some(
+      (one) => severitiesDescending.indexOf(one) <= severitiesDescending.indexOf(minSeverity),
+    )
     const known: Readonly<Record<string, string>> = { ...rule.labels, alertname: rule.name, cluster }
     // Series labels are not known yet and regular expressions are not evaluated here, so both are assumed to match.
     const excluded = matchers.some(({ name, op, value }) => {

@@ -1,7 +1,7 @@
 import type { Band } from '@/app/_charts/Overlays'
 import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import { roundFigure } from '@/app/_charts/roundFigure'
-import { formatDuration, formatMoment, plural } from '@/app/_client/format'
+import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
 import { durationMs, type Span } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
 
@@ -76,7 +76,7 @@ function unmeasuredWords(answer: BacktestResponse): string {
   const fromMs = Math.min(...measured)
   const late = fromMs - Date.parse(answer.from) > (Date.parse(answer.to) - Date.parse(answer.from)) / 50
   return measured.length > 0 && late
-    ? `; nothing was measured before ${formatMoment(fromMs, Date.parse(answer.to))}`
+    ? `; nothing was measured before ${formatTimestamp(fromMs, Date.parse(answer.to))}`
     : ''
 }
 

@@ -2,7 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
-import { gravest, severityTone } from '@/lib/words/severity'
+import { highestSeverity, severityTone } from '@/lib/words/severity'
 import { measureWords, templateWords, thresholdWords } from './measureWords'
 
 const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly word: string }>> = {
@@ -81,5 +81,5 @@ function toneOf(rule: AlertRule): StatusTone {
   if (rule.state === 'disabled') return 'unknown'
   if (rule.state === 'pending') return 'progress'
   if (rule.state === 'inactive') return 'ok'
-  return severityTone[gravest(rule.thresholds) ?? 'warning']
+  return severityTone[highestSeverity(rule.thresholds) ?? 'warning']
 }

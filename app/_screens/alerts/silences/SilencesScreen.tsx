@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { formatMoment, plural } from '@/app/_client/format'
+import { formatTimestamp, plural } from '@/app/_client/format'
 import { useSilences } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
@@ -103,6 +103,6 @@ function verdictOf(silences: readonly Silence[] | undefined, nowMs: number) {
   return {
     tone: 'progress' as const,
     sentence: `${plural(active.length, 'silence')} ${active.length === 1 ? 'is' : 'are'} active`,
-    reasons: `${held === 0 ? 'No alert is' : `${plural(held, 'alert')} ${held === 1 ? 'is' : 'are'}`} silenced. The first silence ends ${formatMoment(first, nowMs)}.`,
+    reasons: `${held === 0 ? 'No alert is' : `${plural(held, 'alert')} ${held === 1 ? 'is' : 'are'}`} silenced. The first silence ends ${formatTimestamp(first, nowMs)}.`,
   }
 }

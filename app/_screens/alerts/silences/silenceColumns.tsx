@@ -1,4 +1,4 @@
-import { formatMoment, formatSpan, plural } from '@/app/_client/format'
+import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Silence } from '@/lib/contract'
@@ -59,7 +59,7 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
       text: ({ endsAt }) => endsAt,
       cell: (silence) => (
         <div>
-          <span title={silence.endsAt}>{formatMoment(Date.parse(silence.endsAt), nowMs)}</span>
+          <span title={silence.endsAt}>{formatTimestamp(Date.parse(silence.endsAt), nowMs)}</span>
           <small>{timeWords(silence, nowMs)}</small>
         </div>
       ),
@@ -72,7 +72,7 @@ export function heldWords(matched: number): string {
 }
 
 export function timeWords({ state, startsAt, endsAt }: Silence, nowMs: number): string {
-  if (state === 'pending') return `begins ${formatMoment(Date.parse(startsAt), nowMs)}`
+  if (state === 'pending') return `begins ${formatTimestamp(Date.parse(startsAt), nowMs)}`
   const leftMs = Date.parse(endsAt) - nowMs
   return state === 'active' && leftMs > 0 ? `${formatSpan(leftMs)} left` : ''
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { ApiProblem } from '@/app/_client/apiProblem'
-import { formatMoment, versionWords } from '@/app/_client/format'
+import { formatKeyVersion, formatTimestamp } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -122,14 +122,14 @@ function Crumb({ cluster, named, children }: { cluster: string; named: Titled; c
 /** Export links for the version selected as To. A deletion has no value to export. */
 function ExportVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
   if (version === null || version.op === 'delete') return null
-  const when = `at ${formatMoment(Date.parse(version.at), Date.now())}`
+  const when = `at ${formatTimestamp(Date.parse(version.at), Date.now())}`
   return <ExportLinks cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
 }
 
 /** Offers a rollback to the version selected as From. */
 function RollBackVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
   if (version === null || version.op === 'delete' || version.redacted) return null
-  const when = formatMoment(Date.parse(version.at), Date.now())
+  const when = formatTimestamp(Date.parse(version.at), Date.now())
   const fileName = `${(version.name ?? 'key').replace(/[^\w.-]+/g, '-')}-r${version.revision}`
   return (
     <RollBack
@@ -157,7 +157,7 @@ function StandingWords({ cluster, newest }: { cluster: string; newest: Change })
   }
   return (
     <p className="mid">
-      {versionWords(newest.version)}, <Bytes value={newest.valueBytes} />, last written{' '}
+      {formatKeyVersion(newest.version)}, <Bytes value={newest.valueBytes} />, last written{' '}
       <Time value={newest.at} nowMs={nowMs} />
       <AuthorWords cluster={cluster} change={newest} />
     </p>

@@ -5,7 +5,7 @@ import { useChartScope } from '@/app/_charts/ChartScope'
 import { GapLayer, MarkLayer } from '@/app/_charts/Overlays'
 import { useWidth } from '@/app/_charts/useWidth'
 import { XAxisRow } from '@/app/_charts/XAxisRow'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { typeWord } from '../objectWords'
@@ -163,7 +163,7 @@ function Handle({ end, version, place, label, versions, choice }: HandleProps) {
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
       aria-valuenow={versions.length - 1 - at}
-      aria-valuetext={`revision ${version.revision}, ${formatMoment(Date.parse(version.at), Date.now())}, ${typeWord(version)}`}
+      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), Date.now())}, ${typeWord(version)}`}
       style={{ left: percent(clamp(place)) }}
       onKeyDown={key}
     >

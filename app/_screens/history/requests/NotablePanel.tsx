@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import type { AuditRequestItem } from '@/lib/contract'
-import { personOf } from '@/lib/words/author'
+import { formatUser } from '@/lib/words/author'
 
 const kinds = [
   { value: 'refused', label: 'Refused' },
@@ -84,8 +84,8 @@ const columns: readonly Column<AuditRequestItem>[] = [
     narrow: 'title',
     head: 'Who',
     width: 'minmax(150px, 1.5fr)',
-    cell: (request) => <span title={`${request.user} ${request.groups.join(', ')}`}>{personOf(request)}</span>,
-    text: personOf,
+    cell: (request) => <span title={`${request.user} ${request.groups.join(', ')}`}>{formatUser(request)}</span>,
+    text: formatUser,
   },
   {
     id: 'what',

@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { useSame } from '@/app/_charts/useSame'
-import { formatMoment } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
@@ -71,7 +71,7 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
     <div className="stack members">
       <Verdict
         tone={tone}
-        sentence={`${title} ${formatMoment(atMs, nowMs)}, ${leaderlessText(change)}`}
+        sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={
           cause === undefined ? 'The recorded data shows no cause.' : `${causeWords(cause.kind)}: ${cause.evidence}`
         }

@@ -14,7 +14,7 @@ import { UnknownState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
-import { stepWords } from '@/lib/words/connectionWords'
+import { connectionStepLabels } from '@/lib/words/connectionWords'
 import { connectionSentence, startCommand } from './prepareConnection'
 import './connect.css'
 
@@ -157,7 +157,7 @@ function Outcome({ answer, draft, onAdd }: OutcomeProps) {
             {steps.map(({ step, outcome, detail, remedy }) => (
               <li key={step} data-outcome={outcome}>
                 <StatusMark tone={tones[outcome]} />
-                <b>{stepWords[step]}</b>
+                <b>{connectionStepLabels[step]}</b>
                 <span>
                   {outcome === 'not-tried' ? 'skipped' : detail}
                   {remedy !== null && <small>{remedy}</small>}

@@ -3,7 +3,7 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { ask } from '@/app/_client/api'
-import { exactMoment, formatMoment, plural } from '@/app/_client/format'
+import { exactTimestamp, formatTimestamp, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -63,7 +63,7 @@ function EntryPanel({ entry, onClose }: { entry: OperatorLogEntry; onClose: () =
   return (
     <SidePanel title={entry.name} label="Change" onClose={onClose} takesFocus={false}>
       <p className="mid">
-        {entry.kind} {verbOf(entry)} by {entry.by ?? 'anonymous user'}, {exactMoment(Date.parse(entry.at))}
+        {entry.kind} {verbOf(entry)} by {entry.by ?? 'anonymous user'}, {exactTimestamp(Date.parse(entry.at))}
       </p>
       {entry.note !== null && <p>{entry.note}</p>}
       <dl className="log-fields">
@@ -88,7 +88,7 @@ function columnsOf(nowMs: number): readonly Column<OperatorLogEntry>[] {
       width: '130px',
       sort: ({ seq }) => seq,
       text: ({ at }) => at,
-      cell: ({ at }) => <time title={exactMoment(Date.parse(at))}>{formatMoment(Date.parse(at), nowMs)}</time>,
+      cell: ({ at }) => <time title={exactTimestamp(Date.parse(at))}>{formatTimestamp(Date.parse(at), nowMs)}</time>,
     },
     {
       id: 'by',

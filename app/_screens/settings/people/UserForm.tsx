@@ -4,7 +4,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { ask } from '@/app/_client/api'
 import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
-import { formatMoment, plural } from '@/app/_client/format'
+import { formatTimestamp, plural } from '@/app/_client/format'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
@@ -119,7 +119,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
           <ul>
             {user.sessions.map(({ since, usedAt, address, agent }) => (
               <li key={since} title={agent ?? undefined}>
-                {address ?? 'unknown address'}, last {formatMoment(Date.parse(usedAt), nowMs)}
+                {address ?? 'unknown address'}, last {formatTimestamp(Date.parse(usedAt), nowMs)}
               </li>
             ))}
           </ul>

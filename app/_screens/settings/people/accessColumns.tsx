@@ -1,11 +1,11 @@
-import { formatMoment, plural } from '@/app/_client/format'
+import { formatTimestamp, plural } from '@/app/_client/format'
 import { limitWords } from '@/app/_client/limitWords'
 import type { Column } from '@/app/_ui/DataTable'
 import type { ApiToken, User } from '@/lib/contract'
 
 const ranks = { admin: 0, editor: 1, viewer: 2, sender: 3 } as const
 const momentOf = (time: string | null, nowMs: number, otherwise: string) =>
-  time === null ? otherwise : formatMoment(Date.parse(time), nowMs)
+  time === null ? otherwise : formatTimestamp(Date.parse(time), nowMs)
 
 /** The columns that users and tokens share. */
 function rightsColumns<T extends User | ApiToken>(): readonly Column<T>[] {
@@ -96,5 +96,5 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
 
 export function lifeWords(expiresAt: string | null, nowMs: number): string {
   if (expiresAt === null) return 'never expires'
-  return `${Date.parse(expiresAt) <= nowMs ? 'ended' : 'ends'} ${formatMoment(Date.parse(expiresAt), nowMs)}`
+  return `${Date.parse(expiresAt) <= nowMs ? 'ended' : 'ends'} ${formatTimestamp(Date.parse(expiresAt), nowMs)}`
 }

@@ -1,4 +1,4 @@
-import { formatMoment, formatSpan, plural } from '@/app/_client/format'
+import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { WorkloadResponse } from '@/lib/contract'
 import { healthForMs, healthTone, reachedWords } from '../workloadWords'
@@ -30,7 +30,7 @@ const sentences = (parts: readonly (string | null)[]): string =>
 export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): WorkloadVerdict {
   const { current, deletedAt } = answer
   if (current === null) {
-    const when = deletedAt === null ? '' : ` at ${formatMoment(Date.parse(deletedAt), nowMs)}`
+    const when = deletedAt === null ? '' : ` at ${formatTimestamp(Date.parse(deletedAt), nowMs)}`
     return {
       tone: 'info',
       sentence: deletedAt === null ? 'It did not exist at this time' : `Deleted${when}`,
@@ -50,7 +50,7 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
     tone: healthTone(current, endMs),
     sentence: `${current.health} for ${formatSpan(healthForMs(current, endMs))}${headline === null ? '' : `: ${headline}`}`,
     reasons: sentences([
-      live ? null : `As it was at ${formatMoment(endMs, nowMs)}`,
+      live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`,
       isBrief ? null : healthMessage,
       headline === figures ? null : figures,
       usual,

@@ -1,4 +1,4 @@
-import { formatAbout } from '@/lib/words/format'
+import { formatRoundedDuration } from '@/lib/words/format'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
 import { labelsKey, type Measured } from '../measured'
 import { lookbackMs } from '../needs'
@@ -139,7 +139,7 @@ export const certificateDaysLeft: SampledState = {
   ...daysLeft,
   at: (view, windowMs) =>
     daysLeft.at(view, windowMs).map((one) => {
-      const span = formatAbout(one.value * dayMs)
+      const span = formatRoundedDuration(one.value * dayMs)
       return {
         ...one,
         details: { ...one.details, expiry: one.value < 0 ? `expired ${span} ago` : `expires in ${span}` },
