@@ -146,7 +146,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     clock,
     signal,
     log,
-    troubles: failureLog,
+    failureLog,
     ownership: () => ownership,
     healthRules: settings.healthRules,
   })

@@ -16,13 +16,13 @@ import type {
   TrackedRole,
   WorkloadStepRow,
 } from '../store'
-import { isOf } from './gaps'
+import { gapAffects } from './gaps'
 import { flapWindowMs, insightsOf } from './insights'
-import { type Entry, type EntryPlace, WorkloadModel } from './model'
+import { type Entry, type EntryIdentity, WorkloadModel } from './model'
 import { OwnerLinks } from './ownerLinks'
 import { readFacts } from './readFacts'
-import { type Moment, RolloutTrack } from './rollouts'
-import { departuresIn, emptyStep, leaves, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
+import { type RevisionTime, RolloutTracker } from './rollouts'
+import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
  * Derives workload rows from the ordered changes of one epoch. It performs no I/O: {@link Derivation.take} returns the
@@ -31,17 +31,17 @@ import { departuresIn, emptyStep, leaves, podStepOf, sameInsights, samePodStep, 
  */
 
 /** The number of recent run durations to compare the next run with. */
-const runsKept = 20
+const maxRuns = 20
 
 export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
 
-type Who = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
+type TrackedIdentity = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
 
-interface Track {
-  readonly who: Who
+interface TrackedState {
+  readonly identity: TrackedIdentity
   last: WorkloadStepRow | null
   /** Null for objects that have no rollouts. */
-  readonly rollouts: RolloutTrack | null
+  readonly rollouts: RolloutTracker | null
   insights: readonly StoredInsight[]
   /** The revision of the last insight row that was written. */
   insightRevision: bigint
@@ -49,11 +49,11 @@ interface Track {
   runs: number[]
 }
 
-const none: readonly StoredInsight[] = []
+const noInsights: readonly StoredInsight[] = []
 
 export class Derivation {
   readonly #model = new WorkloadModel()
-  readonly #tracks = new Map<number, Track>()
+  readonly #tracks = new Map<number, TrackedState>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
   /** When to re-evaluate each workload even if nothing changes. */
   readonly #dueMs = new Map<number, number>()
@@ -68,54 +68,54 @@ export class Derivation {
     for (const row of objects) {
       const facts = readFacts(row, null, this.healthRules)
       if (facts === null) continue
-      const entry = this.#model.put(placeOf(row), facts, ignored)
+      const entry = this.#model.put(identityOf(row), facts, ignored)
       if (facts.pod !== null) entry.podStep = podStepOf(entry, row)
     }
   }
 
   /** Resumes from the last stored rows. `lost` lists the resources that are in a partial gap. */
-  restore(rest: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
-    this.#model.moved.clear()
-    for (const resource of lost) this.#model.lost.add(resource)
-    for (const known of rest.tracked) {
+  restore(saved: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
+    this.#model.adopted.clear()
+    for (const resource of lost) this.#model.unrecorded.add(resource)
+    for (const known of saved.tracked) {
       const resource = this.#model.entries.get(known.keyId)?.resource
-      const track = this.#trackOf(known, resource === undefined || hasRollouts(resource), known)
-      const own = gaps.filter((gap) => isOf(gap, resource ?? ''))
+      const track = this.#createTrack(known, resource === undefined || hasRollouts(resource), known)
+      const relevantGaps = gaps.filter((gap) => gapAffects(gap, resource ?? ''))
       // A one-revision gap leaves no step of its own, so earlier steps are excluded by revision.
-      const wholeFrom = own.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
+      const continuousFrom = relevantGaps.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
-      track.insights = track.last?.insights ?? none
+      track.insights = track.last?.insights ?? noInsights
       track.insightRevision = known.insightRevision ?? known.firstRevision
-      track.departures = departuresIn(known.recent.filter(({ revision }) => revision >= wholeFrom))
+      track.departures = departuresIn(known.recent.filter(({ revision }) => revision >= continuousFrom))
       track.runs = [...known.runs]
       const from = known.open?.fromRevision
-      if (from !== undefined && own.some((gap) => gap.fromRevision > from)) track.rollouts?.interrupt()
-      if (this.#model.lost.has(resource ?? '')) forget(track)
+      if (from !== undefined && relevantGaps.some((gap) => gap.fromRevision > from)) track.rollouts?.interrupt()
+      if (this.#model.unrecorded.has(resource ?? '')) resetAfterGap(track)
     }
-    this.#links.restore(rest.owned)
+    this.#links.restore(saved.owned)
     // Re-evaluate every workload at the next advance, to reschedule time-based insights.
     for (const keyId of this.#tracks.keys()) this.#dueMs.set(keyId, Number.NEGATIVE_INFINITY)
     this.#nextDueMs = Number.NEGATIVE_INFINITY
   }
 
   /** Starts, or restarts after a gap, from the complete state at a revision. */
-  begin(rest: DerivationResumeState, at: Moment, lost: readonly string[]): void {
-    this.restore(rest, [], lost)
-    for (const track of this.#tracks.values()) forget(track)
+  begin(saved: DerivationResumeState, at: RevisionTime, lost: readonly string[]): void {
+    this.restore(saved, [], lost)
+    for (const track of this.#tracks.values()) resetAfterGap(track)
     for (const entry of this.#model.entries.values()) {
       this.#links.link(entry, this.#model.isListed(entry), at)
       entry.podStep = null
-      this.#podStep(entry, at)
+      this.#recordPodStep(entry, at)
       this.#resume(entry, at)
     }
     // End the tracking of objects that were deleted during the gap.
-    for (const { who } of [...this.#tracks.values()]) if (!this.#isTracked(who)) this.#end(who.keyId, at)
+    for (const { identity } of [...this.#tracks.values()]) if (!this.#isTracked(identity)) this.#end(identity.keyId, at)
     for (const keyId of this.#links.keyIds()) if (!this.#model.entries.has(keyId)) this.#links.unlink(keyId, at)
     this.#evaluate(this.#model.entries.values(), at)
   }
 
   /** Reconciles a workload's rollouts after a gap, during which its desired state may have changed. */
-  #resume(entry: Entry, at: Moment): void {
+  #resume(entry: Entry, at: RevisionTime): void {
     const role = this.#roleOf(entry)
     if (role === null || this.#isLost(entry)) return
     const { rollouts } = this.#trackFor(entry, role, at)
@@ -123,9 +123,9 @@ export class Derivation {
     const outcome = outcomeOf(entry.facts)
     const { open } = rollouts ?? {}
     const isSame = (open?.template ?? null) !== null && open?.template === desired?.template
-    if (open && open.generation !== desired?.generation && !isSame) this.#write(rollouts?.end('superseded', at))
-    else if (outcome !== null) this.#write(rollouts?.end(outcome, at))
-    if (desired !== null) this.#write(rollouts?.baseline(desired, at))
+    if (open && open.generation !== desired?.generation && !isSame) this.#writeRollouts(rollouts?.end('superseded', at))
+    else if (outcome !== null) this.#writeRollouts(rollouts?.end(outcome, at))
+    if (desired !== null) this.#writeRollouts(rollouts?.baseline(desired, at))
   }
 
   /** Applies all changes of one revision. */
@@ -135,7 +135,7 @@ export class Derivation {
     const at = { revision: first.revision, atMs: first.atMs }
     this.advance(at.atMs)
     const touched = new Set<Entry>()
-    for (const row of rows) this.#change(row, at, touched)
+    for (const row of rows) this.#applyChange(row, at, touched)
     this.#evaluate(touched, at)
   }
 
@@ -148,13 +148,13 @@ export class Derivation {
       const track = this.#tracks.get(keyId)
       if (entry === undefined || track === undefined || this.#isLost(entry)) this.#dueMs.delete(keyId)
       // Rewrite the last insight row. Each insight carries the time from which it applies.
-      else this.#insightsOf(entry, track, null, { revision: track.insightRevision, atMs: toMs })
+      else this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
     }
     this.#nextDueMs = Math.min(Number.POSITIVE_INFINITY, ...this.#dueMs.values())
   }
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
-  breakOff(at: Moment): void {
+  beginGap(at: RevisionTime): void {
     // This also retracts later insights that were written before a rewind.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
@@ -163,8 +163,8 @@ export class Derivation {
   }
 
   /** Marks only these resources as unrecorded until {@link endPartialGap} is called. */
-  lose(resources: readonly string[], at: Moment): void {
-    const { lost, entries } = this.#model
+  beginPartialGap(resources: readonly string[], at: RevisionTime): void {
+    const { unrecorded: lost, entries } = this.#model
     const added = resources.filter((resource) => !lost.has(resource))
     if (added.length === 0) return
     this.advance(at.atMs)
@@ -173,14 +173,14 @@ export class Derivation {
       const entry = entries.get(keyId)
       if (entry === undefined || !added.includes(entry.resource)) continue
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)
-      forget(track)
+      resetAfterGap(track)
     }
     this.#evaluate(entries.values(), at)
   }
 
   /** Resumes these resources, using the last applied version of each object. */
-  regain(resources: readonly string[], at: Moment): void {
-    const { lost, entries } = this.#model
+  endPartialGap(resources: readonly string[], at: RevisionTime): void {
+    const { unrecorded: lost, entries } = this.#model
     const back = new Set(resources.filter((resource) => lost.delete(resource)))
     if (back.size === 0) return
     this.advance(at.atMs)
@@ -203,7 +203,7 @@ export class Derivation {
     }
   }
 
-  #change(row: ObjectRow, at: Moment, touched: Set<Entry>): void {
+  #applyChange(row: ObjectRow, at: RevisionTime, touched: Set<Entry>): void {
     const before = this.#model.entries.get(row.keyId) ?? null
     const factsBefore = before?.facts ?? null
     const facts = row.op === 'delete' ? null : readFacts(row, factsBefore, this.healthRules)
@@ -211,60 +211,67 @@ export class Derivation {
     const replaced = before !== null && facts !== null && factsBefore?.uid !== facts.uid
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)
     if (facts === null) return
-    const entry = this.#model.put(placeOf(row), facts, touched)
+    const entry = this.#model.put(identityOf(row), facts, touched)
     this.#links.link(entry, this.#model.isListed(entry), at)
-    for (const moved of this.#model.moved) this.#links.link(moved, this.#model.isListed(moved), at)
-    this.#model.moved.clear()
-    this.#podStep(entry, at)
-    this.#runOf(entry, replaced ? null : factsBefore, at)
+    for (const moved of this.#model.adopted) this.#links.link(moved, this.#model.isListed(moved), at)
+    this.#model.adopted.clear()
+    this.#recordPodStep(entry, at)
+    this.#recordRun(entry, replaced ? null : factsBefore, at)
     const role = this.#roleOf(entry)
     if (role === null || this.#isLost(entry)) return
     touched.add(entry)
     const known = this.#tracks.get(entry.keyId)
     const track = this.#trackFor(entry, role, at)
-    this.#rollout(entry, track, replaced || known === undefined ? null : factsBefore, row.op === 'create', at)
+    this.#updateRollout(entry, track, replaced || known === undefined ? null : factsBefore, row.op === 'create', at)
   }
 
-  #remove(entry: Entry, at: Moment, touched: Set<Entry>): void {
-    const home = entry.home
+  #remove(entry: Entry, at: RevisionTime, touched: Set<Entry>): void {
+    const workload = entry.workload
     this.#model.remove(entry.keyId, touched)
-    if (home !== null) this.#write(this.#tracks.get(home.keyId)?.rollouts?.podDeleted(entry.createRevision, at))
+    if (workload !== null)
+      this.#writeRollouts(this.#tracks.get(workload.keyId)?.rollouts?.podDeleted(entry.createRevision, at))
     this.#links.unlink(entry.keyId, at)
     if (this.#tracks.has(entry.keyId)) this.#end(entry.keyId, at)
   }
 
-  #rollout(entry: Entry, track: Track, before: ObjectFacts | null, created: boolean, at: Moment): void {
+  #updateRollout(
+    entry: Entry,
+    track: TrackedState,
+    before: ObjectFacts | null,
+    created: boolean,
+    at: RevisionTime,
+  ): void {
     const { desired, health, generation, observedGeneration } = entry.facts
     const { rollouts } = track
     if (rollouts === null || desired === null) return
     // Without an observed generation, it is impossible to detect when a custom resource has converged.
     const measurable = !entry.resource.includes('.') || observedGeneration !== null
-    if (before === null && !(created && measurable)) this.#write(rollouts.baseline(desired, at))
+    if (before === null && !(created && measurable)) this.#writeRollouts(rollouts.baseline(desired, at))
     else if ((before === null || before.generation !== generation) && measurable) {
-      this.#write(rollouts.begin(before?.desired ?? null, desired, at))
+      this.#writeRollouts(rollouts.begin(before?.desired ?? null, desired, at))
     }
     if (desired.replicaFailure !== null)
-      this.#write(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.replicaFailure }))
+      this.#writeRollouts(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.replicaFailure }))
     const outcome = outcomeOf(entry.facts)
     if (outcome === 'failed') {
-      this.#write(
+      this.#writeRollouts(
         rollouts.failed({ ...at, keyId: entry.keyId, reason: health.reason ?? 'Failed', message: health.message }),
       )
     }
-    if (outcome !== null) this.#write(rollouts.end(outcome, at))
+    if (outcome !== null) this.#writeRollouts(rollouts.end(outcome, at))
   }
 
   /** Records a finished Job as one run of its workload. */
-  #runOf(entry: Entry, before: ObjectFacts | null, at: Moment): void {
+  #recordRun(entry: Entry, before: ObjectFacts | null, at: RevisionTime): void {
     const { job } = entry.facts
     if (job === null || job.endedMs === null || job.startedMs === null || before?.job?.endedMs != null) return
-    const home = this.#model.homeOf(entry)
-    if (home === null) return
+    const workload = this.#model.workloadOf(entry)
+    if (workload === null) return
     const convergedMs = Math.max(0, job.endedMs - job.startedMs)
     const complete = job.outcome === 'complete'
-    this.#write([
+    this.#writeRollouts([
       {
-        keyId: home.keyId,
+        keyId: workload.keyId,
         fromRevision: entry.createRevision,
         generation: 0,
         startedMs: job.startedMs,
@@ -278,11 +285,11 @@ export class Derivation {
         failures: [],
       },
     ])
-    const track = this.#tracks.get(home.keyId)
-    if (complete && track !== undefined) track.runs = [...track.runs, convergedMs].slice(-runsKept)
+    const track = this.#tracks.get(workload.keyId)
+    if (complete && track !== undefined) track.runs = [...track.runs, convergedMs].slice(-maxRuns)
   }
 
-  #evaluate(touched: Iterable<Entry>, at: Moment): void {
+  #evaluate(touched: Iterable<Entry>, at: RevisionTime): void {
     for (const entry of [...touched].sort((a, b) => a.keyId - b.keyId)) {
       if (this.#model.entries.get(entry.keyId) !== entry || this.#isLost(entry)) continue
       const role = this.#roleOf(entry)
@@ -292,9 +299,9 @@ export class Derivation {
         continue
       }
       const track = known ?? this.#trackFor(entry, role, at)
-      this.#failuresOf(entry, track, at)
-      this.#departure(entry, track, at)
-      const insights = role === 'workload' ? this.#insightsOf(entry, track, track.departures, at) : none
+      this.#recordPodFailures(entry, track, at)
+      this.#recordDeparture(entry, track, at)
+      const insights = role === 'workload' ? this.#updateInsights(entry, track, track.departures, at) : noInsights
       const step = stepOf(entry, role, this.#model, insights, track.last, at)
       if (track.last === null || !sameStep(track.last, step)) this.#out.steps.push(step)
       track.last = step
@@ -302,7 +309,12 @@ export class Derivation {
   }
 
   /** Computes a workload's insights, and writes them at the revision if they have changed. */
-  #insightsOf(entry: Entry, track: Track, departures: readonly number[] | null, at: Moment): readonly StoredInsight[] {
+  #updateInsights(
+    entry: Entry,
+    track: TrackedState,
+    departures: readonly number[] | null,
+    at: RevisionTime,
+  ): readonly StoredInsight[] {
     const { insights, nextMs } = insightsOf(entry, {
       model: this.#model,
       runs: track.runs,
@@ -323,30 +335,30 @@ export class Derivation {
     return insights
   }
 
-  #failuresOf(entry: Entry, track: Track, at: Moment): void {
+  #recordPodFailures(entry: Entry, track: TrackedState, at: RevisionTime): void {
     if (track.rollouts?.open == null) return
-    for (const [pod, problem] of [...entry.troubled].sort(([a], [b]) => a.keyId - b.keyId)) {
+    for (const [pod, problem] of [...entry.podProblems].sort(([a], [b]) => a.keyId - b.keyId)) {
       // Every Pod starts out not ready, so that is not a failure. An unschedulable Pod counts without the usual delay.
       if (problem.kind === 'PodsNotReady' && problem.fromMs !== null) continue
       if (problem.kind === 'PodsGated') continue
       if (problem.fromMs !== null && problem.fromMs > at.atMs && problem.kind !== 'PodsUnschedulable') continue
       const failure = { ...at, keyId: pod.keyId, reason: problem.reason, message: problem.detail || null }
-      this.#write(track.rollouts.failed(failure))
+      this.#writeRollouts(track.rollouts.failed(failure))
     }
   }
 
-  #departure(entry: Entry, track: Track, at: Moment): void {
+  #recordDeparture(entry: Entry, track: TrackedState, at: RevisionTime): void {
     const { last } = track
     if (last === null) return
     const { status, generation } = entry.facts
     if (generation !== last.generation) track.departures = []
-    else if (leaves(last, status.status)) track.departures.push(at.atMs)
+    else if (leavesCurrent(last, status.status)) track.departures.push(at.atMs)
     if (track.departures.length > 0) {
       track.departures = track.departures.filter((departedMs) => departedMs > at.atMs - flapWindowMs)
     }
   }
 
-  #podStep(entry: Entry, at: Moment): void {
+  #recordPodStep(entry: Entry, at: RevisionTime): void {
     if (entry.facts.pod === null) return
     const step = podStepOf(entry, at)
     if (entry.podStep !== null && samePodStep(entry.podStep, step)) return
@@ -355,7 +367,7 @@ export class Derivation {
   }
 
   #isLost({ resource }: Entry): boolean {
-    return this.#model.lost.has(resource)
+    return this.#model.unrecorded.has(resource)
   }
 
   #roleOf(entry: Entry): TrackedRole | null {
@@ -364,32 +376,32 @@ export class Derivation {
     return entry.facts.desired !== null && this.#model.isListed(entry) ? 'workload' : null
   }
 
-  #isTracked({ keyId, role }: Who): boolean {
+  #isTracked({ keyId, role }: TrackedIdentity): boolean {
     const entry = this.#model.entries.get(keyId)
     return entry !== undefined && this.#roleOf(entry) === role
   }
 
-  #trackFor(entry: Entry, role: TrackedRole, at: Moment): Track {
+  #trackFor(entry: Entry, role: TrackedRole, at: RevisionTime): TrackedState {
     const known = this.#tracks.get(entry.keyId)
     if (known !== undefined) return known
     const { kind, group } = entry.facts
-    const who = { keyId: entry.keyId, role, kind, group, firstRevision: at.revision }
-    this.#out.tracked.set(entry.keyId, { ...who, endedRevision: null })
-    return this.#trackOf(who, hasRollouts(entry.resource), { templates: [], open: null })
+    const identity = { keyId: entry.keyId, role, kind, group, firstRevision: at.revision }
+    this.#out.tracked.set(entry.keyId, { ...identity, endedRevision: null })
+    return this.#createTrack(identity, hasRollouts(entry.resource), { templates: [], open: null })
   }
 
-  #trackOf(
-    { keyId, role, kind, group, firstRevision }: Who,
-    rolls: boolean,
+  #createTrack(
+    { keyId, role, kind, group, firstRevision }: TrackedIdentity,
+    withRollouts: boolean,
     known: { templates: Iterable<number>; open: RolloutRow | null },
-  ): Track {
-    const rollouts = role === 'workload' && rolls ? new RolloutTrack(keyId, known) : null
-    const who = { keyId, role, kind, group, firstRevision }
-    const track: Track = {
-      who,
+  ): TrackedState {
+    const rollouts = role === 'workload' && withRollouts ? new RolloutTracker(keyId, known) : null
+    const identity = { keyId, role, kind, group, firstRevision }
+    const track: TrackedState = {
+      identity,
       last: null,
       rollouts,
-      insights: none,
+      insights: noInsights,
       insightRevision: firstRevision,
       departures: [],
       runs: [],
@@ -398,23 +410,23 @@ export class Derivation {
     return track
   }
 
-  #end(keyId: number, at: Moment): void {
+  #end(keyId: number, at: RevisionTime): void {
     const track = this.#tracks.get(keyId)
     if (track === undefined) return
     this.#tracks.delete(keyId)
-    this.#write(track.rollouts?.end('deleted', at))
+    this.#writeRollouts(track.rollouts?.end('deleted', at))
     this.#close(keyId, 'gone', at, track)
-    this.#out.tracked.set(keyId, { ...track.who, endedRevision: at.revision })
+    this.#out.tracked.set(keyId, { ...track.identity, endedRevision: at.revision })
   }
 
-  #close(keyId: number, how: 'gone' | 'unrecorded', at: Moment, track: Track): void {
-    this.#out.steps.push(emptyStep(keyId, how, at))
+  #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: TrackedState): void {
+    this.#out.steps.push(emptyStep(keyId, status, at))
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
     }
   }
 
-  #write(rows: readonly RolloutRow[] | undefined): void {
+  #writeRollouts(rows: readonly RolloutRow[] | undefined): void {
     if (rows !== undefined) this.#out.rollouts.push(...rows)
   }
 }
@@ -429,14 +441,14 @@ function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts
 }
 
 /** Clears the state that assumes continuous observation. */
-function forget(track: Track): void {
+function resetAfterGap(track: TrackedState): void {
   track.rollouts?.interrupt()
   track.departures = []
   track.last = null
-  track.insights = none
+  track.insights = noInsights
 }
 
-function placeOf({ keyId, resource, namespace, name, createRevision }: ObjectRow): EntryPlace {
+function identityOf({ keyId, resource, namespace, name, createRevision }: ObjectRow): EntryIdentity {
   return { keyId, resource: resource ?? '', namespace: namespace ?? '', name: name ?? '', createRevision }
 }
 

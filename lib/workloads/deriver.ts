@@ -31,13 +31,13 @@ export interface DeriverContext {
   readonly signal: AbortSignal
   readonly log: (message: string) => void
   /** The cluster's failure log. By default, the deriver creates a separate one. */
-  readonly troubles?: FailureLog
+  readonly failureLog?: FailureLog
   readonly healthRules?: readonly HealthRule[] | undefined
 }
 
 export interface Deriver {
   /** Signals that changes were stored. `isComplete` means that the history includes every write up to now. */
-  wake(isWhole?: boolean): void
+  wake(isComplete?: boolean): void
   /** Processes all stored changes. Resolves when it is done or the signal aborts. */
   catchUp(): Promise<void>
   /** Catches up after each wake call, until the signal aborts. */
@@ -45,17 +45,17 @@ export interface Deriver {
 }
 
 /** The rows to process before yielding to the event loop. They take about 10 ms. */
-const rowsPerTurn = 150
+const rowsPerBatch = 150
 /** Several batches share one transaction, because each commit costs an fsync. */
-const turnsPerWrite = 20
+const batchesPerWrite = 20
 /** Changes that arrive during this delay share one transaction. */
-const gatherMs = 200
+const debounceMs = 200
 /** A rewind reloads every object, so rewinds are rate-limited while changes keep arriving late. */
-const stepBackEveryMs = 5_000
+const minRewindIntervalMs = 5_000
 /** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
 /** New changes wake the deriver. Polling is needed only to notice what retention removes. */
-const restMs = 10_000
+const pollIntervalMs = 10_000
 const retryMs = 5_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
@@ -77,38 +77,38 @@ export function createDeriver(context: DeriverContext): Deriver {
     .digest('base64url')
     .slice(0, 12)
   const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources, rules }
-  const troubles = context.troubles ?? new FailureLog(log)
-  const part = `failed to derive the workloads of ${cluster.name}`
-  let at: Position | null = null
+  const failureLog = context.failureLog ?? new FailureLog(log)
+  const failureLabel = `failed to derive the workloads of ${cluster.name}`
+  let current: Position | null = null
   let writtenAtMs = Number.NEGATIVE_INFINITY
-  let steppedBackMs = Number.NEGATIVE_INFINITY
-  let nap = new AbortController()
+  let rewoundAtMs = Number.NEGATIVE_INFINITY
+  let idleSleep = new AbortController()
   let woken = true
-  let isStepBackDue = false
+  let isRewindDue = false
   /** The history is known to be complete up to this time. */
-  let seenMs = Number.NEGATIVE_INFINITY
+  let completeUntilMs = Number.NEGATIVE_INFINITY
 
   /** A failure discards the unwritten state, so it is derived again. */
   async function catchUp(): Promise<void> {
     try {
       await followAll()
     } catch (error) {
-      at = null
+      current = null
       throw error
     }
   }
 
   async function followAll(): Promise<void> {
-    for (const epoch of await writer.derivation(cluster, filter, at)) {
-      const through = at?.epoch === epoch.epoch ? at.through : (epoch.derivedThrough ?? -1n)
+    for (const epoch of await writer.derivation(cluster, filter, current)) {
+      const through = current?.epoch === epoch.epoch ? current.through : (epoch.derivedThrough ?? -1n)
       if (epoch.lateFrom !== null && (epoch.isOutdated || epoch.lateFrom <= through)) {
         // Derivation pauses until the rewind, because it is known to have missed changes.
-        isStepBackDue = !epoch.isOutdated && clock.nowMs() < steppedBackMs + stepBackEveryMs
-        if (isStepBackDue) return
-        await stepBack(epoch, epoch.lateFrom - 1n)
+        isRewindDue = !epoch.isOutdated && clock.nowMs() < rewoundAtMs + minRewindIntervalMs
+        if (isRewindDue) return
+        await rewind(epoch, epoch.lateFrom - 1n)
         return followAll()
       }
-      if (at?.epoch === epoch.epoch) at.chainSeq = epoch.chainSeq
+      if (current?.epoch === epoch.epoch) current.chainSeq = epoch.chainSeq
       if (through >= epoch.storedRevision) continue
       await follow(epoch)
       if (signal.aborted) return
@@ -116,27 +116,29 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   /** Rewinds to before the late changes, or to before their gap, because derivation restarts after each gap. */
-  async function stepBack({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
-    const around = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
-    const through = around === undefined ? below : around.fromRevision - 1n
-    at = null
+  async function rewind({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
+    const enclosingGap = gaps.find(
+      (gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision,
+    )
+    const through = enclosingGap === undefined ? below : enclosingGap.fromRevision - 1n
+    current = null
     await writer.rewindDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules })
-    steppedBackMs = clock.nowMs()
+    rewoundAtMs = clock.nowMs()
   }
 
   async function follow(epoch: DerivationEpoch): Promise<void> {
-    if (at?.epoch !== epoch.epoch) at = await resume(epoch)
+    if (current?.epoch !== epoch.epoch) current = await resume(epoch)
     const partial = new PartialGaps(epoch.gaps)
     for (;;) {
-      const { through } = at
+      const { through } = current
       const gap = epoch.gaps.find((one) => one.resources === null && one.toRevision > through)
       const end = gap === undefined ? epoch.storedRevision : minBigInt(gap.fromRevision - 1n, epoch.storedRevision)
-      await changesUpTo(at, end, partial)
+      await changesUpTo(current, end, partial)
       if (signal.aborted || gap === undefined || gap.toRevision > epoch.storedRevision) return
-      at.derivation.breakOff({ revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
+      current.derivation.beginGap({ revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
       // Keep the cursor before the gap, so that a restart at this point handles the gap again.
-      await write(at, maxBigInt(at.through, gap.fromRevision - 1n))
-      at = await beginBehind(epoch, gap, partial)
+      await write(current, maxBigInt(current.through, gap.fromRevision - 1n))
+      current = await beginAfterGap(epoch, gap, partial)
     }
   }
 
@@ -144,20 +146,20 @@ export function createDeriver(context: DeriverContext): Deriver {
     const derivation = new Derivation(healthRules)
     const through = epoch.derivedThrough ?? 0n
     if (through > 0n) {
-      const rest = await writer.derivationResumeState(cluster, epoch.epoch, flapWindowMs)
+      const saved = await writer.derivationResumeState(cluster, epoch.epoch, flapWindowMs)
       const gaps = epoch.gaps.filter((gap) => (gap.resources === null ? gap.toRevision : gap.fromRevision) <= through)
       await loadObjects(derivation, epoch.epoch, through)
-      derivation.restore(rest, gaps, new PartialGaps(gaps).lostAt(through))
+      derivation.restore(saved, gaps, new PartialGaps(gaps).lostAt(through))
     }
     return { epoch: epoch.epoch, derivation, through, written: through, chainSeq: epoch.chainSeq }
   }
 
-  async function beginBehind(epoch: DerivationEpoch, gap: DerivationGap, partial: PartialGaps): Promise<Position> {
+  async function beginAfterGap(epoch: DerivationEpoch, gap: DerivationGap, partial: PartialGaps): Promise<Position> {
     const derivation = new Derivation(healthRules)
-    const rest = await writer.derivationResumeState(cluster, epoch.epoch, 0)
+    const saved = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
-    derivation.begin(rest, { revision, atMs: gap.atMs }, partial.lostAt(revision))
+    derivation.begin(saved, { revision, atMs: gap.atMs }, partial.lostAt(revision))
     const position = { epoch: epoch.epoch, derivation, through: revision, written: -1n, chainSeq: epoch.chainSeq }
     await write(position, revision)
     return position
@@ -168,28 +170,28 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function changesUpTo(position: Position, end: bigint, partial: PartialGaps): Promise<void> {
-    let turns = 0
-    passEdges(position, partial)
+    let batches = 0
+    applyGapEdges(position, partial)
     while (position.through < end && !signal.aborted) {
       const range = { after: position.through, through: partial.nextEdge(position.through, end) }
-      const { rows, through } = await writer.objectChanges(cluster, position.epoch, range, filter, rowsPerTurn)
+      const { rows, through } = await writer.objectChanges(cluster, position.epoch, range, filter, rowsPerBatch)
       for (const revision of byRevision(rows)) position.derivation.apply(revision)
       position.through = through
       // Apply gap boundaries before writing, because a resumed derivation assumes that they were applied.
-      passEdges(position, partial)
-      if (++turns % turnsPerWrite === 0) await write(position, through)
+      applyGapEdges(position, partial)
+      if (++batches % batchesPerWrite === 0) await write(position, through)
       if (position.through < end) await new Promise(setImmediate)
     }
     await write(position, position.through)
   }
 
-  function passEdges({ derivation, through }: Position, partial: PartialGaps): void {
+  function applyGapEdges({ derivation, through }: Position, partial: PartialGaps): void {
     const { ended, begun } = partial.edgesAt(through)
     for (const { gap, resources } of ended) {
-      derivation.regain(resources, { revision: gap.toRevision, atMs: gap.atMs })
+      derivation.endPartialGap(resources, { revision: gap.toRevision, atMs: gap.atMs })
     }
     for (const { gap, resources } of begun) {
-      derivation.lose(resources, { revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
+      derivation.beginPartialGap(resources, { revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
     }
   }
 
@@ -205,44 +207,44 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   return {
-    wake(isWhole = true) {
+    wake(isComplete = true) {
       woken = true
-      if (isWhole) seenMs = clock.nowMs()
-      nap.abort()
+      if (isComplete) completeUntilMs = clock.nowMs()
+      idleSleep.abort()
     },
     async catchUp() {
-      steppedBackMs = Number.NEGATIVE_INFINITY
+      rewoundAtMs = Number.NEGATIVE_INFINITY
       await catchUp()
-      if (at !== null) {
+      if (current !== null) {
         writtenAtMs = Number.NEGATIVE_INFINITY
-        await write(at, at.through)
+        await write(current, current.through)
       }
     },
     async run() {
-      const stop = () => nap.abort()
+      const stop = () => idleSleep.abort()
       signal.addEventListener('abort', stop, { once: true })
       while (!signal.aborted) {
         woken = false
         try {
-          const untilMs = seenMs
+          const untilMs = completeUntilMs
           await catchUp()
-          if (at !== null) {
-            at.derivation.advance(untilMs)
-            await write(at, at.through)
+          if (current !== null) {
+            current.derivation.advance(untilMs)
+            await write(current, current.through)
           }
-          troubles.succeeded(part)
+          failureLog.succeeded(failureLabel)
         } catch (error) {
-          at = null
+          current = null
           // Recording is not affected. If another collector took over the cluster, it continues the derivation.
-          troubles.failed(part, error)
+          failureLog.failed(failureLabel, error)
           await clock.sleep(retryMs, signal)
           woken = true
         }
-        await clock.sleep(gatherMs, signal)
+        await clock.sleep(debounceMs, signal)
         if (woken || signal.aborted) continue
-        nap = new AbortController()
-        const hasMore = isStepBackDue || (at !== null && at.written < at.through)
-        await clock.sleep(hasMore ? idleWriteMs : restMs, nap.signal)
+        idleSleep = new AbortController()
+        const hasMore = isRewindDue || (current !== null && current.written < current.through)
+        await clock.sleep(hasMore ? idleWriteMs : pollIntervalMs, idleSleep.signal)
       }
     },
   }

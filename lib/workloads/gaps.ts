@@ -2,7 +2,7 @@ import type { DerivationGap } from '../store'
 
 /** A gap without a resource list affects all resources. */
 
-export function isOf(gap: DerivationGap, resource: string): boolean {
+export function gapAffects(gap: DerivationGap, resource: string): boolean {
   return gap.resources?.includes(resource) ?? true
 }
 

@@ -8,38 +8,47 @@ import { type Entry, podsUnder, type WorkloadModel } from './model'
 /** Combines what an object reports with its Pods and its CustomResourceDefinition. */
 
 /** Fills in the counts that the scale subresource of a custom resource points to. */
-export function figuresOf(
-  { resource, facts: { replicaCounts: figures, integers } }: Entry,
+export function effectiveReplicaCounts(
+  { resource, facts: { replicaCounts, integers } }: Entry,
   model: WorkloadModel,
 ): PodCounts | null {
   const scale = integers && model.scaleOf(resource)
-  if (!scale || figures === null) return figures
+  if (!scale || replicaCounts === null) return replicaCounts
   return {
-    ...figures,
-    desired: integers[scale.desiredPath] ?? figures.desired,
-    current: integers[scale.currentPath] ?? figures.current,
+    ...replicaCounts,
+    desired: integers[scale.desiredPath] ?? replicaCounts.desired,
+    current: integers[scale.currentPath] ?? replicaCounts.current,
   }
 }
 
 export function healthOf(
   entry: Entry,
-  figures: PodCounts | null,
+  replicaCounts: PodCounts | null,
   insights: readonly StoredInsight[],
 ): HealthAssessment {
-  const { health: own, integers, cron, job } = entry.facts
-  if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
+  const { health: objectHealth, integers, cron, job } = entry.facts
+  if (
+    objectHealth.health === 'Suspended' ||
+    objectHealth.health === 'Degraded' ||
+    objectHealth.reason === 'Terminating'
+  )
+    return objectHealth
   if (cron !== null)
-    return insights.some(({ kind }) => kind === 'CronJobFailing') ? assessment('Degraded', ['CronJobFailing']) : own
+    return insights.some(({ kind }) => kind === 'CronJobFailing')
+      ? assessment('Degraded', ['CronJobFailing'])
+      : objectHealth
 
   const isCustom = integers !== null
-  const counts =
-    isCustom && own.health !== 'Progressing' && figures !== null ? countHealth({ ...figures, updated: null }) : null
-  const stated = counts?.health === 'Progressing' ? counts : own
+  const replicaHealth =
+    isCustom && objectHealth.health !== 'Progressing' && replicaCounts !== null
+      ? countHealth({ ...replicaCounts, updated: null })
+      : null
+  const stated = replicaHealth?.health === 'Progressing' ? replicaHealth : objectHealth
   // A running Job, or an operator without replica counts, can report a healthy status while its Pods fail.
   const trustsStatus =
     stated.health === 'Healthy' &&
     job?.outcome !== 'running' &&
-    (!isCustom || (figures?.available ?? figures?.ready) != null)
+    (!isCustom || (replicaCounts?.available ?? replicaCounts?.ready) != null)
   const failure = trustsStatus ? undefined : degradingInsights.find((kind) => insights.some((one) => one.kind === kind))
   if (failure !== undefined) return assessment('Degraded', [failure])
 
@@ -47,5 +56,5 @@ export function healthOf(
   const phases = [...podsUnder(entry)].map((pod) => pod.facts.pod?.state.phase).filter((phase) => phase !== 'succeeded')
   if (phases.length === 0) return stated
   const ready = phases.filter((phase) => phase === 'ready').length
-  return ready >= (figures?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
+  return ready >= (replicaCounts?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
 }

@@ -17,13 +17,13 @@ const provisionWindowMs = 60_000
 export const missedAfterMs = 60_000
 /** A run is long above both `longFactor` times the median and one minute. The median needs `minRuns` runs. */
 const longFactor = 3
-const runsNeeded = 3
-const longAtLeastMs = 60_000
+const minRuns = 3
+const minLongRunMs = 60_000
 /** A workload is flapping if it leaves Current `flapDepartures` times within this window without a spec change. */
 export const flapWindowMs = 1_800_000
 const flapDepartures = 3
 
-const keysNamed = 10
+const maxKeyIds = 10
 const maxDetailLength = 140
 
 export interface InsightContext {
@@ -37,14 +37,14 @@ export interface InsightContext {
   readonly atMs: number
 }
 
-export interface Remarks {
+export interface InsightResult {
   /** The order of kinds is fixed, so that equal states produce equal lists. */
   readonly insights: readonly StoredInsight[]
   /** When the next time-based insight is due if nothing changes. Null if there is none. */
   readonly nextMs: number | null
 }
 
-export function insightsOf(workload: Entry, context: InsightContext): Remarks {
+export function insightsOf(workload: Entry, context: InsightContext): InsightResult {
   const { model, atMs } = context
   const pods = podInsights(workload, atMs)
   const found = [
@@ -60,13 +60,13 @@ export function insightsOf(workload: Entry, context: InsightContext): Remarks {
   const isLater = ({ fromMs }: StoredInsight) => fromMs !== null && fromMs > atMs
   const later = [pods.nextMs, ...found.filter(isLater).map(({ fromMs }) => fromMs)].filter((ms) => ms !== null)
   return {
-    insights: [...pods.insights, ...found.filter((one) => !isLater(one))].filter((one) => isSeen(one, model)),
+    insights: [...pods.insights, ...found.filter((one) => !isLater(one))].filter((one) => isRecorded(one, model)),
     nextMs: later.length === 0 ? null : Math.min(...later),
   }
 }
 
 /** Suppresses insights about objects whose resource is in a partial gap. */
-function isSeen({ kind, keyIds }: StoredInsight, { lost, entries }: WorkloadModel): boolean {
+function isRecorded({ kind, keyIds }: StoredInsight, { unrecorded: lost, entries }: WorkloadModel): boolean {
   if (lost.size === 0) return true
   if (kind === 'NodeNotReady' && lost.has('nodes')) return false
   return keyIds.every((keyId) => !lost.has(entries.get(keyId)?.resource ?? ''))
@@ -82,10 +82,10 @@ const podKinds = [
   'NodeNotReady',
 ] as const
 
-function podInsights(workload: Entry, atMs: number): Remarks {
+function podInsights(workload: Entry, atMs: number): InsightResult {
   let nextMs: number | null = null
   const due: [Entry, PodProblem][] = []
-  for (const [pod, problem] of workload.troubled) {
+  for (const [pod, problem] of workload.podProblems) {
     const { fromMs } = problem
     // A Job that completed has retried its failed Pods successfully.
     if (problem.kind === 'PodsFailed' && pod.parent?.facts.job?.outcome === 'complete') continue
@@ -97,17 +97,17 @@ function podInsights(workload: Entry, atMs: number): Remarks {
     const found = due.filter(([, problem]) => problem.kind === kind)
     const [first] = found
     if (first === undefined) return []
-    const froms = found.map(([, problem]) => problem.fromMs)
-    const fromMs = froms.some((from) => from === null) ? null : Math.min(...froms.map((from) => from ?? 0))
+    const startTimes = found.map(([, problem]) => problem.fromMs)
+    const fromMs = startTimes.some((from) => from === null) ? null : Math.min(...startTimes.map((from) => from ?? 0))
     const { reason, detail } = first[1]
-    const words =
+    const text =
       kind === 'NodeNotReady' || kind === 'PodsGated'
-        ? nodesOf(found.map(([, problem]) => problem.detail))
-        : joined(reason, detail)
+        ? joinDistinct(found.map(([, problem]) => problem.detail))
+        : joinReason(reason, detail)
     return [
       insight(
         kind,
-        words,
+        text,
         found.map(([pod]) => pod),
         fromMs,
       ),
@@ -116,11 +116,11 @@ function podInsights(workload: Entry, atMs: number): Remarks {
   return { insights, nextMs }
 }
 
-function nodesOf(names: readonly string[]): string {
+function joinDistinct(names: readonly string[]): string {
   return [...new Set(names)].sort().join(', ')
 }
 
-function joined(reason: string, detail: string): string {
+function joinReason(reason: string, detail: string): string {
   return detail === '' ? reason : `${reason}, ${detail}`
 }
 
@@ -133,10 +133,10 @@ function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[]
 function autoscalerInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
   const all = sorted(model.autoscalersOf(workload))
   const limited = all.filter(({ facts }) => facts.autoscaler?.atLimit)
-  const blind = all.filter(({ facts }) => facts.autoscaler?.cannotScale)
+  const unableToScale = all.filter(({ facts }) => facts.autoscaler?.cannotScale)
   return [
     ...(limited[0] ? [insight('HpaAtLimit', limited[0].facts.autoscaler?.message ?? '', limited)] : []),
-    ...(blind[0] ? [insight('HpaBlind', blind[0].facts.autoscaler?.message ?? '', blind)] : []),
+    ...(unableToScale[0] ? [insight('HpaBlind', unableToScale[0].facts.autoscaler?.message ?? '', unableToScale)] : []),
   ]
 }
 
@@ -144,24 +144,24 @@ function serviceInsights(workload: Entry, model: WorkloadModel): StoredInsight[]
   const services = sorted(model.servicesOf(workload))
   const pending = services.filter(({ facts }) => facts.service?.pending)
   const empty = wantsPods(workload) ? services.filter((service) => model.endpointsOf(service)?.ready === 0) : []
-  const froms = pending.map(({ facts }) => (facts.createdMs ?? 0) + provisionWindowMs)
+  const startTimes = pending.map(({ facts }) => (facts.createdMs ?? 0) + provisionWindowMs)
   return [
-    ...(pending.length > 0 ? [insight('LoadBalancerPending', namesOf(pending), pending, Math.min(...froms))] : []),
+    ...(pending.length > 0 ? [insight('LoadBalancerPending', namesOf(pending), pending, Math.min(...startTimes))] : []),
     ...(empty.length > 0 ? [insight('EndpointsEmpty', namesOf(empty), empty)] : []),
   ]
 }
 
 /** A workload that is finished or scaled to zero is expected to have no endpoints. */
-function wantsPods({ facts: { replicaCounts: figures, job, pod } }: Entry): boolean {
-  if (figures?.desired === 0 || (job !== null && job.outcome !== 'running')) return false
+function wantsPods({ facts: { replicaCounts, job, pod } }: Entry): boolean {
+  if (replicaCounts?.desired === 0 || (job !== null && job.outcome !== 'running')) return false
   return pod?.state.phase !== 'succeeded' && pod?.state.phase !== 'failed'
 }
 
 function claimInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
   const claims = sorted(model.pendingClaimsOf(workload))
   if (claims.length === 0) return []
-  const froms = claims.map(({ facts }) => (facts.createdMs ?? 0) + provisionWindowMs)
-  return [insight('VolumePending', namesOf(claims), claims, Math.min(...froms))]
+  const startTimes = claims.map(({ facts }) => (facts.createdMs ?? 0) + provisionWindowMs)
+  return [insight('VolumePending', namesOf(claims), claims, Math.min(...startTimes))]
 }
 
 function cronInsights({ facts, children }: Entry): StoredInsight[] {
@@ -175,7 +175,7 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
   if (cron.timeZone !== null && !isTimeZone(cron.timeZone)) {
     found.push(insight('CronJobMissed', timeZoneWarning(cron) ?? '', []))
   } else if (!cron.suspended && !cron.isBlocked) {
-    const next = nextOf(cron, facts.createdMs, Math.max(cron.unblockedMs ?? 0, last?.facts.job?.endedMs ?? 0))
+    const next = expectedStartMs(cron, facts.createdMs, Math.max(cron.unblockedMs ?? 0, last?.facts.job?.endedMs ?? 0))
     if (next !== null) found.push(insight('CronJobMissed', '', [], next + missedAfterMs))
   }
   if (last?.facts.job?.outcome === 'failed') {
@@ -185,33 +185,33 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
 }
 
 /** The largest offset of any time zone west of UTC. */
-const farthestZoneMs = 12 * 3_600_000
+const maxZoneOffsetMs = 12 * 3_600_000
 
 /**
  * Returns when the controller should start the next run. A run that was due while the CronJob was suspended or blocked
  * starts when it is unblocked, unless its deadline has passed. Without a time zone, the schedule uses the controller
  * manager's, which is unknown. It is usually UTC, but any zone is allowed for before the first run.
  */
-function nextOf(cron: CronFacts, createdMs: number | null, freedMs: number): number | null {
+function expectedStartMs(cron: CronFacts, createdMs: number | null, unblockedMs: number): number | null {
   const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron
-  const toldMs = lastScheduledMs ?? createdMs
-  if (toldMs === null || !isTimeZoneKnown(cron)) return null
-  const due = nextRunMs(schedule, timeZone, deadlineMs === null ? toldMs : Math.max(toldMs, freedMs - deadlineMs))
-  const next = due === null ? null : Math.max(due, freedMs)
+  const baseMs = lastScheduledMs ?? createdMs
+  if (baseMs === null || !isTimeZoneKnown(cron)) return null
+  const due = nextRunMs(schedule, timeZone, deadlineMs === null ? baseMs : Math.max(baseMs, unblockedMs - deadlineMs))
+  const next = due === null ? null : Math.max(due, unblockedMs)
   if (lastScheduledMs !== null) return next
   const isOfAnyHour = timeZone !== null || /^(@every|@hourly|\S+\s+\*\s)/.test(schedule.trim())
-  return next === null || isOfAnyHour ? next : next + farthestZoneMs
+  return next === null || isOfAnyHour ? next : next + maxZoneOffsetMs
 }
 
 function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] {
-  const usual = runs.length < runsNeeded ? null : median(runs)
-  if (usual === null) return []
+  const medianMs = runs.length < minRuns ? null : median(runs)
+  if (medianMs === null) return []
   const jobs = workload.facts.job === null ? [...workload.children] : [workload]
   const running = sorted(jobs.filter(({ facts }) => facts.job?.outcome === 'running' && facts.job.startedMs !== null))
   if (running.length === 0) return []
-  const longAfterMs = Math.max(usual * longFactor, longAtLeastMs)
-  const froms = running.map(({ facts }) => (facts.job?.startedMs ?? 0) + longAfterMs)
-  return [insight('JobLong', String(usual), running, Math.min(...froms))]
+  const longAfterMs = Math.max(medianMs * longFactor, minLongRunMs)
+  const startTimes = running.map(({ facts }) => (facts.job?.startedMs ?? 0) + longAfterMs)
+  return [insight('JobLong', String(medianMs), running, Math.min(...startTimes))]
 }
 
 /** Keeps the existing insight while over half of its window remains, to avoid a row for every departure. */
@@ -219,9 +219,8 @@ function flapInsights({ departures, flapping, atMs }: InsightContext): StoredIns
   // The insight has its own expiry time, and must stay in the row when it is re-evaluated later.
   if (departures === null) return flapping === null ? [] : [flapping]
   const oldest = departures.at(-flapDepartures)
-  const standing = flapping?.untilMs != null && flapping.untilMs > atMs ? flapping : null
-  if (standing !== null && (oldest === undefined || (standing.untilMs ?? 0) - atMs > flapWindowMs / 2))
-    return [standing]
+  const active = flapping?.untilMs != null && flapping.untilMs > atMs ? flapping : null
+  if (active !== null && (oldest === undefined || (active.untilMs ?? 0) - atMs > flapWindowMs / 2)) return [active]
   if (oldest === undefined) return []
   return [{ ...insight('Flapping', '', []), count: flapDepartures, untilMs: oldest + flapWindowMs }]
 }
@@ -246,6 +245,6 @@ function insight(
     untilMs: null,
     count: about.length,
     detail: detail.length > maxDetailLength ? `${detail.slice(0, maxDetailLength - 1)}…` : detail,
-    keyIds: about.slice(0, keysNamed).map(({ keyId }) => keyId),
+    keyIds: about.slice(0, maxKeyIds).map(({ keyId }) => keyId),
   }
 }

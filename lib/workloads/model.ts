@@ -20,21 +20,21 @@ export interface Entry {
   parent: Entry | null
   readonly children: Set<Entry>
   /** For a Pod, the listed workload that it belongs to. */
-  home: Entry | null
+  workload: Entry | null
   /** For a workload, its Pods that have a problem. */
-  readonly troubled: Map<Entry, PodProblem>
+  readonly podProblems: Map<Entry, PodProblem>
   /** For a Pod, the last state row that was derived. */
   podStep: PodStepRow | null
 }
 
-export type EntryPlace = Pick<Entry, 'keyId' | 'resource' | 'namespace' | 'name' | 'createRevision'>
+export type EntryIdentity = Pick<Entry, 'keyId' | 'resource' | 'namespace' | 'name' | 'createRevision'>
 
 export class WorkloadModel {
   readonly entries = new Map<number, Entry>()
   /** Entries whose owner was added after them. The reader clears this set. */
-  readonly moved = new Set<Entry>()
+  readonly adopted = new Set<Entry>()
   /** Resources that are currently not recorded, so their entries may be stale. */
-  readonly lost = new Set<string>()
+  readonly unrecorded = new Set<string>()
   readonly #byUid = new Map<string, Entry>()
   /** Keyed by the UID of the missing controller. */
   readonly #orphans = new KeyedSets<string, Entry>()
@@ -47,29 +47,29 @@ export class WorkloadModel {
   readonly #named = new Map<string, Entry>()
 
   /** Adds or replaces an object, and adds the workloads and Services that it may affect to `touched`. */
-  put(place: EntryPlace, facts: ObjectFacts, touched: Set<Entry>): Entry {
-    const known = this.entries.get(place.keyId)
+  put(identity: EntryIdentity, facts: ObjectFacts, touched: Set<Entry>): Entry {
+    const known = this.entries.get(identity.keyId)
     // A different UID is a different object with the same name, so none of the old state applies.
-    if (known !== undefined && known.facts.uid !== facts.uid) this.remove(place.keyId, touched)
-    const kept = this.entries.get(place.keyId)
+    if (known !== undefined && known.facts.uid !== facts.uid) this.remove(identity.keyId, touched)
+    const kept = this.entries.get(identity.keyId)
     if (kept !== undefined) {
       this.#replace(kept, facts, touched)
       return kept
     }
     const entry: Entry = {
-      ...place,
+      ...identity,
       facts,
       parent: null,
       children: new Set(),
-      home: null,
-      troubled: new Map(),
+      workload: null,
+      podProblems: new Map(),
       podStep: null,
     }
-    this.entries.set(place.keyId, entry)
+    this.entries.set(identity.keyId, entry)
     this.#byUid.set(facts.uid, entry)
     this.#index(entry)
     for (const orphan of [...this.#orphans.of(facts.uid)]) {
-      this.moved.add(orphan)
+      this.adopted.add(orphan)
       this.#touch(orphan, touched)
       this.#unindex(orphan)
       this.#index(orphan)
@@ -86,11 +86,11 @@ export class WorkloadModel {
       touched.add(entry)
       return
     }
-    const moves = facts.pod !== null || facts.owner?.uid !== entry.facts.owner?.uid
+    const reparent = facts.pod !== null || facts.owner?.uid !== entry.facts.owner?.uid
     this.#touch(entry, touched)
-    this.#unindex(entry, moves)
+    this.#unindex(entry, reparent)
     entry.facts = facts
-    this.#index(entry, moves)
+    this.#index(entry, reparent)
     this.#touch(entry, touched)
   }
 
@@ -122,7 +122,7 @@ export class WorkloadModel {
   }
 
   /** Returns the nearest listed workload among the object and its owners. */
-  homeOf(entry: Entry): Entry | null {
+  workloadOf(entry: Entry): Entry | null {
     let at: Entry | null = entry
     // Ownership should be a tree, but stored references can form a cycle.
     for (let hops = 0; at !== null && hops < maxHops; hops++) {
@@ -141,7 +141,7 @@ export class WorkloadModel {
 
   /** Returns null if EndpointSlices are not being recorded. Every cluster has at least the API server's slice. */
   endpointsOf(service: Entry): { ready: number; notReady: number } | null {
-    if (this.#slices.isEmpty || this.lost.has('endpointslices')) return null
+    if (this.#slices.isEmpty || this.unrecorded.has('endpointslices')) return null
     // A Pod can appear in several slices if ports differ between Pods.
     const families = new Map<string, Map<string, boolean>>()
     for (const { keyId, facts } of this.#slices.of(`${service.namespace}/${service.name}`)) {
@@ -154,9 +154,9 @@ export class WorkloadModel {
         targets.set(id, ready || targets.get(id) === true)
       }
     }
-    const most = [...families.values()].reduce((a, b) => (b.size > a.size ? b : a), new Map<string, boolean>())
-    const ready = [...most.values()].filter(Boolean).length
-    return { ready, notReady: most.size - ready }
+    const largest = [...families.values()].reduce((a, b) => (b.size > a.size ? b : a), new Map<string, boolean>())
+    const ready = [...largest.values()].filter(Boolean).length
+    return { ready, notReady: largest.size - ready }
   }
 
   autoscalersOf({ namespace, name, facts }: Entry): ReadonlySet<Entry> {
@@ -185,9 +185,9 @@ export class WorkloadModel {
   }
 
   /** `reparent` is false if the owner is unchanged, so that the entry's Pods need no update. */
-  #index(entry: Entry, moves = true): void {
+  #index(entry: Entry, reparent = true): void {
     const { facts, namespace, name, resource } = entry
-    if (moves && facts.owner !== null) {
+    if (reparent && facts.owner !== null) {
       const parent = this.#byUid.get(facts.owner.uid) ?? null
       entry.parent = parent === entry ? null : parent
       if (entry.parent === null) this.#orphans.add(facts.owner.uid, entry)
@@ -208,14 +208,14 @@ export class WorkloadModel {
       if (facts.pod.node !== null) this.#podsOnNode.add(facts.pod.node, entry)
       for (const claim of facts.pod.claims) this.#podsOfClaim.add(`${namespace}/${claim}`, entry)
     }
-    if (moves) this.#settle(entry)
-    if (facts.nodeReady !== null) for (const pod of this.#podsOnNode.of(name)) this.#settle(pod)
+    if (reparent) this.#reassignPods(entry)
+    if (facts.nodeReady !== null) for (const pod of this.#podsOnNode.of(name)) this.#reassignPods(pod)
   }
 
-  #unindex(entry: Entry, moves = true): void {
+  #unindex(entry: Entry, reparent = true): void {
     const { facts, namespace, name, resource } = entry
-    if (moves) {
-      for (const pod of podsUnder(entry)) leaveHome(pod)
+    if (reparent) {
+      for (const pod of podsUnder(entry)) detachFromWorkload(pod)
       entry.parent?.children.delete(entry)
       if (facts.owner !== null) this.#orphans.delete(facts.owner.uid, entry)
       entry.parent = null
@@ -233,16 +233,16 @@ export class WorkloadModel {
       if (facts.pod.node !== null) this.#podsOnNode.delete(facts.pod.node, entry)
       for (const claim of facts.pod.claims) this.#podsOfClaim.delete(`${namespace}/${claim}`, entry)
     }
-    if (facts.nodeReady !== null) for (const pod of this.#podsOnNode.of(name)) this.#settle(pod)
+    if (facts.nodeReady !== null) for (const pod of this.#podsOnNode.of(name)) this.#reassignPods(pod)
   }
 
   /** Recomputes the workload and problem of every Pod under an object. */
-  #settle(entry: Entry): void {
+  #reassignPods(entry: Entry): void {
     for (const pod of podsUnder(entry)) {
-      leaveHome(pod)
-      pod.home = this.homeOf(pod)
+      detachFromWorkload(pod)
+      pod.workload = this.workloadOf(pod)
       const problem = this.#problemOf(pod)
-      if (problem !== null) pod.home?.troubled.set(pod, problem)
+      if (problem !== null) pod.workload?.podProblems.set(pod, problem)
     }
   }
 
@@ -258,15 +258,15 @@ export class WorkloadModel {
 
   #touch(entry: Entry, touched: Set<Entry>): void {
     const { facts, namespace, name } = entry
-    const home = this.homeOf(entry)
-    if (home !== null) touched.add(home)
+    const workload = this.workloadOf(entry)
+    if (workload !== null) touched.add(workload)
     if (facts.service !== null) {
       touched.add(entry)
       this.#touchSelected(entry, touched)
     }
     if (facts.nodeReady !== null) {
       touched.add(entry)
-      for (const pod of this.#podsOnNode.of(name)) if (pod.home !== null) touched.add(pod.home)
+      for (const pod of this.#podsOnNode.of(name)) if (pod.workload !== null) touched.add(pod.workload)
     }
     if (facts.slice !== null) {
       const service = this.#named.get(nameKey('services', namespace, facts.slice.service))
@@ -282,7 +282,8 @@ export class WorkloadModel {
       }
     }
     if (facts.claim !== null) {
-      for (const pod of this.#podsOfClaim.of(`${namespace}/${name}`)) if (pod.home !== null) touched.add(pod.home)
+      for (const pod of this.#podsOfClaim.of(`${namespace}/${name}`))
+        if (pod.workload !== null) touched.add(pod.workload)
     }
   }
 
@@ -296,9 +297,9 @@ export class WorkloadModel {
 
 const maxHops = 8
 
-function leaveHome(pod: Entry): void {
-  pod.home?.troubled.delete(pod)
-  pod.home = null
+function detachFromWorkload(pod: Entry): void {
+  pod.workload?.podProblems.delete(pod)
+  pod.workload = null
 }
 
 /** Yields the object if it is a Pod, and all Pods that it owns directly or indirectly. */

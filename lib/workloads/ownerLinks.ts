@@ -1,6 +1,6 @@
 import type { OwnedRow } from '../store'
 import type { Entry } from './model'
-import type { Moment } from './rollouts'
+import type { RevisionTime } from './rollouts'
 
 /** Tracks ownership intervals. Each object has one open row, which is written again when its owner or node changes. */
 export class OwnerLinks {
@@ -20,7 +20,7 @@ export class OwnerLinks {
   }
 
   /** A Pod that no workload owns belongs to itself. */
-  link(entry: Entry, isListed: boolean, at: Moment): void {
+  link(entry: Entry, isListed: boolean, at: RevisionTime): void {
     const bare = entry.facts.pod !== null && isListed
     const node = entry.facts.pod?.node ?? null
     const known = this.#open.get(entry.keyId)
@@ -47,7 +47,7 @@ export class OwnerLinks {
     this.#write(row)
   }
 
-  unlink(keyId: number, at: Moment): void {
+  unlink(keyId: number, at: RevisionTime): void {
     const known = this.#open.get(keyId)
     if (known === undefined) return
     this.#open.delete(keyId)

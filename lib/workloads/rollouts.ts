@@ -6,9 +6,9 @@ import type { RolloutFailure, RolloutRow, StoredCause } from '../store'
  * workload is Current, fails, is deleted or starts another rollout. Invariant: at most one rollout is open.
  */
 
-const failuresKept = 50
+const maxFailures = 50
 
-export interface Moment {
+export interface RevisionTime {
   readonly revision: bigint
   readonly atMs: number
 }
@@ -18,7 +18,7 @@ type OpenRollout = { -readonly [name in keyof RolloutRow]: RolloutRow[name] } & 
   replacedAt: bigint[]
 }
 
-export class RolloutTrack {
+export class RolloutTracker {
   readonly #keyId: number
   readonly #templates: Set<number>
   #open: OpenRollout | null
@@ -28,7 +28,7 @@ export class RolloutTrack {
   constructor(keyId: number, known: { templates: Iterable<number>; open: RolloutRow | null }) {
     this.#keyId = keyId
     this.#templates = new Set(known.templates)
-    this.#open = known.open === null ? null : mutable(known.open)
+    this.#open = known.open === null ? null : copyRow(known.open)
   }
 
   get open(): RolloutRow | null {
@@ -40,7 +40,7 @@ export class RolloutTrack {
   }
 
   /** Records the template of a workload when it is first seen, so that a later rollback to it is recognized. */
-  baseline(desired: Desired, at: Moment): RolloutRow[] {
+  baseline(desired: Desired, at: RevisionTime): RolloutRow[] {
     if (desired.template === null || this.#templates.has(desired.template)) return []
     this.#templates.add(desired.template)
     return [
@@ -49,21 +49,21 @@ export class RolloutTrack {
   }
 
   /** Handles a new generation or a new workload. Returns the rows of the rollout that ends and the one that begins. */
-  begin(before: Desired | null, desired: Desired, at: Moment): RolloutRow[] {
+  begin(before: Desired | null, desired: Desired, at: RevisionTime): RolloutRow[] {
     // A Deployment also increments its generation when an annotation changes.
-    if (before !== null && wantsTheSame(before, desired)) return []
+    if (before !== null && isSameDesiredState(before, desired)) return []
     const cause = this.#causeOf(before, desired)
     // Other spec changes replace no Pods, so an open rollout continues. Without a template, every change counts.
     if (cause === 'other' && desired.template !== null) return []
     const rows = this.end(cause === 'rollback' ? 'rolled-back' : 'superseded', at)
     if (desired.template !== null) this.#templates.add(desired.template)
     this.#interrupted = false
-    this.#open = mutable(this.#row(desired, at, cause))
-    rows.push(mutable(this.#open))
+    this.#open = copyRow(this.#row(desired, at, cause))
+    rows.push(copyRow(this.#open))
     return rows
   }
 
-  end(outcome: 'converged' | 'failed' | 'superseded' | 'rolled-back' | 'deleted', at: Moment): RolloutRow[] {
+  end(outcome: 'converged' | 'failed' | 'superseded' | 'rolled-back' | 'deleted', at: RevisionTime): RolloutRow[] {
     const open = this.#open
     if (open === null) return []
     this.#open = null
@@ -80,19 +80,19 @@ export class RolloutTrack {
   }
 
   /** Records the deletion of a Pod that existed when the rollout started. */
-  podDeleted(createRevision: bigint, { revision }: Moment): RolloutRow[] {
+  podDeleted(createRevision: bigint, { revision }: RevisionTime): RolloutRow[] {
     if (this.#open === null || createRevision > this.#open.fromRevision) return []
     this.#open.replacedAt.push(revision)
-    return [mutable(this.#open)]
+    return [copyRow(this.#open)]
   }
 
   /** Records each failure reason once per object. */
   failed(failure: RolloutFailure): RolloutRow[] {
     const open = this.#open
-    if (open === null || open.failures.length >= failuresKept) return []
+    if (open === null || open.failures.length >= maxFailures) return []
     if (open.failures.some((one) => one.keyId === failure.keyId && one.reason === failure.reason)) return []
     open.failures.push(failure)
-    return [mutable(open)]
+    return [copyRow(open)]
   }
 
   #causeOf(before: Desired | null, desired: Desired): StoredCause {
@@ -103,7 +103,7 @@ export class RolloutTrack {
     return desired.rest === before.rest && desired.replicas !== before.replicas ? 'scale' : 'other'
   }
 
-  #row(desired: Desired, at: Moment, cause: StoredCause): RolloutRow {
+  #row(desired: Desired, at: RevisionTime, cause: StoredCause): RolloutRow {
     return {
       keyId: this.#keyId,
       fromRevision: at.revision,
@@ -121,11 +121,11 @@ export class RolloutTrack {
   }
 }
 
-function wantsTheSame(before: Desired, now: Desired): boolean {
+function isSameDesiredState(before: Desired, now: Desired): boolean {
   return before.template === now.template && before.replicas === now.replicas && before.rest === now.rest
 }
 
 /** Copies a row, including its arrays. */
-function mutable(row: RolloutRow): OpenRollout {
+function copyRow(row: RolloutRow): OpenRollout {
   return { ...row, failures: [...row.failures], replacedAt: [...row.replacedAt] }
 }

@@ -1,13 +1,13 @@
 import type { WorkloadStatus } from '../contract'
 import { needsAttention } from '../core/healthRule'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
-import { figuresOf, healthOf } from './health'
+import { effectiveReplicaCounts, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
-import type { Moment } from './rollouts'
+import type { RevisionTime } from './rollouts'
 
 /** Builds and compares steps. A step is the stored state of an object at a revision. */
 
-const noFigures = { desired: null, current: null, updated: null, ready: null, available: null }
+const noCounts = { desired: null, current: null, updated: null, ready: null, available: null }
 
 export function stepOf(
   entry: Entry,
@@ -15,11 +15,11 @@ export function stepOf(
   model: WorkloadModel,
   insights: readonly StoredInsight[],
   last: WorkloadStepRow | null,
-  { revision, atMs }: Moment,
+  { revision, atMs }: RevisionTime,
 ): WorkloadStepRow {
   const { status, generation, observedGeneration } = entry.facts
-  const figures = figuresOf(entry, model)
-  const { health, reason } = healthOf(entry, figures, insights)
+  const counts = effectiveReplicaCounts(entry, model)
+  const { health, reason } = healthOf(entry, counts, insights)
   const continues = last !== null && (last.health === health || (needsAttention(last.health) && needsAttention(health)))
   return {
     keyId: entry.keyId,
@@ -33,19 +33,23 @@ export function stepOf(
     healthSinceMs: continues ? last.healthSinceMs : atMs,
     generation,
     observedGeneration,
-    ...(role === 'service' ? endpointFigures(entry, model) : (figures ?? noFigures)),
+    ...(role === 'service' ? endpointCounts(entry, model) : (counts ?? noCounts)),
     insights,
   }
 }
 
-function endpointFigures(service: Entry, model: WorkloadModel) {
+function endpointCounts(service: Entry, model: WorkloadModel) {
   const endpoints = model.endpointsOf(service)
-  if (endpoints === null) return noFigures
-  return { ...noFigures, current: endpoints.ready + endpoints.notReady, ready: endpoints.ready }
+  if (endpoints === null) return noCounts
+  return { ...noCounts, current: endpoints.ready + endpoints.notReady, ready: endpoints.ready }
 }
 
-export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', { revision, atMs }: Moment): WorkloadStepRow {
-  const nothing = { reason: null, generation: null, observedGeneration: null, ...noFigures, insights: [] }
+export function emptyStep(
+  keyId: number,
+  status: 'gone' | 'unrecorded',
+  { revision, atMs }: RevisionTime,
+): WorkloadStepRow {
+  const emptyFields = { reason: null, generation: null, observedGeneration: null, ...noCounts, insights: [] }
   return {
     keyId,
     revision,
@@ -55,7 +59,7 @@ export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', { revisi
     health: 'Unknown',
     healthReason: null,
     healthSinceMs: atMs,
-    ...nothing,
+    ...emptyFields,
   }
 }
 
@@ -86,7 +90,7 @@ function listOf({ kind, fromMs, untilMs, count, detail, keyIds }: StoredInsight)
 }
 
 /** Checks for a transition from Current to a worse status. Deletion is intentional and does not count. */
-export function leaves(last: Pick<WorkloadStepRow, 'status'>, status: StepStatus | WorkloadStatus): boolean {
+export function leavesCurrent(last: Pick<WorkloadStepRow, 'status'>, status: StepStatus | WorkloadStatus): boolean {
   return last.status === 'Current' && (status === 'InProgress' || status === 'Failed' || status === 'Unknown')
 }
 
@@ -96,12 +100,12 @@ export function departuresIn(steps: readonly WorkloadStepRow[]): number[] {
   for (const [index, step] of steps.entries()) {
     const before = steps[index - 1]
     if (before === undefined || before.generation !== step.generation) departures = []
-    else if (leaves(before, step.status)) departures.push(step.atMs)
+    else if (leavesCurrent(before, step.status)) departures.push(step.atMs)
   }
   return departures
 }
 
-export function podStepOf(entry: Entry, { revision, atMs }: Moment): PodStepRow {
+export function podStepOf(entry: Entry, { revision, atMs }: RevisionTime): PodStepRow {
   const { status, pod } = entry.facts
   return {
     keyId: entry.keyId,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
-import { change, deployment, isoOf, type Made, node, timeOf } from '../workloads/madeObjects'
+import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/madeObjects'
 
 /** A workload state may only depend on changes up to the evaluation time. */
 
@@ -66,8 +66,8 @@ it('counts an unready node in live mode even if a fast clock dated the change la
 it('explains rejected StatefulSet pods with the message of an Event', async () => {
   const rejected = await openWorkloadRecord()
   onTestFinished(() => rejected.close())
-  const objectOf = (kind: string, name: string, parts: object): Made =>
-    ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', uid: `uid-${name}` }, ...parts }) as Made
+  const objectOf = (kind: string, name: string, parts: object): TestObject =>
+    ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', uid: `uid-${name}` }, ...parts }) as TestObject
   const message = 'create Pod db-0 in StatefulSet db failed error: admission webhook "policy.example" denied it'
   const involvedObject = { kind: 'StatefulSet', namespace: 'shop', name: 'db' }
   const event = objectOf('Event', 'db.1', { reason: 'FailedCreate', message, lastTimestamp: isoOf(2), involvedObject })

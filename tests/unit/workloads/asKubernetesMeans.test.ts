@@ -6,38 +6,43 @@ import { insightsAt } from '@/lib/query/workloads/insightItems'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput } from '@/lib/store'
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
-import { change, deployment, isoOf, type Made, pod, replicaSet, running, timeOf } from './madeObjects'
+import { change, deployment, isoOf, pod, replicaSet, running, type TestObject, timeOf } from './madeObjects'
 
 /** Intended Kubernetes behaviour must not be reported as a problem, and real problems must show their root cause. */
 
-let record: WorkloadRecord | null = null
+let history: WorkloadRecord | null = null
 afterEach(async () => {
-  await record?.close()
-  record = null
+  await history?.close()
+  history = null
 })
 
 const webSet = replicaSet('web-1', 'web')
-const made = (kind: string, name: string, parts: object, metadata: object = {}): Made =>
-  ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', uid: `uid-${name}`, ...metadata }, ...parts }) as Made
-const created = (revision: number, resource: string, object: Made) =>
+const kubeObject = (kind: string, name: string, parts: object, metadata: object = {}): TestObject =>
+  ({
+    apiVersion: 'v1',
+    kind,
+    metadata: { name, namespace: 'shop', uid: `uid-${name}`, ...metadata },
+    ...parts,
+  }) as TestObject
+const created = (revision: number, resource: string, object: TestObject) =>
   change(revision, resource, object, object.metadata.name, { op: 'create' })
 
 async function insightsOf(changes: readonly ChangeInput[], name = 'web', role: 'workload' | 'service' = 'workload') {
-  record = await openWorkloadRecord()
-  await record.append(changes)
-  await record.derive()
+  history = await openWorkloadRecord()
+  await history.append(changes)
+  await history.derive()
   const last = Number(changes.at(-1)?.revision)
-  const rows = await record.reader.trackedAt(record.cluster, 1, BigInt(last), role)
+  const rows = await history.reader.trackedAt(history.cluster, 1, BigInt(last), role)
   const row = rows.find((one) => one.name === name)
   return { row, insights: insightsAt(row?.step.insights ?? [], timeOf(last)).map(({ kind, detail }) => [kind, detail]) }
 }
 
 /** Returns the message and insights of the first listed workload. */
-async function saidAt(revision: number, changes: readonly ChangeInput[]) {
+async function messagesAt(revision: number, changes: readonly ChangeInput[]) {
   await insightsOf(changes)
-  if (record === null) throw new Error('nothing is recorded')
+  if (history === null) throw new Error('nothing is recorded')
   const input = { cluster: 'prod', ...endpoints.workloads.query.parse({ at: String(revision) }) }
-  const { items } = await workloads({ reader: record.reader, nowMs: timeOf(revision), version: 'test' }, input)
+  const { items } = await workloads({ reader: history.reader, nowMs: timeOf(revision), version: 'test' }, input)
   return items.map(({ message, insights }) => [message, ...insights.map((one) => one.message)])[0]
 }
 
@@ -54,12 +59,12 @@ describe('a workload', () => {
 
   describe('a workload without a ReplicaFailure condition', () => {
     const refusal = 'create Pod db-0 in StatefulSet db failed error: admission webhook "policy.example" denied it'
-    const quiet = made('StatefulSet', 'db', { apiVersion: 'apps/v1', spec: { replicas: 3 }, status: {} })
+    const statefulSet = kubeObject('StatefulSet', 'db', { apiVersion: 'apps/v1', spec: { replicas: 3 }, status: {} })
     const event = (revision: number, reason: string, about = 'StatefulSet', message = refusal) =>
       created(
         revision,
         'events',
-        made('Event', `db.${revision}`, {
+        kubeObject('Event', `db.${revision}`, {
           reason,
           message,
           lastTimestamp: isoOf(revision),
@@ -83,7 +88,7 @@ describe('a workload', () => {
       ['ignores old failures', [event(3, 'FailedCreate'), event(3_700, 'Pulled')], counted],
     ])('%s', async (_what, events, expected) => {
       const last = Number(events.at(-1)?.revision)
-      expect(await saidAt(last, [created(1, 'statefulsets', quiet), ...events])).toEqual(expected)
+      expect(await messagesAt(last, [created(1, 'statefulsets', statefulSet), ...events])).toEqual(expected)
     })
   })
 
@@ -122,10 +127,10 @@ describe('a workload', () => {
     [false, [['PodsFailed', 'Error, exit code 1']]],
   ])('reports failed pods only until its Job completes (completed: %s)', async (isDone, expected) => {
     const conditions = isDone ? [{ type: 'Complete', status: 'True', lastTransitionTime: isoOf(3) }] : []
-    const job = made('Job', 'import', { spec: {}, status: { startTime: isoOf(1), conditions } })
+    const job = kubeObject('Job', 'import', { spec: {}, status: { startTime: isoOf(1), conditions } })
     const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'import', uid: 'uid-import', controller: true }
     const terminated = { reason: 'Error', exitCode: 1 }
-    const failed = made(
+    const failed = kubeObject(
       'Pod',
       'import-a',
       { spec: {}, status: { phase: 'Failed', containerStatuses: [{ name: 'app', state: { terminated } }] } },
@@ -137,8 +142,8 @@ describe('a workload', () => {
 
   it('includes a static Pod that a node owns', async () => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'cp-1', uid: 'uid-cp-1', controller: true }
-    const etcd = made('Pod', 'etcd-cp-1', { spec: {}, status: running(true, 1) }, { ownerReferences: [owner] })
-    const node = made('Node', 'cp-1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } })
+    const etcd = kubeObject('Pod', 'etcd-cp-1', { spec: {}, status: running(true, 1) }, { ownerReferences: [owner] })
+    const node = kubeObject('Node', 'cp-1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } })
     const { row } = await insightsOf([created(1, 'nodes', node), created(2, 'pods', etcd)], 'etcd-cp-1')
     expect(row?.step.status).toBe('Current')
   })
@@ -147,7 +152,7 @@ describe('a workload', () => {
 describe('a CronJob', () => {
   /** Runs every 15 minutes, so the first run is due 900 s after the start. */
   const cronJob = (spec: object, status: object, editedAt = 0) =>
-    made(
+    kubeObject(
       'CronJob',
       'report',
       { apiVersion: 'batch/v1', spec: { schedule: '*/15 * * * *', timeZone: 'Etc/UTC', ...spec }, status },
@@ -160,30 +165,30 @@ describe('a CronJob', () => {
       },
     )
   const ranAt = (second: number, more: object = {}) => ({ lastScheduleTime: isoOf(second), ...more })
-  const messageAt = (revision: number, ...versions: (readonly [at: number, object: Made])[]) =>
-    saidAt(revision, [
+  const messageAt = (revision: number, ...versions: (readonly [at: number, object: TestObject])[]) =>
+    messagesAt(revision, [
       ...versions.map(([at, object]) => change(at, 'cronjobs', object, 'report', at === 1 ? { op: 'create' } : {})),
-      created(revision, 'services', made('Service', 'x', { spec: {} })),
+      created(revision, 'services', kubeObject('Service', 'x', { spec: {} })),
     ])
-  const calm = ['Resource is always ready']
-  const held = { concurrencyPolicy: 'Forbid', startingDeadlineSeconds: 60 }
-  const late = (second: number) => [...calm, `A run is late: it should have started by ${isoOf(second)}`]
+  const onTime = ['Resource is always ready']
+  const forbidConcurrency = { concurrencyPolicy: 'Forbid', startingDeadlineSeconds: 60 }
+  const late = (second: number) => [...onTime, `A run is late: it should have started by ${isoOf(second)}`]
 
-  it.each<[string, number, (readonly [number, Made])[], unknown[]]>([
+  it.each<[string, number, (readonly [number, TestObject])[], unknown[]]>([
     ['is late if its run did not start', 970, [[1, cronJob({}, ranAt(0))]], late(960)],
     [
       'is not late if a long previous run caused a skip',
       1_100,
       [
-        [1, cronJob(held, ranAt(0, { active: [{ name: 'report-1' }] }))],
-        [1_000, cronJob(held, ranAt(0, { lastSuccessfulTime: isoOf(1_000) }))],
+        [1, cronJob(forbidConcurrency, ranAt(0, { active: [{ name: 'report-1' }] }))],
+        [1_000, cronJob(forbidConcurrency, ranAt(0, { lastSuccessfulTime: isoOf(1_000) }))],
       ],
-      calm,
+      onTime,
     ],
     [
       'is late if the run after a skip did not start',
       1_870,
-      [[1, cronJob(held, ranAt(0, { lastSuccessfulTime: isoOf(1_000) }))]],
+      [[1, cronJob(forbidConcurrency, ranAt(0, { lastSuccessfulTime: isoOf(1_000) }))]],
       late(1_860),
     ],
     [
@@ -193,9 +198,9 @@ describe('a CronJob', () => {
         [1, cronJob({ suspend: true, startingDeadlineSeconds: 60 }, ranAt(0))],
         [1_000, cronJob({ startingDeadlineSeconds: 60 }, ranAt(0), 1_000)],
       ],
-      calm,
+      onTime,
     ],
-    ['is not late just after it is unblocked', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], calm],
+    ['is not late just after it is unblocked', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], onTime],
     ['is late a minute after it is unblocked', 1_070, [[1, cronJob({}, ranAt(0), 1_000)]], late(1_060)],
     [
       'reports an unknown time zone',
@@ -215,9 +220,9 @@ describe('a CronJob', () => {
 })
 
 it('counts each pod of a dual-stack Service once', async () => {
-  const service = made('Service', 'web', { spec: { selector: { app: 'web' } } })
+  const service = kubeObject('Service', 'web', { spec: { selector: { app: 'web' } } })
   const slice = (addressType: string) =>
-    made(
+    kubeObject(
       'EndpointSlice',
       `web-${addressType.toLowerCase()}`,
       { addressType, endpoints: [1, 2, 3].map(() => ({ conditions: { ready: true } })) },
@@ -242,10 +247,15 @@ it("counts each pod once if a Service's ports differ between pods", async () => 
     targetRef: { kind: 'Pod', name, uid: `uid-${name}` },
   })
   const slice = (name: string, ...endpoints: object[]) =>
-    made('EndpointSlice', name, { addressType: 'IPv4', endpoints }, { labels: { 'kubernetes.io/service-name': 'web' } })
+    kubeObject(
+      'EndpointSlice',
+      name,
+      { addressType: 'IPv4', endpoints },
+      { labels: { 'kubernetes.io/service-name': 'web' } },
+    )
   const { row } = await insightsOf(
     [
-      created(1, 'services', made('Service', 'web', { spec: { selector: { app: 'web' } } })),
+      created(1, 'services', kubeObject('Service', 'web', { spec: { selector: { app: 'web' } } })),
       created(2, 'endpointslices', slice('web-http', target('1', true), target('2', false))),
       created(3, 'endpointslices', slice('web-admin', target('1', true))),
     ],
@@ -256,11 +266,11 @@ it("counts each pod once if a Service's ports differ between pods", async () => 
 })
 
 describe('a Service without a ready endpoint', () => {
-  const service = (selector: object) => made('Service', 'web', { spec: { selector } })
+  const service = (selector: object) => kubeObject('Service', 'web', { spec: { selector } })
   const web = { app: 'web' }
   const podTarget = { kind: 'Pod', namespace: 'shop', name: 'web-1-a' }
   const slice = (...endpoints: object[]) =>
-    made('EndpointSlice', 'web-x', { endpoints }, { labels: { 'kubernetes.io/service-name': 'web' } })
+    kubeObject('EndpointSlice', 'web-x', { endpoints }, { labels: { 'kubernetes.io/service-name': 'web' } })
   const ready = { conditions: { ready: true }, targetRef: podTarget }
   const up = deployment('web', { generation: 1, replicas: 1, ready: 1 })
   const before = [
@@ -308,25 +318,25 @@ describe('a Service without a ready endpoint', () => {
   })
 
   async function servicesOfWeb(at: number) {
-    if (record === null) throw new Error('nothing is recorded')
+    if (history === null) throw new Error('nothing is recorded')
     const query = endpoints.workload.query.parse({ at: String(at) })
     const where = { cluster: 'prod', kind: 'Deployment', namespace: 'shop', name: 'web' }
-    return workload({ reader: record.reader, nowMs: timeOf(at), version: 'test' }, { ...where, ...query })
+    return workload({ reader: history.reader, nowMs: timeOf(at), version: 'test' }, { ...where, ...query })
   }
 })
 
 describe('a stuck deletion', () => {
-  const going = (name: string, endsAt: number, finalizers: string[] = []) => {
+  const terminatingPod = (name: string, endsAt: number, finalizers: string[] = []) => {
     const object = pod(name, 'web-1', running(true, 3))
     const times = { deletionTimestamp: isoOf(endsAt), deletionGracePeriodSeconds: 30 }
     return { ...object, metadata: { ...object.metadata, ...times, finalizers } }
   }
-  const asked = (revision: number, object: Made) =>
+  const deleteRequest = (revision: number, object: TestObject) =>
     change(revision, 'pods', object, object.metadata.name, { significance: 'status', summary: 'deletion requested' })
 
-  async function hanging(atRevision: number) {
-    if (record === null) throw new Error('nothing is recorded')
-    const scope = { reader: record.reader, nowMs: timeOf(atRevision), version: 'test' }
+  async function stuckDeletions(atRevision: number) {
+    if (history === null) throw new Error('nothing is recorded')
+    const scope = { reader: history.reader, nowMs: timeOf(atRevision), version: 'test' }
     return (await deletions(scope, { cluster: 'prod' } as never)).items
   }
 
@@ -336,14 +346,14 @@ describe('a stuck deletion', () => {
       created(1, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 1 })),
       created(2, 'replicasets', webSet),
       ...names.map((name, at) => created(3 + at, 'pods', pod(name, 'web-1', running(true, 3)))),
-      asked(10, going('web-1-lost', 40)),
-      asked(11, going('web-1-held', 41, ['acme.example/drain'])),
-      asked(12, going('web-1-slow', 3_600)),
-      asked(13, going('web-1-gone', 43)),
+      deleteRequest(10, terminatingPod('web-1-lost', 40)),
+      deleteRequest(11, terminatingPod('web-1-held', 41, ['acme.example/drain'])),
+      deleteRequest(12, terminatingPod('web-1-slow', 3_600)),
+      deleteRequest(13, terminatingPod('web-1-gone', 43)),
       change(44, 'pods', null, 'web-1-gone'),
       change(200, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 0 }), 'web'),
     ])
-    expect(await hanging(200)).toMatchObject([
+    expect(await stuckDeletions(200)).toMatchObject([
       {
         name: 'web-1-lost',
         since: isoOf(10),
@@ -361,7 +371,7 @@ it("does not start a rollout when an annotation increments a Deployment's genera
     change(2, 'deployments', annotated, 'web'),
     change(3, 'deployments', deployment('web', { generation: 3, replicas: 2, ready: 2 }), 'web'),
   ])
-  const rollouts = await record?.reader.rollouts(record.cluster, 1, [row?.keyId ?? 0], 100n)
+  const rollouts = await history?.reader.rollouts(history.cluster, 1, [row?.keyId ?? 0], 100n)
   expect(rollouts?.map(({ fromRevision, cause }) => [fromRevision, cause])).toEqual([
     [1n, 'create'],
     [3n, 'scale'],

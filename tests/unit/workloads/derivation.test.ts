@@ -9,7 +9,7 @@ import type { ChangeInput, TrackedRow, WorkloadStepRow } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
-import { change, deployment, type Made, node, pod, replicaSet, running, timeOf, waiting } from './madeObjects'
+import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './madeObjects'
 
 /** Tests the derivation on synthetic histories. */
 
@@ -34,8 +34,8 @@ async function stepsOf({ reader, cluster }: WorkloadRecord, keyId: number): Prom
   return reader.workloadSteps(cluster, 1, keyId, { from: 0n, to: 1_000_000n, limit: 100_000 })
 }
 
-async function insightsOfWorkload(of: WorkloadRecord, revision: number, atMs = timeOf(revision), name = 'web') {
-  const row = await tracked(of, revision, name)
+async function insightsOfWorkload(history: WorkloadRecord, revision: number, atMs = timeOf(revision), name = 'web') {
+  const row = await tracked(history, revision, name)
   return insightsAt(row?.step.insights ?? [], atMs).map(({ kind, count, detail }) => [kind, count, detail])
 }
 
@@ -44,7 +44,7 @@ const up = deployment('web', { generation: 1, replicas: 2, ready: 2 })
 
 describe('derived steps', () => {
   interface Live {
-    made: Made
+    object: TestObject
     revision: number
   }
 
@@ -66,24 +66,24 @@ describe('derived steps', () => {
         steps.push({ revision: BigInt(revision), status: 'gone' })
         continue
       }
-      const last = before?.made.metadata.generation ?? 0
-      const made = deployment(name, {
+      const last = before?.object.metadata.generation ?? 0
+      const object = deployment(name, {
         generation: last + pick(2),
         observed: last,
         replicas: pick(3),
         ready: pick(3),
         deadline: pick(15) === 0,
       })
-      made.metadata.uid = `uid-${name}-${before === undefined ? revision : before.made.metadata.uid.split('-')[2]}`
-      live.set(name, { made, revision })
+      object.metadata.uid = `uid-${name}-${before === undefined ? revision : before.object.metadata.uid.split('-')[2]}`
+      live.set(name, { object, revision })
       const op = before === undefined ? ('create' as const) : ('update' as const)
-      changes.push(change(revision, 'deployments', made, name, { op }))
-      const { status, reason } = statusOf(made, timeOf(revision))
+      changes.push(change(revision, 'deployments', object, name, { op }))
+      const { status, reason } = statusOf(object, timeOf(revision))
       const {
         spec,
         status: own,
         metadata,
-      } = made as unknown as {
+      } = object as unknown as {
         spec: { replicas: number }
         status: { observedGeneration: number; readyReplicas: number; replicas: number }
         metadata: { generation: number }
@@ -99,23 +99,23 @@ describe('derived steps', () => {
         ready: own.readyReplicas,
         available: own.readyReplicas,
       }
-      const { revision: _, ...held } = { revision: 0, ...steps.at(-1) }
-      if (JSON.stringify(held) !== JSON.stringify(step)) steps.push({ revision: BigInt(revision), ...step })
+      const { revision: _, ...previous } = { revision: 0, ...steps.at(-1) }
+      if (JSON.stringify(previous) !== JSON.stringify(step)) steps.push({ revision: BigInt(revision), ...step })
     }
-    const of = await derived(changes)
+    const history = await derived(changes)
     for (const name of names) {
-      const found = await of.reader.findTracked(of.cluster, 1, {
+      const found = await history.reader.findTracked(history.cluster, 1, {
         kind: 'Deployment',
         group: 'apps',
         namespace: 'shop',
         name,
       })
-      const stored = await stepsOf(of, found?.keyId ?? -1)
-      const told = stored.map(
+      const stored = await stepsOf(history, found?.keyId ?? -1)
+      const actual = stored.map(
         ({ keyId: _k, atMs: _a, sinceMs: _s, insights: _i, health, healthReason, healthSinceMs, ...step }) =>
           step.status === 'gone' ? { revision: step.revision, status: step.status } : step,
       )
-      expect(told).toEqual(model.get(name))
+      expect(actual).toEqual(model.get(name))
       expect(stored.length).toBeGreaterThan(100)
       // `sinceMs` is the time of the first step in a run of steps with the same status.
       for (const [at, step] of stored.entries()) {
@@ -127,7 +127,7 @@ describe('derived steps', () => {
   })
 
   it('include one step for each object of a transaction', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', deployment('web', { generation: 2, observed: 1, replicas: 3, ready: 2 }), 'web'),
       change(2, 'deployments', deployment('api', { generation: 1, replicas: 1, ready: 1 }), 'api', {
@@ -135,15 +135,15 @@ describe('derived steps', () => {
         ordinal: 1,
       }),
     ])
-    expect((await tracked(of, 2))?.step.desired).toBe(3)
-    expect((await tracked(of, 1, 'api'))?.step).toBeUndefined()
-    expect((await tracked(of, 2, 'api'))?.step.desired).toBe(1)
+    expect((await tracked(history, 2))?.step.desired).toBe(3)
+    expect((await tracked(history, 1, 'api'))?.step).toBeUndefined()
+    expect((await tracked(history, 2, 'api'))?.step.desired).toBe(1)
   })
 })
 
 describe('a gap in the history', () => {
   it('marks every workload as unrecorded, and restarts its series afterwards', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', deployment('gone', { generation: 1, replicas: 1, ready: 1 }), 'gone', { op: 'create' }),
       change(
@@ -153,7 +153,7 @@ describe('a gap in the history', () => {
         'web',
       ),
     ])
-    const { writer, cluster, ownership } = of
+    const { writer, cluster, ownership } = history
     const converged = deployment('web', { generation: 2, replicas: 2, ready: 2, image: 'app:2' })
     await writer.appendResync({
       cluster,
@@ -166,13 +166,13 @@ describe('a gap in the history', () => {
     })
     const gap = { fromRevision: 4n, toRevision: 20n, reason: 'compacted', atMs: timeOf(20) }
     await writer.finishResync(cluster, 1, ownership, { through: 20n, gap })
-    await of.append([
+    await history.append([
       change(21, 'deployments', deployment('web', { generation: 3, observed: 2, replicas: 1, ready: 2 }), 'web'),
     ])
-    await of.derive()
+    await history.derive()
 
-    const web = await tracked(of, 21)
-    const steps = await stepsOf(of, web?.keyId ?? -1)
+    const web = await tracked(history, 21)
+    const steps = await stepsOf(history, web?.keyId ?? -1)
     expect(steps.map(({ revision, status }) => [Number(revision), status])).toEqual([
       [1, 'Current'],
       [3, 'InProgress'],
@@ -181,10 +181,10 @@ describe('a gap in the history', () => {
       [21, 'InProgress'],
     ])
     expect(steps[3]?.sinceMs).toBe(timeOf(20))
-    expect(await tracked(of, 10)).toBeUndefined()
-    expect(await tracked(of, 21, 'gone')).toBeUndefined()
+    expect(await tracked(history, 10)).toBeUndefined()
+    expect(await tracked(history, 21, 'gone')).toBeUndefined()
 
-    const rollouts = await of.reader.rollouts(cluster, 1, [web?.keyId ?? -1], 100n)
+    const rollouts = await history.reader.rollouts(cluster, 1, [web?.keyId ?? -1], 100n)
     // The rollout is known to have converged, but its duration is unknown.
     expect(
       rollouts.map(({ outcome, endedRevision, convergedMs }) => [outcome, Number(endedRevision ?? 0), convergedMs]),
@@ -248,25 +248,25 @@ describe('a partial gap', () => {
   }
 
   async function rolledOutOver(keyPrefix: string) {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'widgets.acme.example', widget, 'gear', { op: 'create' }),
       change(3, 'deployments', rolling, 'web'),
     ])
-    await of.append([change(8, 'deployments', rolledOut, 'web')])
-    await declare(of, [keyPrefix], 5, 10)
-    await of.append([change(11, 'nodes', node('node-1', true), 'node-1', { op: 'create' })])
-    await of.derive()
-    const [web, gear] = [await tracked(of, 11), await tracked(of, 11, 'gear')]
-    const rollouts = await of.reader.rollouts(of.cluster, 1, [web?.keyId ?? -1], 100n)
-    const said = async (keyId = -1) =>
-      (await stepsOf(of, keyId)).map(({ revision, status }) => [Number(revision), status])
+    await history.append([change(8, 'deployments', rolledOut, 'web')])
+    await declare(history, [keyPrefix], 5, 10)
+    await history.append([change(11, 'nodes', node('node-1', true), 'node-1', { op: 'create' })])
+    await history.derive()
+    const [web, gear] = [await tracked(history, 11), await tracked(history, 11, 'gear')]
+    const rollouts = await history.reader.rollouts(history.cluster, 1, [web?.keyId ?? -1], 100n)
+    const statusesOf = async (keyId = -1) =>
+      (await stepsOf(history, keyId)).map(({ revision, status }) => [Number(revision), status])
     const input = { cluster: 'prod', ...endpoints.workloads.query.parse({ at: '7' }) }
-    const scope = { reader: of.reader, nowMs: timeOf(11), version: 'test' }
+    const scope = { reader: history.reader, nowMs: timeOf(11), version: 'test' }
     const within = workloads(scope, input).then(({ items }) => items.map(({ name }) => name))
     return {
-      web: await said(web?.keyId),
-      gear: await said(gear?.keyId),
+      web: await statusesOf(web?.keyId),
+      gear: await statusesOf(gear?.keyId),
       tookMs: rollouts.at(-1)?.convergedMs,
       listedWithin: await within.catch((error: ScopeError) => error.code),
     }
@@ -304,16 +304,16 @@ describe('a partial gap', () => {
   })
 
   it('suspends the insights about its resources', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
       change(3, 'pods', pod('web-1-x', 'web-1', waiting('ErrImagePull')), 'web-1-x', { op: 'create' }),
     ])
-    await declare(of, ['/registry/pods/'], 5, 10)
-    await of.derive()
-    const kindsAt = async (revision: number) => (await insightsOfWorkload(of, revision)).map(([kind]) => kind)
+    await declare(history, ['/registry/pods/'], 5, 10)
+    await history.derive()
+    const kindsAt = async (revision: number) => (await insightsOfWorkload(history, revision)).map(([kind]) => kind)
     expect([await kindsAt(4), await kindsAt(6), await kindsAt(10)]).toEqual([['PodsImage'], [], ['PodsImage']])
-    expect((await tracked(of, 6))?.step.status).toBe('Current')
+    expect((await tracked(history, 6))?.step.status).toBe('Current')
   })
 })
 
@@ -343,7 +343,7 @@ describe('rollouts', () => {
     deployment('web', { generation, observed: generation - 1, replicas: 2, ready: 2, ...more })
   const done = (generation: number, more = {}) => version(generation, { observed: generation, ...more })
 
-  it.each<[string, Made[], [string, string, number | null][]]>([
+  it.each<[string, TestObject[], [string, string, number | null][]]>([
     [
       'converge after scaling',
       [done(1), version(2, { replicas: 3 }), done(2, { replicas: 3, ready: 3 })],
@@ -401,18 +401,18 @@ describe('rollouts', () => {
     ],
     ['do not start on a status write', [done(1), done(1, { ready: 1 }), done(1)], [['create', 'converged', 0]]],
   ])('%s', async (_, versions, expected) => {
-    const of = await derived(
-      versions.map((made, at) => change(at + 1, 'deployments', made, 'web', at === 0 ? { op: 'create' } : {})),
+    const history = await derived(
+      versions.map((object, at) => change(at + 1, 'deployments', object, 'web', at === 0 ? { op: 'create' } : {})),
     )
-    const web = await tracked(of, versions.length)
-    const rows = await of.reader.rollouts(of.cluster, 1, [web?.keyId ?? -1], 100n)
+    const web = await tracked(history, versions.length)
+    const rows = await history.reader.rollouts(history.cluster, 1, [web?.keyId ?? -1], 100n)
     expect(rows.map(({ cause, outcome, convergedMs }) => [cause, outcome, convergedMs])).toEqual(expected)
   })
 
   it('exclude scaling from the usual convergence time', async () => {
-    const at = (revision: number, made: Made) =>
-      change(revision, 'deployments', made, 'web', revision === 1 ? { op: 'create' } : {})
-    const of = await derived([
+    const at = (revision: number, object: TestObject) =>
+      change(revision, 'deployments', object, 'web', revision === 1 ? { op: 'create' } : {})
+    const history = await derived([
       at(1, version(1)),
       at(31, done(1)),
       at(40, version(2, { image: 'b' })),
@@ -423,7 +423,7 @@ describe('rollouts', () => {
       }),
     ])
     const where = { cluster: 'prod', kind: 'Deployment', namespace: 'shop', name: 'web' }
-    const scope = { reader: of.reader, nowMs: timeOf(700), version: 'test' }
+    const scope = { reader: history.reader, nowMs: timeOf(700), version: 'test' }
     const { current, rollouts, converge } = await workload(scope, { ...where, ...endpoints.workload.query.parse({}) })
     expect([current?.usualConvergeMs, converge.count]).toEqual([35_000, 2])
     expect(rollouts.map(({ cause, usualMs }) => [cause, usualMs]).slice(-3)).toEqual([
@@ -434,23 +434,23 @@ describe('rollouts', () => {
   })
 
   it('end when the workload is deleted', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', done(1), 'web', { op: 'create' }),
       change(2, 'deployments', version(2, { image: 'b' }), 'web'),
       change(3, 'deployments', null, 'web'),
     ])
-    const found = await of.reader.findTracked(of.cluster, 1, {
+    const found = await history.reader.findTracked(history.cluster, 1, {
       kind: 'Deployment',
       group: null,
       namespace: 'shop',
       name: 'web',
     })
-    const rows = await of.reader.rollouts(of.cluster, 1, [found?.keyId ?? -1], 100n)
+    const rows = await history.reader.rollouts(history.cluster, 1, [found?.keyId ?? -1], 100n)
     expect(rows.at(-1)).toMatchObject({ outcome: 'deleted', endedRevision: 3n })
   })
 
   it('count only the deleted Pods that existed at their start', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', done(1), 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
       change(3, 'pods', pod('web-1-x', 'web-1', running(true, 3)), 'web-1-x', { op: 'create' }),
@@ -460,8 +460,8 @@ describe('rollouts', () => {
       change(7, 'pods', null, 'web-1-y'),
       change(8, 'deployments', done(2, { image: 'b' }), 'web'),
     ])
-    const web = await tracked(of, 8)
-    const rows = await of.reader.rollouts(of.cluster, 1, [web?.keyId ?? -1], 100n)
+    const web = await tracked(history, 8)
+    const rows = await history.reader.rollouts(history.cluster, 1, [web?.keyId ?? -1], 100n)
     expect(rows.at(-1)).toMatchObject({ replacedAt: [6n], outcome: 'converged', convergedMs: 4000 })
   })
 })
@@ -474,7 +474,7 @@ describe('insights', () => {
   ]
 
   it('report failing Pods on their workload until the Pods recover', async () => {
-    const of = await derived([
+    const history = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', waiting('ErrImagePull')), 'web-1-x', { op: 'create' }),
       change(5, 'pods', pod('web-1-y', 'web-1', waiting('ImagePullBackOff')), 'web-1-y', { op: 'create' }),
@@ -482,54 +482,56 @@ describe('insights', () => {
       change(7, 'pods', null, 'web-1-y'),
       change(8, 'pods', pod('web-1-x', 'web-1', running(true, 8)), 'web-1-x'),
     ])
-    expect(await insightsOfWorkload(of, 3)).toEqual([])
-    expect(await insightsOfWorkload(of, 4)).toEqual([['PodsImage', 1, 'ErrImagePull, app:2']])
-    expect(await insightsOfWorkload(of, 5)).toEqual([['PodsImage', 2, 'ErrImagePull, app:2']])
-    expect((await insightsOfWorkload(of, 6)).map(([kind, count]) => [kind, count])).toEqual([
+    expect(await insightsOfWorkload(history, 3)).toEqual([])
+    expect(await insightsOfWorkload(history, 4)).toEqual([['PodsImage', 1, 'ErrImagePull, app:2']])
+    expect(await insightsOfWorkload(history, 5)).toEqual([['PodsImage', 2, 'ErrImagePull, app:2']])
+    expect((await insightsOfWorkload(history, 6)).map(([kind, count]) => [kind, count])).toEqual([
       ['PodsImage', 1],
       ['PodsCrashing', 1],
     ])
-    expect((await insightsOfWorkload(of, 7)).map(([kind]) => kind)).toEqual(['PodsCrashing'])
-    expect(await insightsOfWorkload(of, 8)).toEqual([])
+    expect((await insightsOfWorkload(history, 7)).map(([kind]) => kind)).toEqual(['PodsCrashing'])
+    expect(await insightsOfWorkload(history, 8)).toEqual([])
   })
 
   it('appear when a time limit passes, without any change of the workload', async () => {
-    const of = await derived([
+    const history = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(false, 4)), 'web-1-x', { op: 'create' }),
       // A much later change of an unrelated object advances the time.
       change(100, 'deployments', deployment('api', { generation: 1, replicas: 1, ready: 1 }), 'api', { op: 'create' }),
     ])
-    expect(await insightsOfWorkload(of, 4)).toEqual([])
-    expect(await insightsOfWorkload(of, 4, timeOf(4 + 59))).toEqual([])
-    expect(await insightsOfWorkload(of, 4, timeOf(4 + 60))).toEqual([['PodsNotReady', 1, 'NotReady, not ready: app']])
-    expect(await insightsOfWorkload(of, 100)).toEqual([['PodsNotReady', 1, 'NotReady, not ready: app']])
+    expect(await insightsOfWorkload(history, 4)).toEqual([])
+    expect(await insightsOfWorkload(history, 4, timeOf(4 + 59))).toEqual([])
+    expect(await insightsOfWorkload(history, 4, timeOf(4 + 60))).toEqual([
+      ['PodsNotReady', 1, 'NotReady, not ready: app'],
+    ])
+    expect(await insightsOfWorkload(history, 100)).toEqual([['PodsNotReady', 1, 'NotReady, not ready: app']])
   })
 
   it('are not written for a Pod that becomes ready in time', async () => {
-    const of = await derived([
+    const history = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(false, 4)), 'web-1-x', { op: 'create' }),
       change(40, 'pods', pod('web-1-x', 'web-1', running(true, 40)), 'web-1-x'),
       change(200, 'deployments', deployment('api', { generation: 1, replicas: 1, ready: 1 }), 'api', { op: 'create' }),
     ])
-    for (const second of [4, 64, 150, 200]) expect(await insightsOfWorkload(of, 200, timeOf(second))).toEqual([])
+    for (const second of [4, 64, 150, 200]) expect(await insightsOfWorkload(history, 200, timeOf(second))).toEqual([])
   })
 
   it('report a lost node only for the Pods on it', async () => {
-    const of = await derived([
+    const history = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(true, 4)), 'web-1-x', { op: 'create' }),
       change(5, 'pods', pod('web-1-y', 'web-1', running(true, 5), 'node-2'), 'web-1-y', { op: 'create' }),
       change(6, 'nodes', node('node-1', false), 'node-1'),
       change(7, 'nodes', node('node-1', true), 'node-1'),
     ])
-    expect(await insightsOfWorkload(of, 6)).toEqual([['NodeNotReady', 1, 'node-1']])
-    expect(await insightsOfWorkload(of, 7)).toEqual([])
+    expect(await insightsOfWorkload(history, 6)).toEqual([['NodeNotReady', 1, 'node-1']])
+    expect(await insightsOfWorkload(history, 7)).toEqual([])
   })
 
   it('report flapping after the third departure from Current, until the window passes', async () => {
-    const turns = Array.from({ length: 6 }, (_, at) =>
+    const flips = Array.from({ length: 6 }, (_, at) =>
       change(
         10 + at,
         'deployments',
@@ -537,59 +539,67 @@ describe('insights', () => {
         'web',
       ),
     )
-    const of = await derived([...base, ...turns])
-    expect(await insightsOfWorkload(of, 13)).toEqual([])
-    expect((await insightsOfWorkload(of, 14)).map(([kind]) => kind)).toEqual(['Flapping'])
-    expect(await insightsOfWorkload(of, 15, timeOf(10) + 1_800_000)).toEqual([])
+    const history = await derived([...base, ...flips])
+    expect(await insightsOfWorkload(history, 13)).toEqual([])
+    expect((await insightsOfWorkload(history, 14)).map(([kind]) => kind)).toEqual(['Flapping'])
+    expect(await insightsOfWorkload(history, 15, timeOf(10) + 1_800_000)).toEqual([])
   })
 })
 
 describe('ownership', () => {
-  const at = async (of: WorkloadRecord, revision: number) =>
-    (await of.reader.trackedAt(of.cluster, 1, BigInt(revision), 'workload'))
+  const at = async (history: WorkloadRecord, revision: number) =>
+    (await history.reader.trackedAt(history.cluster, 1, BigInt(revision), 'workload'))
       .map(({ kind, name }) => `${kind} ${name}`)
       .sort()
 
   it('lists a Pod only while no workload owns it, and records each ownership interval', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
       change(3, 'pods', pod('web-1-x', 'web-1', running(true, 3)), 'web-1-x', { op: 'create' }),
       change(4, 'pods', pod('web-1-x', null, running(true, 3)), 'web-1-x'),
       change(5, 'pods', pod('web-1-x', 'web-1', running(true, 3)), 'web-1-x'),
     ])
-    expect(await at(of, 3)).toEqual(['Deployment web'])
-    expect(await at(of, 4)).toEqual(['Deployment web', 'Pod web-1-x'])
-    expect(await at(of, 5)).toEqual(['Deployment web'])
-    const [set] = await of.reader.ownedBy(of.cluster, 1, [(await tracked(of, 5))?.keyId ?? -1], {
+    expect(await at(history, 3)).toEqual(['Deployment web'])
+    expect(await at(history, 4)).toEqual(['Deployment web', 'Pod web-1-x'])
+    expect(await at(history, 5)).toEqual(['Deployment web'])
+    const [set] = await history.reader.ownedBy(history.cluster, 1, [(await tracked(history, 5))?.keyId ?? -1], {
       from: 0n,
       to: 9n,
       limit: 10,
     })
-    const lives = await of.reader.ownedBy(of.cluster, 1, [set?.keyId ?? -1], { from: 0n, to: 9n, limit: 10 })
-    expect(lives.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])).toEqual([
+    const intervals = await history.reader.ownedBy(history.cluster, 1, [set?.keyId ?? -1], {
+      from: 0n,
+      to: 9n,
+      limit: 10,
+    })
+    expect(intervals.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])).toEqual([
       [3n, 4n],
       [5n, null],
     ])
   })
 
   it('keeps a Pod linked to its deleted ReplicaSet', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
       change(3, 'pods', pod('web-1-x', 'web-1', running(true, 3)), 'web-1-x', { op: 'create' }),
       change(4, 'replicasets', null, 'web-1'),
       change(5, 'pods', null, 'web-1-x'),
     ])
-    expect(await at(of, 4)).toEqual(['Deployment web'])
-    const keyId = (await tracked(of, 5))?.keyId ?? -1
-    const [set] = await of.reader.ownedBy(of.cluster, 1, [keyId], { from: 0n, to: 9n, limit: 10 })
-    const [life] = await of.reader.ownedBy(of.cluster, 1, [set?.keyId ?? -1], { from: 0n, to: 9n, limit: 10 })
-    expect([set?.toRevision, life?.toRevision]).toEqual([4n, 5n])
+    expect(await at(history, 4)).toEqual(['Deployment web'])
+    const keyId = (await tracked(history, 5))?.keyId ?? -1
+    const [set] = await history.reader.ownedBy(history.cluster, 1, [keyId], { from: 0n, to: 9n, limit: 10 })
+    const [interval] = await history.reader.ownedBy(history.cluster, 1, [set?.keyId ?? -1], {
+      from: 0n,
+      to: 9n,
+      limit: 10,
+    })
+    expect([set?.toRevision, interval?.toRevision]).toEqual([4n, 5n])
   })
 
   it('tolerates a cycle of owner references', async () => {
-    const circle = (name: string, owner: string): Made => ({
+    const cyclicSet = (name: string, owner: string): TestObject => ({
       ...replicaSet(name, owner),
       metadata: {
         ...replicaSet(name, owner).metadata,
@@ -600,18 +610,18 @@ describe('ownership', () => {
         },
       },
     })
-    const of = await derived([
-      change(1, 'replicasets', circle('a', 'b'), 'a', { op: 'create' }),
-      change(2, 'replicasets', circle('b', 'a'), 'b', { op: 'create' }),
+    const history = await derived([
+      change(1, 'replicasets', cyclicSet('a', 'b'), 'a', { op: 'create' }),
+      change(2, 'replicasets', cyclicSet('b', 'a'), 'b', { op: 'create' }),
       change(3, 'pods', pod('x', 'a', waiting('ErrImagePull')), 'x', { op: 'create' }),
-      change(4, 'replicasets', circle('a', 'a'), 'a'),
+      change(4, 'replicasets', cyclicSet('a', 'a'), 'a'),
     ])
-    expect(await at(of, 4)).toEqual([])
+    expect(await at(history, 4)).toEqual([])
   })
 })
 
 describe('derivation of malformed objects', () => {
-  const odd: [string, unknown][] = [
+  const malformed: [string, unknown][] = [
     ['a status without a spec', { status: { replicas: 2, readyReplicas: 2 } }],
     ['a spec of text', { spec: 'three' }],
     [
@@ -637,19 +647,19 @@ describe('derivation of malformed objects', () => {
       { metadata: { name: 'web', labels: ['a'] }, spec: { template: { metadata: { labels: [1] } } } },
     ],
   ]
-  it.each(odd)('gives a status to a Deployment with %s, and recovers on the next version', async (_, parts) => {
-    const made = {
+  it.each(malformed)('gives a status to a Deployment with %s, and recovers on the next version', async (_, parts) => {
+    const object = {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata: { name: 'web', uid: 'u' },
       ...(parts as object),
-    } as Made
-    const of = await derived([
-      change(1, 'deployments', made, 'web', { op: 'create' }),
+    } as TestObject
+    const history = await derived([
+      change(1, 'deployments', object, 'web', { op: 'create' }),
       change(2, 'deployments', { ...up, metadata: { ...up.metadata, uid: 'u' } }, 'web'),
     ])
-    expect(['Current', 'InProgress', 'Failed', 'Unknown']).toContain((await tracked(of, 1))?.step.status)
-    expect((await tracked(of, 2))?.step.status).toBe('Current')
+    expect(['Current', 'InProgress', 'Failed', 'Unknown']).toContain((await tracked(history, 1))?.step.status)
+    expect((await tracked(history, 2))?.step.status).toBe('Current')
   })
 
   it.each<[string, string, unknown]>([
@@ -663,23 +673,28 @@ describe('derivation of malformed objects', () => {
     ['a Node', 'nodes', { status: { conditions: [{ type: 'Ready' }] } }],
     ['a custom resource', 'databases.db.acme.example', { spec: { replicas: 'many' }, status: { conditions: [7] } }],
   ])('continues after %s with invalid fields', async (_, resource, parts) => {
-    const made = { apiVersion: 'v1', kind: 'Odd', metadata: { name: 'odd', uid: 'u' }, ...(parts as object) } as Made
-    const of = await derived([
-      change(1, resource, made, 'odd', { op: 'create', significance: 'spec' }),
+    const object = {
+      apiVersion: 'v1',
+      kind: 'Odd',
+      metadata: { name: 'odd', uid: 'u' },
+      ...(parts as object),
+    } as TestObject
+    const history = await derived([
+      change(1, resource, object, 'odd', { op: 'create', significance: 'spec' }),
       change(2, resource, null, 'odd'),
       change(3, 'deployments', up, 'web', { op: 'create' }),
     ])
-    expect((await tracked(of, 3))?.step.status).toBe('Current')
-    expect(await of.reader.derivedThrough(of.cluster, 1)).toBe(3n)
+    expect((await tracked(history, 3))?.step.status).toBe('Current')
+    expect(await history.reader.derivedThrough(history.cluster, 1)).toBe(3n)
   })
 
   it('marks an unreadable version as Unknown, and keeps the previous counts', async () => {
-    const of = await derived([
+    const history = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', up, 'web', { value: Buffer.from([0x6b, 0x38, 0x73, 0x00, 0xff, 0xff]) }),
       change(3, 'deployments', up, 'web', { value: Buffer.from('k8s:enc:aescbc:v1:key:…') }),
     ])
-    expect((await tracked(of, 2))?.step).toMatchObject({ status: 'Unknown', reason: 'Unreadable', desired: 2 })
-    expect((await tracked(of, 3))?.step).toMatchObject({ status: 'Unknown', reason: 'Unreadable', desired: 2 })
+    expect((await tracked(history, 2))?.step).toMatchObject({ status: 'Unknown', reason: 'Unreadable', desired: 2 })
+    expect((await tracked(history, 3))?.step).toMatchObject({ status: 'Unknown', reason: 'Unreadable', desired: 2 })
   })
 })

@@ -11,7 +11,7 @@ export function derivedRows(databaseUrl: string): string[] {
     return tables.flatMap((table) =>
       db
         .rows(`SELECT * FROM ${table}`)
-        .map((row) => `${table} ${JSON.stringify(named(row, labels))}`)
+        .map((row) => `${table} ${JSON.stringify(withLabelText(row, labels))}`)
         .sort(),
     )
   } finally {
@@ -20,7 +20,7 @@ export function derivedRows(databaseUrl: string): string[] {
 }
 
 /** Replaces label IDs with their text, because the IDs depend on insertion order. */
-function named(row: Record<string, unknown>, labels: ReadonlyMap<number, string>): Record<string, unknown> {
+function withLabelText(row: Record<string, unknown>, labels: ReadonlyMap<number, string>): Record<string, unknown> {
   const entries = Object.entries(row).map(([name, value]) =>
     /^(kind|group|reason|health_reason|node)_id$/.test(name) && typeof value === 'number'
       ? [name, labels.get(value)]

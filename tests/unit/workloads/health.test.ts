@@ -28,7 +28,8 @@ const object = (apiVersion: string, kind: string, parts: object, metadata: objec
 const conditions = (...all: string[]) => ({
   conditions: all.map((text) => text.split(' ')).map(([type, status, reason]) => ({ type, status, reason })),
 })
-const put = (revision: number, made, more = {}) => change(revision, resourceOf(made), made, made.metadata.name, more)
+const put = (revision: number, manifest, more = {}) =>
+  change(revision, resourceOf(manifest), manifest, manifest.metadata.name, more)
 
 async function recorded(changes, healthRules = []) {
   const record = await testRecord()
@@ -200,8 +201,8 @@ describe('the health of one object', () => {
     ['Degraded', 'PartiallyFailed', object('velero.io/v1', 'Backup', { status: { phase: 'PartiallyFailed' } })],
     ['Degraded', 'DeadlineExceeded', object('batch/v1', 'Job', { status: conditions('Failed True DeadlineExceeded') })],
     ['Suspended', 'Suspended', object('batch/v1', 'CronJob', { spec: { suspend: true } })],
-  ])('is %s (%s) for %j', (health, reason, made) => {
-    expect(factsOf(resourceOf(made), made, 0, null)?.health).toMatchObject({ health, reason })
+  ])('is %s (%s) for %j', (health, reason, manifest) => {
+    expect(factsOf(resourceOf(manifest), manifest, 0, null)?.health).toMatchObject({ health, reason })
   })
 
   it('is not assessed for a resource that contains only configuration', () => {
@@ -377,10 +378,10 @@ it.each([
   [{}, 1],
   [{ 'helm.sh/hook': 'pre-upgrade' }, 0],
 ])('given the annotations %j, counts repeated creates and deletes as %i conflicts', async (annotations, count) => {
-  const made = object('v1', 'ConfigMap', {}, { annotations })
+  const manifest = object('v1', 'ConfigMap', {}, { annotations })
   const { scope } = await recorded(
     Array.from({ length: 12 }, (_, at) =>
-      at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, made, { op: 'create' }),
+      at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, manifest, { op: 'create' }),
     ),
   )
   expect((await listManagerConflicts(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
@@ -426,14 +427,16 @@ describe('GitOps', () => {
     })
     const { scope } = await recorded([put(1, menu(1, { labels }), { manager: 'kubectl' }), secret])
     const seenBy = async (namespace: string) => {
-      const own = {
+      const limitedScope = {
         ...scope,
         reader: limitedReader(scope.reader, { role: 'viewer', clusters: null, namespaces: [namespace] }),
       }
-      const one = await release(own, { cluster: 'prod', namespace: 'shop', name: 'till' }).catch(({ code }) => code)
+      const one = await release(limitedScope, { cluster: 'prod', namespace: 'shop', name: 'till' }).catch(
+        ({ code }) => code,
+      )
       return [
-        (await at({ scope: own }, 1)).source?.name,
-        (await releases(own, { cluster: 'prod' })).items.length,
+        (await at({ scope: limitedScope }, 1)).source?.name,
+        (await releases(limitedScope, { cluster: 'prod' })).items.length,
         one.version ?? one,
       ]
     }

@@ -12,7 +12,7 @@ import { derivedRows } from './derivedRows'
 const end = 4_500n
 
 /** Registers all keys first, so that their IDs, which order the objects in insights, are equal in both databases. */
-async function openNumbered(changes: readonly ChangeInput[]): Promise<WorkloadRecord> {
+async function openWithKeyIds(changes: readonly ChangeInput[]): Promise<WorkloadRecord> {
   const record = await openWorkloadRecord()
   const first = [...new Map(changes.map((one) => [Buffer.from(one.key).toString(), one])).values()]
   await record.append(
@@ -38,31 +38,31 @@ it.each(byRun([12], [1, 12, 14]))(
     const pick = (below: number) => Math.floor(random() * below)
     const changes = recordedChanges().filter(({ revision }) => revision <= end)
     const resources = [...new Set(changes.map(({ resource }) => resource))]
-    const [whole, late] = [await openNumbered(changes), await openNumbered(changes)]
+    const [inOrder, late] = [await openWithKeyIds(changes), await openWithKeyIds(changes)]
     const { writer, cluster, ownership } = late
     const from = BigInt(1_000 + pick(1_500))
     const gap = gapOf(from, from + BigInt(pick(60)), changes)
     // The partial gap can be before the full gap, overlap either end of it, or be after it.
-    const partlyFrom = from + BigInt(pick(300) - 150)
-    const partly = {
-      ...gapOf(partlyFrom, partlyFrom + BigInt(pick(150)), changes),
+    const partialFrom = from + BigInt(pick(300) - 150)
+    const partialGap = {
+      ...gapOf(partialFrom, partialFrom + BigInt(pick(150)), changes),
       keyPrefixes: ['deployments', 'pods', 'services/endpoints', 'leases'].map((one) => `/registry/${one}/`),
     }
-    const gaps = [gap, partly].sort((a, b) => Number(a.toRevision - b.toRevision))
+    const gaps = [gap, partialGap].sort((a, b) => Number(a.toRevision - b.toRevision))
     try {
       let through = 0n
       for (const one of gaps) {
-        await whole.append(changes.filter(({ revision }) => revision > through && revision <= one.toRevision))
+        await inOrder.append(changes.filter(({ revision }) => revision > through && revision <= one.toRevision))
         through = one.toRevision
-        await whole.writer.finishResync(whole.cluster, 2, whole.ownership, { through, gap: one })
+        await inOrder.writer.finishResync(inOrder.cluster, 2, inOrder.ownership, { through, gap: one })
       }
-      await whole.append(changes.filter(({ revision }) => revision > through))
-      await whole.derive()
+      await inOrder.append(changes.filter(({ revision }) => revision > through))
+      await inOrder.derive()
 
       const waiting = new Map<string | null, ChangeInput[]>()
       const undeclared = [...gaps]
       let failures = 0
-      let stepsBack = 0
+      let rewinds = 0
       const failing: StoreWriter = {
         ...writer,
         async writeDerived(batch) {
@@ -73,7 +73,7 @@ it.each(byRun([12], [1, 12, 14]))(
           await writer.writeDerived(batch)
         },
         async rewindDerived(to) {
-          stepsBack++
+          rewinds++
           await writer.rewindDerived(to)
         },
       }
@@ -90,7 +90,7 @@ it.each(byRun([12], [1, 12, 14]))(
         await deriver.catchUp().catch(() => undefined)
         if (random() < 0.3) deriver = null
       }
-      async function tellLate(resource: string | null) {
+      async function appendLate(resource: string | null) {
         const rows = waiting.get(resource) ?? []
         const some = rows.splice(0, 1 + pick(rows.length))
         if (rows.length === 0) waiting.delete(resource)
@@ -114,21 +114,21 @@ it.each(byRun([12], [1, 12, 14]))(
           await writer.finishResync(cluster, 2, ownership, { through, gap: next })
           undeclared.shift()
         }
-        for (const resource of [...waiting.keys()]) if (random() < 0.5) await tellLate(resource)
+        for (const resource of [...waiting.keys()]) if (random() < 0.5) await appendLate(resource)
       }
       while (waiting.size > 0) {
-        await tellLate([...waiting.keys()][pick(waiting.size)] ?? null)
+        await appendLate([...waiting.keys()][pick(waiting.size)] ?? null)
         if (random() < 0.3) await derive()
       }
       await late.derive()
       expect(undeclared).toEqual([])
-      expect(stepsBack).toBeGreaterThan(2)
+      expect(rewinds).toBeGreaterThan(2)
       expect(failures).toBeGreaterThan(0)
-      const [told, wanted] = [derivedRows(late.databaseUrl), derivedRows(whole.databaseUrl)]
-      expect(told.filter((row) => !wanted.includes(row))).toEqual([])
-      expect(told).toEqual(wanted)
+      const [actual, expected] = [derivedRows(late.databaseUrl), derivedRows(inOrder.databaseUrl)]
+      expect(actual.filter((row) => !expected.includes(row))).toEqual([])
+      expect(actual).toEqual(expected)
     } finally {
-      await whole.close()
+      await inOrder.close()
       await late.close()
     }
   },

@@ -6,12 +6,12 @@ export const startMs = Date.parse('2026-01-01T00:00:00Z')
 export const timeOf = (revision: number) => startMs + revision * 1000
 export const isoOf = (revision: number) => new Date(timeOf(revision)).toISOString()
 
-export type Made = Record<string, unknown> & { metadata: { name: string; uid: string; generation?: number } }
+export type TestObject = Record<string, unknown> & { metadata: { name: string; uid: string; generation?: number } }
 
 export function change(
   revision: number,
   resource: string,
-  made: Made | null,
+  object: TestObject | null,
   name: string,
   more: Partial<ChangeInput> = {},
 ): ChangeInput {
@@ -19,11 +19,11 @@ export function change(
   const folder = resource === 'nodes' ? 'minions' : resource === 'services' ? 'services/specs' : resource
   const custom = /^([a-z]+)\.(.+)$/.exec(resource)
   const path = custom === null ? folder : `${custom[2]}/${custom[1]}`
-  const value = made === null ? null : Buffer.from(JSON.stringify(made))
+  const value = object === null ? null : Buffer.from(JSON.stringify(object))
   return {
     revision: BigInt(revision),
     ordinal: 0,
-    op: made === null ? 'delete' : 'update',
+    op: object === null ? 'delete' : 'update',
     key: Buffer.from(`/registry/${path}/${namespaced ? 'shop/' : ''}${name}`),
     value,
     valueBytes: value?.byteLength ?? 0,
@@ -63,7 +63,7 @@ export interface DeploymentState {
   readonly deadline?: boolean
 }
 
-export function deployment(name: string, state: DeploymentState): Made {
+export function deployment(name: string, state: DeploymentState): TestObject {
   const { generation, observed = generation, replicas, ready, updated = replicas, image = 'app:1' } = state
   const progressing = state.deadline
     ? { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }
@@ -89,7 +89,7 @@ export function deployment(name: string, state: DeploymentState): Made {
   }
 }
 
-export function replicaSet(name: string, owner: string): Made {
+export function replicaSet(name: string, owner: string): TestObject {
   return {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
@@ -99,7 +99,7 @@ export function replicaSet(name: string, owner: string): Made {
   }
 }
 
-export function pod(name: string, owner: string | null, status: Record<string, unknown>, node = 'node-1'): Made {
+export function pod(name: string, owner: string | null, status: Record<string, unknown>, node = 'node-1'): TestObject {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -123,7 +123,7 @@ export const waiting = (reason: string, image = 'app:2') => ({
   containerStatuses: [{ name: 'app', image, ready: false, restartCount: 1, state: { waiting: { reason } } }],
 })
 
-export function node(name: string, ready: boolean): Made {
+export function node(name: string, ready: boolean): TestObject {
   return {
     apiVersion: 'v1',
     kind: 'Node',

@@ -48,18 +48,18 @@ async function listAt(query: Record<string, string>): Promise<ResponseOf<'worklo
 }
 
 describe('rollouts', () => {
-  interface Plain {
+  interface ReferenceRollout {
     from: bigint
     outcome: string
     end: bigint | null
   }
 
   /** A spec change starts a rollout. It ends on Current, Failed, the next rollout or deletion. */
-  function plainRollouts(key: string): Plain[] {
-    const found: Plain[] = []
+  function referenceRollouts(key: string): ReferenceRollout[] {
+    const found: ReferenceRollout[] = []
     let generation: unknown = null
     let wanted = ''
-    let open: Plain | null = null
+    let open: ReferenceRollout | null = null
     const end = (outcome: string, revision: bigint) => {
       if (open !== null) Object.assign(open, { outcome, end: revision })
       open = null
@@ -104,15 +104,15 @@ describe('rollouts', () => {
     for (const { kind, namespace, name, key } of seen.values()) {
       if (resources[kind] === undefined || namespace === null || name === null) continue
       const stored = await rolloutsOf(kind, namespace, name)
-      const plain = plainRollouts(Buffer.from(key).toString())
-      const told = stored.map(({ fromRevision, outcome, endedRevision }) => ({
+      const reference = referenceRollouts(Buffer.from(key).toString())
+      const actual = stored.map(({ fromRevision, outcome, endedRevision }) => ({
         from: fromRevision,
         // The model does not track templates, so it reports a rollback as superseded.
         outcome: outcome === 'rolled-back' ? 'superseded' : outcome,
         end: endedRevision,
       }))
-      expect(told, `${kind} ${namespace}/${name}`).toEqual(plain)
-      compared += plain.length
+      expect(actual, `${kind} ${namespace}/${name}`).toEqual(reference)
+      compared += reference.length
     }
     expect(compared).toBeGreaterThan(70)
   })
@@ -127,9 +127,9 @@ describe('rollouts', () => {
       'rollout pause': undefined,
       'rollout resume': undefined,
     }
-    const done = readRecordedTimeline().filter(({ action, kind }) => action in causes && resources[kind])
-    expect(done.length).toBeGreaterThan(30)
-    for (const { action, kind, namespace, name, resourceVersionAfter, t } of done) {
+    const actions = readRecordedTimeline().filter(({ action, kind }) => action in causes && resources[kind])
+    expect(actions.length).toBeGreaterThan(30)
+    for (const { action, kind, namespace, name, resourceVersionAfter, t } of actions) {
       const begun = (await rolloutsOf(kind, namespace, name)).find(
         ({ fromRevision }) => String(fromRevision) === resourceVersionAfter,
       )
@@ -180,10 +180,10 @@ describe('the node that failed', () => {
   it("is not ready from the node controller's report until the kubelet returns", async () => {
     const lanes = await record.reader.statusSteps(record.cluster, 1, 'node', { from: 0n, to: 12_001n })
     const steps = lanes.find(({ name }) => name === node)?.steps ?? []
-    const away = steps
+    const outageSteps = steps
       .filter(({ atMs }) => atMs > Date.parse('2026-11-22T11:56:00Z'))
       .map(({ status, reason }) => [status, reason])
-    expect(away).toEqual([
+    expect(outageSteps).toEqual([
       ['InProgress', 'NodeStatusUnknown'],
       ['Current', null],
     ])
@@ -225,9 +225,9 @@ describe('the workload list at a point in time', () => {
   })
 
   it('sorts unhealthy workloads first, and pages through each workload once', async () => {
-    const whole = await listAt({ at: '12001', limit: '1000' })
-    const bad = whole.items.findIndex(({ health }) => health === 'Healthy')
-    expect(whole.items.slice(bad).every(({ health }) => health === 'Healthy')).toBe(true)
+    const unfiltered = await listAt({ at: '12001', limit: '1000' })
+    const firstHealthy = unfiltered.items.findIndex(({ health }) => health === 'Healthy')
+    expect(unfiltered.items.slice(firstHealthy).every(({ health }) => health === 'Healthy')).toBe(true)
     const paged: string[] = []
     for (let cursor: string | null = null; ; ) {
       const page: ResponseOf<'workloads'> = await listAt({
@@ -239,7 +239,7 @@ describe('the workload list at a point in time', () => {
       cursor = page.nextCursor
       if (cursor === null) break
     }
-    expect(paged).toEqual(whole.items.map(({ key }) => key))
+    expect(paged).toEqual(unfiltered.items.map(({ key }) => key))
   })
 
   it.each<[Record<string, string>, (item: ResponseOf<'workloads'>['items'][number]) => boolean]>([
@@ -249,10 +249,10 @@ describe('the workload list at a point in time', () => {
     [{ status: 'notCurrent' }, ({ status }) => status !== 'Current'],
     [{ status: 'Failed' }, ({ status }) => status === 'Failed'],
     [{ q: 'PROGRESSDEADLINE' }, ({ reason }) => reason === 'ProgressDeadlineExceeded'],
-  ])('filters by %o', async (query, fits) => {
-    const whole = await listAt({ at: '12001', limit: '1000' })
+  ])('filters by %o', async (query, matches) => {
+    const unfiltered = await listAt({ at: '12001', limit: '1000' })
     const { items } = await listAt({ at: '12001', limit: '1000', ...query })
-    expect(items.map(({ key }) => key)).toEqual(whole.items.filter(fits).map(({ key }) => key))
+    expect(items.map(({ key }) => key)).toEqual(unfiltered.items.filter(matches).map(({ key }) => key))
     expect(items.length).toBeGreaterThan(0)
   })
 
@@ -265,43 +265,43 @@ describe('the details of a workload', () => {
   it('have a step for each version that changes its state', async () => {
     const { timeline, key } = await detailOf('Deployment', 'shop-prod', 'web')
     const versions = changes.filter((change) => Buffer.from(change.key).toString() === key && change.value !== null)
-    const plain: object[] = []
+    const reference: object[] = []
     for (const change of versions) {
       const object = decodeValue(change.value ?? new Uint8Array()).object ?? {}
-      const { spec = {}, status: own = {} } = object as {
+      const { spec = {}, status: reported = {} } = object as {
         spec?: Record<string, number>
         status?: Record<string, number>
       }
       const { status, reason } = statusOf(object, change.atMs)
       const step = {
         desired: spec.replicas ?? 1,
-        current: own.replicas ?? 0,
-        updated: own.updatedReplicas ?? 0,
-        ready: own.readyReplicas ?? 0,
-        available: own.availableReplicas ?? 0,
+        current: reported.replicas ?? 0,
+        updated: reported.updatedReplicas ?? 0,
+        ready: reported.readyReplicas ?? 0,
+        available: reported.availableReplicas ?? 0,
         status,
         reason,
         generation: String((object.metadata as { generation: number }).generation),
-        observedGeneration: own.observedGeneration === undefined ? null : String(own.observedGeneration),
+        observedGeneration: reported.observedGeneration === undefined ? null : String(reported.observedGeneration),
       }
-      const { revision: _r, at: _a, ...last } = { revision: 0, at: 0, ...plain.at(-1) }
+      const { revision: _r, at: _a, ...last } = { revision: 0, at: 0, ...reference.at(-1) }
       if (JSON.stringify(last) !== JSON.stringify(step)) {
-        plain.push({ revision: String(change.revision), at: new Date(change.atMs).toISOString(), ...step })
+        reference.push({ revision: String(change.revision), at: new Date(change.atMs).toISOString(), ...step })
       }
     }
-    expect(timeline).toMatchObject(plain)
+    expect(timeline).toMatchObject(reference)
   })
 
   it('include deleted Pods with their ReplicaSet, node and phases', async () => {
     const { pods, podsTotal, ownership } = await detailOf('Deployment', 'shop-prod', 'web')
-    const made = new Set(
+    const createdPods = new Set(
       changes.flatMap(({ key, op }) => {
         const text = Buffer.from(key).toString()
         return op === 'create' && /^\/registry\/pods\/shop-prod\/web-[a-z0-9]+-[a-z0-9]+$/.test(text) ? [text] : []
       }),
     )
-    const canaries = [...made].filter((key) => key.includes('/web-canary-'))
-    expect(podsTotal).toBe(made.size - canaries.length)
+    const canaries = [...createdPods].filter((key) => key.includes('/web-canary-'))
+    expect(podsTotal).toBe(createdPods.size - canaries.length)
     expect(pods.every(({ owner }) => owner?.kind === 'ReplicaSet')).toBe(true)
     expect(pods.filter(({ to }) => to !== null).length).toBeGreaterThan(50)
     expect(

@@ -8,10 +8,10 @@ import { derivedRows } from './derivedRows'
 
 it('derives the same rows despite random restarts and failed writes', async () => {
   const changes = recordedChanges()
-  const [whole, broken] = [await openWorkloadRecord(), await openWorkloadRecord()]
+  const [uninterrupted, interrupted] = [await openWorkloadRecord(), await openWorkloadRecord()]
   try {
-    await whole.append(changes)
-    await whole.derive()
+    await uninterrupted.append(changes)
+    await uninterrupted.derive()
 
     const random = seededRandom(20_261_005)
     let starts = 0
@@ -20,27 +20,27 @@ it('derives the same rows despite random restarts and failed writes', async () =
     for (let at = 0; at < changes.length; ) {
       let end = Math.min(changes.length, at + 1 + Math.floor(random() * 4_000))
       while (end < changes.length && changes[end]?.revision === changes[end - 1]?.revision) end++
-      await broken.append(changes.slice(at, end))
+      await interrupted.append(changes.slice(at, end))
       at = end
       for (let done = false; !done; starts++) {
         const stop = new AbortController()
-        let turns = 1 + Math.floor(random() * 12)
+        let readsLeft = 1 + Math.floor(random() * 12)
         const writer: StoreWriter = {
-          ...broken.writer,
+          ...interrupted.writer,
           objectChanges: async (...input) => {
-            if (--turns < 0) stop.abort()
+            if (--readsLeft < 0) stop.abort()
             const limit = 1 + Math.floor(random() * 150)
-            return broken.writer.objectChanges(input[0], input[1], input[2], input[3], limit)
+            return interrupted.writer.objectChanges(input[0], input[1], input[2], input[3], limit)
           },
           writeDerived: async (batch) => {
             if (random() < 0.3) {
               failures++
               throw new Error('the disk is full')
             }
-            await broken.writer.writeDerived(batch)
+            await interrupted.writer.writeDerived(batch)
           },
         }
-        const { cluster, ownership } = broken
+        const { cluster, ownership } = interrupted
         const deriver = createDeriver({
           cluster,
           writer,
@@ -50,7 +50,7 @@ it('derives the same rows despite random restarts and failed writes', async () =
           log: () => undefined,
         })
         await deriver.catchUp().catch(() => undefined)
-        const [epoch] = await broken.writer.derivation(
+        const [epoch] = await interrupted.writer.derivation(
           cluster,
           { resources: new Set(), custom: false, withHeartbeats: new Set() },
           null,
@@ -60,11 +60,11 @@ it('derives the same rows despite random restarts and failed writes', async () =
     }
     expect(starts).toBeGreaterThan(10)
     expect(failures).toBeGreaterThan(1)
-    const [stopped, wanted] = [derivedRows(broken.databaseUrl), derivedRows(whole.databaseUrl)]
+    const [stopped, wanted] = [derivedRows(interrupted.databaseUrl), derivedRows(uninterrupted.databaseUrl)]
     expect(stopped.filter((row) => !wanted.includes(row))).toEqual([])
     expect(stopped).toEqual(wanted)
   } finally {
-    await whole.close()
-    await broken.close()
+    await uninterrupted.close()
+    await interrupted.close()
   }
 })
