@@ -4,7 +4,7 @@ import dynamic from 'next/dynamic'
 import { type ReactNode, useMemo, useState } from 'react'
 import { ChartDialog } from './ChartDialog'
 import { useChartScope } from './ChartScope'
-import { seriesTable, seriesWords } from './chartTable'
+import { describeSeries, seriesTable } from './chartTable'
 import { Legend, Reading, Swatch, useIsolation } from './Legend'
 import { type Band, BandLayer, GapLayer, MarkLayer, type Threshold } from './Overlays'
 import { PlotArea } from './PlotArea'
@@ -82,7 +82,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
     () => prepareLines(shown, { kind, unit, scale, gaps, widthPx, log, endMs, stepMs }),
     [shown, kind, unit, scale, gaps, widthPx, log, endMs, stepMs],
   )
-  const words = useMemo(() => seriesWords(series, unit), [series, unit])
+  const description = useMemo(() => describeSeries(series, unit), [series, unit])
   const box = kind === 'stacked' || kind === 'bars'
   const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
   return (
@@ -92,7 +92,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         label={props.label}
         table={() => seriesTable(series)}
         legend={track === undefined && !legend ? series : undefined}
-        words={words}
+        description={description}
         heightPx={heightPx}
         onPick={props.onPick}
         onEnlarge={props.onEnlarge}

@@ -24,10 +24,10 @@ export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
   const [shown, setShown] = useState<ChartTable | null>(null)
   const copy = (text: string) => void navigator.clipboard.writeText(text)
   const copyImage = async () => {
-    const whole = plot.current?.closest<HTMLElement>('.plot, .lanes, .heat') ?? plot.current
-    if (whole === null) return
+    const chart = plot.current?.closest<HTMLElement>('.plot, .lanes, .heat') ?? plot.current
+    if (chart === null) return
     const { imageOf } = await import('./chartImage')
-    const image = imageOf(whole, label, legend)
+    const image = imageOf(chart, label, legend)
     // If the clipboard is unavailable, as over plain HTTP, the image is downloaded instead.
     const item = typeof ClipboardItem === 'undefined' ? null : new ClipboardItem({ 'image/png': image })
     const copied = item === null ? Promise.reject(new Error('no clipboard')) : navigator.clipboard.write([item])

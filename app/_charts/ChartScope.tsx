@@ -5,17 +5,17 @@ import { useCluster } from '../_client/queries'
 import { useRange } from '../_client/range'
 import { doubled, MIN_SPAN_MS, type Span } from '../_client/urlState'
 import { useRevisionsAt } from '../_client/useRevisions'
-import { recordGaps } from './prepareGaps'
+import { historyGaps } from './prepareGaps'
 import type { ChartMark } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
-import { useSame } from './useSame'
-import { type Anchor, revisionScale, roundMoments, timeScale, type XScale } from './xScale'
+import { useStableValue } from './useSame'
+import { type Anchor, revisionScale, roundTimes, timeScale, type XScale } from './xScale'
 
 /**
  * The state that the charts of a screen share: the scale, gaps, markers and zoom. `Frame` provides one scope for the
  * page's range. A panel with its own range nests another with `span`.
  */
-export interface Scope {
+export interface ChartScopeValue {
   readonly cluster: string | null
   readonly scale: XScale
   readonly gaps: readonly ChartGap[]
@@ -28,9 +28,9 @@ export interface Scope {
   readonly zoomOut: () => void
 }
 
-const ScopeContext = createContext<Scope | null>(null)
+const ScopeContext = createContext<ChartScopeValue | null>(null)
 
-export function useChartScope(): Scope {
+export function useChartScope(): ChartScopeValue {
   const scope = useContext(ScopeContext)
   if (scope === null) throw new Error('a chart outside ChartScope')
   return scope
@@ -68,7 +68,7 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
     () => (range.axis === 'revision' ? (revisionScale(span, anchors) ?? timeScale(span)) : timeScale(span)),
     [range.axis, span, anchors],
   )
-  const shownGaps = useSame(useMemo(() => gaps ?? recordGaps(data, span), [gaps, data, span]))
+  const shownGaps = useStableValue(useMemo(() => gaps ?? historyGaps(data, span), [gaps, data, span]))
   const [zoomTo, zoomOut] = isOwn ? [zoomOwn, zoomOutOwn] : [range.zoomTo, range.zoomOut]
   const scope = useMemo(
     () => ({ cluster, scale, gaps: shownGaps, marks, isOwn, isZoomed, zoomTo, zoomOut }),
@@ -80,9 +80,9 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
 /** Returns the revisions at round times. A span that reaches the present ends with the latest stored revision. */
 function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
-  const { stepMs, moments } = roundMoments(span, ANCHORS)
-  const around = [(moments[0] ?? span.fromMs) - stepMs, ...moments]
-  const revisions = useRevisionsAt(cluster, cluster === null ? [] : around)
+  const { stepMs, times: moments } = roundTimes(span, ANCHORS)
+  const anchorTimes = [(moments[0] ?? span.fromMs) - stepMs, ...moments]
+  const revisions = useRevisionsAt(cluster, cluster === null ? [] : anchorTimes)
   const key = [...revisions].join(' ')
   return useMemo(() => {
     // The stored revision changes constantly, which must not invalidate a time scale.

@@ -8,7 +8,7 @@ import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
 
 /** A marker this close to the cursor, as a share of the width, is named in the tooltip. */
-const NEAR = 0.015
+const MAX_MARK_DISTANCE = 0.015
 const MAX_MARKS = 3
 
 /** The time and revision under the cursor, the chart's rows, and any gap or marker there. */
@@ -17,10 +17,10 @@ export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
   const ms = useCursor()
   const revision = useRestingRevision(cluster, ms === null ? null : Math.round(ms))
   if (ms === null) return null
-  const place = scale.place(ms)
-  const near = marks.filter((mark) => Math.abs(scale.place(mark.ms) - place) < NEAR)
+  const position = scale.positionOf(ms)
+  const near = marks.filter((mark) => Math.abs(scale.positionOf(mark.ms) - position) < MAX_MARK_DISTANCE)
   return (
-    <div role="tooltip" className="plot-tooltip" style={{ left: `${place * 100}%` }} data-flipped={place > 0.5}>
+    <div role="tooltip" className="plot-tooltip" style={{ left: `${position * 100}%` }} data-flipped={position > 0.5}>
       <p>
         <b>{formatTimestampWithSeconds(ms, Date.now())}</b>
         {revision !== null && (

@@ -45,7 +45,7 @@ const margin = { top: TOP_PX, right: 0, bottom: 0, left: 0 }
 const position = { left: -Y_AXIS_PX, top: -TOP_PX }
 const wholeWidth = [0, 1]
 const dashes = { solid: 'none', dashed: '5 3', dotted: '1.5 2.5' } as const
-const still = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
+const staticProps = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
 
 /** The axes, grid, series and thresholds of every chart. It has no pointer events: see PlotArea. */
 export default memo(function Drawing(props: DrawingProps) {
@@ -53,14 +53,14 @@ export default memo(function Drawing(props: DrawingProps) {
   const { lines, unit, low, high } = prepared
   const log = props.log && high > 0
   const xTicks = useMemo(() => scale?.ticks(Math.max(4, Math.floor(width / 100))) ?? [], [scale, width])
-  const places = useMemo(() => xTicks.map(({ place }) => place), [xTicks])
+  const tickPositions = useMemo(() => xTicks.map(({ position: place }) => place), [xTicks])
   const shown = thresholds.filter(({ value, onMove }) => onMove !== undefined || value / prepared.scale <= high * 2)
   // A threshold that can be dragged needs room above it.
   const top = Math.max(high, ...shown.map(({ value, onMove }) => (value / prepared.scale) * (onMove ? 1.25 : 1)))
   const values = useMemo(() => (log ? logAxis(low, top) : { domain: [0, 'auto'] as const }), [log, low, top])
   const padding = useMemo(() => ({ top: headPx }), [headPx])
   const xTick = ({ x, y, index }: XAxisTickContentProps) => {
-    const { place = 0, label } = xTicks[index] ?? {}
+    const { position: place = 0, label } = xTicks[index] ?? {}
     const anchor = place * width < 24 ? 'start' : (1 - place) * width < 24 ? 'end' : 'middle'
     return (
       <text x={x} y={y} dy={10} textAnchor={anchor} className="plot-tick" data-axis="x">
@@ -91,7 +91,7 @@ export default memo(function Drawing(props: DrawingProps) {
           domain={wholeWidth}
           allowDataOverflow
           height={X_AXIS_PX}
-          ticks={places}
+          ticks={tickPositions}
           tick={xTick}
         />
         <YAxis
@@ -107,7 +107,7 @@ export default memo(function Drawing(props: DrawingProps) {
         />
         {/* This invisible line sets the extent of the value axis, even without data. */}
         <Line
-          {...still}
+          {...staticProps}
           data={useMemo(() => [0, 1].map((x) => ({ x, y: top || 1 })), [top])}
           stroke="none"
           dot={false}
@@ -157,13 +157,13 @@ function Series({
   return (
     <>
       {kind === 'stacked' ? (
-        <Area {...still} data={points} fill={color} fillOpacity={0.92} stroke="var(--panel)" strokeWidth={0.5} />
+        <Area {...staticProps} data={points} fill={color} fillOpacity={0.92} stroke="var(--panel)" strokeWidth={0.5} />
       ) : kind === 'area' || isFilled ? (
-        <Area {...still} {...stroke} data={points} fill={color} fillOpacity={0.12} />
+        <Area {...staticProps} {...stroke} data={points} fill={color} fillOpacity={0.12} />
       ) : (
-        <Line {...still} {...stroke} data={points} dot={false} />
+        <Line {...staticProps} {...stroke} data={points} dot={false} />
       )}
-      {isolated.length > 0 && <Line {...still} data={isolated} stroke="none" dot={{ r: 2.5, fill: color }} />}
+      {isolated.length > 0 && <Line {...staticProps} data={isolated} stroke="none" dot={{ r: 2.5, fill: color }} />}
     </>
   )
 }
@@ -171,8 +171,8 @@ function Series({
 function Bars({ points, color, width }: { points: readonly LinePoint[]; color: string; width: number }) {
   // Bars read the chart's data, which has the same times as every series.
   const dataKey = useMemo(() => {
-    const byPlace = new Map(points.map(({ x, y }) => [x, y]))
-    return ({ x }: LinePoint) => byPlace.get(x)
+    const byX = new Map(points.map(({ x, y }) => [x, y]))
+    return ({ x }: LinePoint) => byX.get(x)
   }, [points])
   // Bars are placed by time, because they differ in width on the revision axis.
   const shape = ({ payload, y, height }: BarShapeProps) => {

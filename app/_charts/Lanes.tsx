@@ -8,7 +8,7 @@ import type { ChartTable } from './chartTable'
 import { Swatch } from './Legend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
-import { type LaneState, laneWords, prepareLanes } from './prepareLanes'
+import { type LaneState, laneStateLabel, prepareLanes } from './prepareLanes'
 import { type ChartMark, placeMarks } from './prepareMarks'
 import { Tracks } from './Tracks'
 import { useWidth } from './useWidth'
@@ -25,7 +25,7 @@ export interface LanesProps {
   /** The title of the marker row, such as "Term". */
   readonly markTitle?: string | undefined
   /** The caption next to a marker, such as "term 118". */
-  readonly markWords?: ((mark: ChartMark) => string) | undefined
+  readonly markCaption?: ((mark: ChartMark) => string) | undefined
 }
 
 /** One lane per member: a filled bar for leader, a line for follower, and hatching for down. */
@@ -48,7 +48,7 @@ export function Lanes(props: LanesProps) {
 }
 
 function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
-  const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markWords } = props
+  const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markCaption } = props
   const { scale } = useChartScope()
   const lanes = useMemo(() => prepareLanes(states, order, scale), [states, order, scale])
   const [ref, width] = useWidth<HTMLDivElement>()
@@ -56,7 +56,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
     <div className="lanes">
       <MarkRow
         title={markTitle ?? ''}
-        words={markWords}
+        caption={markCaption}
         onOpen={onOpenMark}
         selectedId={selectedMarkId}
         width={width}
@@ -64,7 +64,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
       <div className="lanes-names">
         {lanes.map((lane) => (
           <div key={lane.id} className="lane-name" title={lane.name}>
-            <Swatch {...lane.look} />
+            <Swatch {...lane.appearance} />
             <span className="mono">{lane.name}</span>
           </div>
         ))}
@@ -76,15 +76,15 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
         onPick={onPick}
         onEnlarge={props.onEnlarge}
         tooltip={(ms) =>
-          lanes.map(({ id, name, look }) => {
-            const held = states.findLast(
+          lanes.map(({ id, name, appearance: look }) => {
+            const interval = states.findLast(
               (one) => one.memberId === id && Date.parse(one.from) <= ms && ms <= Date.parse(one.to),
             )
             return (
               <p key={id}>
                 <Swatch {...look} />
                 <span>{name}</span>
-                <b>{held === undefined ? 'no data' : (held.holder ?? laneWords(held.state))}</b>
+                <b>{interval === undefined ? 'no data' : (interval.holder ?? laneStateLabel(interval.state))}</b>
               </p>
             )
           })
@@ -94,7 +94,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
         <GapLayer widthPx={width} />
         <MarkLayer widthPx={width} selectedId={selectedMarkId} />
         {lanes.map((lane) => (
-          <div key={lane.id} className="lane" style={{ ['--lane-color' as string]: lane.look.color }}>
+          <div key={lane.id} className="lane" style={{ ['--lane-color' as string]: lane.appearance.color }}>
             {lane.segments.map((segment) => (
               <div
                 key={`${segment.from}-${segment.state}`}
@@ -104,7 +104,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
                 aria-label={segment.label}
                 style={{ left: `${segment.from * 100}%`, width: `${segment.width * 100}%` }}
               >
-                <Words words={segment.words} widthPx={segment.width * width} />
+                <SegmentCaption caption={segment.caption} widthPx={segment.width * width} />
               </div>
             ))}
           </div>
@@ -118,7 +118,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             title={lane.holder}
             data-state={order.includes(lane.id) ? lane.now : undefined}
           >
-            {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneWords(lane.now))}
+            {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneStateLabel(lane.now))}
           </div>
         ))}
       </div>
@@ -128,7 +128,13 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
 
 const statesTable = (states: readonly LaneState[]): ChartTable => ({
   heads: ['member', 'state', 'term', 'from', 'to'],
-  rows: states.map(({ name, state, holder, term, from, to }) => [name, holder ?? laneWords(state), term, from, to]),
+  rows: states.map(({ name, state, holder, term, from, to }) => [
+    name,
+    holder ?? laneStateLabel(state),
+    term,
+    from,
+    to,
+  ]),
 })
 
 /** The mean character width of a bar's caption, and the padding at its ends. */
@@ -136,32 +142,32 @@ const CHAR_PX = 5.8
 const ENDS_PX = 16
 
 /** Shows the full caption if it fits, else its first word, else nothing. It never truncates a word. */
-function Words({ words, widthPx }: { words: string; widthPx: number }) {
-  const fitting = [words, words.split(/,? /)[0] ?? ''].find((some) => some.length * CHAR_PX + ENDS_PX <= widthPx)
+function SegmentCaption({ caption, widthPx }: { caption: string; widthPx: number }) {
+  const fitting = [caption, caption.split(/,? /)[0] ?? ''].find((some) => some.length * CHAR_PX + ENDS_PX <= widthPx)
   return fitting === undefined || fitting === '' ? null : <em>{fitting}</em>
 }
 
 interface MarkRowProps {
   readonly title: string
-  readonly words: ((mark: ChartMark) => string) | undefined
+  readonly caption: ((mark: ChartMark) => string) | undefined
   readonly onOpen: ((mark: ChartMark) => void) | undefined
   readonly selectedId: string | null | undefined
   readonly width: number
 }
 
 /** A caption needs this much free space to the right of its marker. */
-const WORDS_PX = 74
+const CAPTION_PX = 74
 
-function MarkRow({ title, words, onOpen, selectedId, width }: MarkRowProps) {
+function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
   const { marks, scale } = useChartScope()
   const placed = placeMarks(marks, scale, width)
   return (
     <>
       <div className="lane-name dim lanes-mark-title">{title}</div>
       <div className="lanes-marks">
-        {placed.map(({ mark, place, together }, index) => {
-          const next = placed[index + 1]?.place ?? 1.1
-          const fits = (Math.min(next, 1.02) - place) * width > WORDS_PX
+        {placed.map(({ mark, position, merged: together }, index) => {
+          const next = placed[index + 1]?.position ?? 1.1
+          const fits = (Math.min(next, 1.02) - position) * width > CAPTION_PX
           const label = together.map((one) => one.label).join('\n')
           const chosen = together.some((one) => one.id === selectedId)
           return (
@@ -172,11 +178,11 @@ function MarkRow({ title, words, onOpen, selectedId, width }: MarkRowProps) {
               aria-label={label}
               aria-pressed={chosen}
               title={label}
-              style={{ left: `${place * 100}%` }}
+              style={{ left: `${position * 100}%` }}
               onClick={() => onOpen?.(mark)}
             >
               <MarkTag kind={mark.kind} count={together.length} />
-              {fits && words !== undefined && <em>{words(mark)}</em>}
+              {fits && caption !== undefined && <em>{caption(mark)}</em>}
             </button>
           )
         })}

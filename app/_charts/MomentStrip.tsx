@@ -1,6 +1,6 @@
 import { formatClockShort } from '@/app/_client/format'
 import type { Span } from '@/app/_client/urlState'
-import { roundMoments } from './xScale'
+import { roundTimes } from './xScale'
 
 export interface StripRow {
   readonly id: string
@@ -17,11 +17,11 @@ export interface StripRow {
 }
 
 /** A timeline of sparse events, with one row per subject. */
-export function MomentStrip({ rows, span, isLive }: { rows: readonly StripRow[]; span: Span; isLive: boolean }) {
+export function EventStrip({ rows, span, isLive }: { rows: readonly StripRow[]; span: Span; isLive: boolean }) {
   const lengthMs = span.toMs - span.fromMs
-  const place = (ms: number) => `${Math.min(100, Math.max(0, ((ms - span.fromMs) / lengthMs) * 100))}%`
+  const leftOf = (ms: number) => `${Math.min(100, Math.max(0, ((ms - span.fromMs) / lengthMs) * 100))}%`
   // In a live range, the last quarter is reserved for the "now" label.
-  const ticks = roundMoments(span, 3).moments.filter((ms) => !isLive || span.toMs - ms > lengthMs * 0.25)
+  const ticks = roundTimes(span, 3).times.filter((ms) => !isLive || span.toMs - ms > lengthMs * 0.25)
   return (
     <div className="strip">
       {rows.map(({ id, name, href, marks, words }) => (
@@ -35,7 +35,7 @@ export function MomentStrip({ rows, span, isLive }: { rows: readonly StripRow[];
           )}
           <div className="strip-line" role="img" aria-label={`${name}: ${words}`}>
             {marks.map(({ ms, title, isPlanned = false }) => (
-              <i key={`${ms} ${title}`} data-planned={isPlanned} title={title} style={{ left: place(ms) }} />
+              <i key={`${ms} ${title}`} data-planned={isPlanned} title={title} style={{ left: leftOf(ms) }} />
             ))}
           </div>
           <span title={words}>{words}</span>
@@ -45,7 +45,7 @@ export function MomentStrip({ rows, span, isLive }: { rows: readonly StripRow[];
         <span />
         <div>
           {ticks.map((ms) => (
-            <span key={ms} style={{ left: place(ms) }}>
+            <span key={ms} style={{ left: leftOf(ms) }}>
               {formatClockShort(ms)}
             </span>
           ))}

@@ -9,7 +9,7 @@ import type { ChartGap } from './prepareSeries'
 
 /** The layers behind and over a plot are positioned in percent, so that they stay aligned with the data. */
 
-const percent = (place: number) => `${place * 100}%`
+const percent = (position: number) => `${position * 100}%`
 
 /** A narrower gap shows its reason only on hover and to screen readers. */
 const LABEL_MIN_PX = 150
@@ -25,8 +25,8 @@ export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
   return (
     <>
       {gaps.map((gap) => {
-        const from = Math.max(0, scale.place(gap.fromMs))
-        const to = Math.min(1, scale.place(gap.toMs))
+        const from = Math.max(0, scale.positionOf(gap.fromMs))
+        const to = Math.min(1, scale.positionOf(gap.toMs))
         if (to <= 0 || from >= 1 || to < from) return null
         const label = gapLabel(gap, scale.span.toMs)
         return (
@@ -59,7 +59,7 @@ export function MarkLayer({ widthPx, tags = false, onOpen, selectedId }: MarkLay
   const { marks, scale } = useChartScope()
   return (
     <>
-      {placeMarks(marks, scale, widthPx).map(({ mark, place, together }) => {
+      {placeMarks(marks, scale, widthPx).map(({ mark, position, merged: together }) => {
         const chosen = together.some((one) => one.id === selectedId)
         const label = together.map((one) => one.label).join('\n')
         return (
@@ -68,7 +68,7 @@ export function MarkLayer({ widthPx, tags = false, onOpen, selectedId }: MarkLay
             className="plot-mark"
             data-kind={mark.kind}
             data-chosen={chosen}
-            style={{ left: percent(place) }}
+            style={{ left: percent(position) }}
           >
             {tags && (
               <Tooltip content={label}>
@@ -111,8 +111,8 @@ export function BandLayer({ bands, widthPx }: { bands: readonly Band[]; widthPx?
   return (
     <>
       {bands.map((band) => {
-        const from = Math.max(0, scale.place(band.fromMs))
-        const to = Math.min(1, scale.place(band.toMs))
+        const from = Math.max(0, scale.positionOf(band.fromMs))
+        const to = Math.min(1, scale.positionOf(band.toMs))
         if (to <= from) return null
         return (
           <div

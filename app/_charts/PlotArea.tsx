@@ -23,7 +23,7 @@ export interface PlotAreaProps {
   /** The legend for the exported image, if the chart does not render its own. */
   readonly legend?: ImageLegend | undefined
   /** A text summary of the chart for screen readers. */
-  readonly words?: string | undefined
+  readonly description?: string | undefined
   readonly heightPx?: number | undefined
   readonly className?: string | undefined
   /** Called for a click without a drag, with the time under the pointer. */
@@ -42,7 +42,7 @@ export function PlotArea({
   label,
   table,
   legend = noLegend,
-  words,
+  description,
   heightPx,
   className = '',
   onPick,
@@ -59,16 +59,17 @@ export function PlotArea({
   const [brush, setBrush] = useState<readonly [number, number] | null>(null)
 
   // React bubbles events from portals, such as the menu, although they are outside this element.
-  const isOwn = (event: SyntheticEvent) => event.target instanceof Node && element.current?.contains(event.target)
+  const isInsidePlot = (event: SyntheticEvent) =>
+    event.target instanceof Node && element.current?.contains(event.target)
   const isButton = ({ target }: SyntheticEvent) => target instanceof Element && target.closest('button, a') !== null
-  const placeOf = (event: PointerEvent) => {
+  const positionOf = (event: PointerEvent) => {
     const box = element.current?.getBoundingClientRect()
     if (box === undefined || box.width === 0) return 0
     return Math.min(1, Math.max(0, (event.clientX - box.left) / box.width))
   }
   const move = (event: PointerEvent) => {
-    if (!isOwn(event)) return
-    const at = placeOf(event)
+    if (!isInsidePlot(event)) return
+    const at = positionOf(event)
     const top = event.clientY - event.currentTarget.getBoundingClientRect().top
     element.current?.style.setProperty('--pointer-y', `${top}px`)
     setActive(!isButton(event))
@@ -76,19 +77,19 @@ export function PlotArea({
     if (start.current !== null) setBrush([start.current, at])
   }
   const down = (event: PointerEvent) => {
-    if (!isOwn(event) || event.button !== 0 || isButton(event)) return
+    if (!isInsidePlot(event) || event.button !== 0 || isButton(event)) return
     if (event.pointerType === 'mouse') {
       event.preventDefault()
       element.current?.setPointerCapture(event.pointerId)
     }
-    start.current = placeOf(event)
+    start.current = positionOf(event)
   }
   const up = (event: PointerEvent) => {
     const from = start.current
     start.current = null
     setBrush(null)
     if (from === null) return
-    const to = placeOf(event)
+    const to = positionOf(event)
     const dragged = Math.abs(to - from) * (element.current?.clientWidth ?? 0) > DRAG_PX
     if (dragged) zoomTo({ fromMs: scale.msAt(Math.min(from, to)), toMs: scale.msAt(Math.max(from, to)) })
     else onPick?.(scale.msAt(to))
@@ -102,21 +103,21 @@ export function PlotArea({
     cursor.set(null)
   }
   const key = (event: KeyboardEvent) => {
-    if (!isOwn(event)) return
+    if (!isInsidePlot(event)) return
     const ms = cursor.get()
     if (event.key === 'Escape') return cursor.set(null)
     if (event.key === 'Enter' && ms !== null && event.target === element.current) return onPick?.(ms)
     if (event.ctrlKey || event.metaKey || event.altKey) return
     if (event.key === '-') return zoomOut()
     if (event.key === '+') {
-      const from = Math.min(0.5, Math.max(0, (ms === null ? 1 : scale.place(ms)) - 0.25))
+      const from = Math.min(0.5, Math.max(0, (ms === null ? 1 : scale.positionOf(ms)) - 0.25))
       return zoomTo({ fromMs: scale.msAt(from), toMs: scale.msAt(from + 0.5) })
     }
     if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return
     event.preventDefault()
     setActive(true)
     const by = (event.shiftKey ? 0.1 : 0.01) * (event.key === 'ArrowLeft' ? -1 : 1)
-    const from = ms === null ? 1 : scale.place(ms)
+    const from = ms === null ? 1 : scale.positionOf(ms)
     cursor.set(scale.msAt(Math.min(1, Math.max(0, from + by))))
   }
   return (
@@ -140,7 +141,7 @@ export function PlotArea({
       onKeyDown={key}
       onBlur={leave}
     >
-      {words !== undefined && <p className="visually-hidden">{words}</p>}
+      {description !== undefined && <p className="visually-hidden">{description}</p>}
       {children}
       <div className="chart-menu">
         {table !== undefined && isNear && <ChartMenu label={label} table={table} legend={legend} plot={element} />}
@@ -163,7 +164,7 @@ function CursorLine() {
   const { scale } = useChartScope()
   const ms = useCursor()
   if (ms === null) return null
-  const place = scale.place(ms)
-  if (place < 0 || place > 1) return null
-  return <div className="plot-cursor" style={{ left: `${place * 100}%` }} />
+  const position = scale.positionOf(ms)
+  if (position < 0 || position > 1) return null
+  return <div className="plot-cursor" style={{ left: `${position * 100}%` }} />
 }

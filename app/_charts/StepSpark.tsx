@@ -29,7 +29,7 @@ export const StepSpark = memo(function StepSpark(props: StepSparkProps) {
   for (const points of [actual, desired ?? []]) for (const [, value] of points) high = Math.max(high, value ?? 0)
   const y = (value: number) => heightPx - 1 - (value / high) * (heightPx - 3)
   const line = stepPaths(prepareSteps(actual, options), y, heightPx)
-  const wish = desired === undefined ? null : stepPaths(prepareSteps(desired, options), y, heightPx)
+  const desiredPaths = desired === undefined ? null : stepPaths(prepareSteps(desired, options), y, heightPx)
   return (
     <div ref={ref} className="step-spark" role="img" aria-label={label} style={{ height: heightPx }}>
       {washes.map((wash) => (
@@ -38,7 +38,7 @@ export const StepSpark = memo(function StepSpark(props: StepSparkProps) {
       {width > 0 && (
         <svg width={width} height={heightPx} aria-hidden="true">
           <path className="step-spark-area" d={line.area} />
-          {wish !== null && <path className="step-spark-wish" d={wish.line} />}
+          {desiredPaths !== null && <path className="step-spark-wish" d={desiredPaths.line} />}
           <path className="step-spark-line" d={line.line} />
         </svg>
       )}
@@ -48,8 +48,8 @@ export const StepSpark = memo(function StepSpark(props: StepSparkProps) {
 })
 
 function Wash({ fromMs, toMs, tone, scale }: { fromMs: number; toMs: number; tone: string; scale: XScale }) {
-  const from = Math.max(0, scale.place(fromMs))
-  const to = Math.min(1, scale.place(toMs))
+  const from = Math.max(0, scale.positionOf(fromMs))
+  const to = Math.min(1, scale.positionOf(toMs))
   if (to <= from) return null
   return <i data-tone={tone} style={{ left: `${from * 100}%`, width: `max(2px, ${(to - from) * 100}%)` }} />
 }

@@ -23,7 +23,7 @@ export function ThresholdHandle({ value, label, severity, unitScale, onMove }: T
   const [area, toPx, fromPx] = [usePlotArea(), useYAxisScale(), useYAxisInverseScale()]
   if (area === undefined || toPx === undefined || fromPx === undefined) return null
   const bottomPx = area.y + area.height
-  const place = (bottomPx - (toPx(value / unitScale) ?? bottomPx)) / area.height
+  const position = (bottomPx - (toPx(value / unitScale) ?? bottomPx)) / area.height
   const valueAt = (at: number) => Number(fromPx(bottomPx - Math.min(1, Math.max(0, at)) * area.height))
   const moveTo = (next: number) => {
     const moved = roundFigure(valueAt(next)) * unitScale
@@ -39,7 +39,7 @@ export function ThresholdHandle({ value, label, severity, unitScale, onMove }: T
     if (!up && event.key !== 'ArrowDown' && event.key !== 'ArrowLeft') return
     event.preventDefault()
     event.stopPropagation()
-    moveTo(place + (event.shiftKey ? 10 : 1) * KEY_STEP * (up ? 1 : -1))
+    moveTo(position + (event.shiftKey ? 10 : 1) * KEY_STEP * (up ? 1 : -1))
   }
   return (
     <ZIndexLayer zIndex={2000}>
@@ -49,7 +49,7 @@ export function ThresholdHandle({ value, label, severity, unitScale, onMove }: T
           ref={line}
           className="plot-threshold plot-threshold-live"
           data-severity={severity}
-          style={{ bottom: `${place * 100}%` }}
+          style={{ bottom: `${position * 100}%` }}
         >
           <button
             type="button"

@@ -10,7 +10,7 @@ import { useWidth } from './useWidth'
 const TICK_PX = 84
 const REVISION_TICK_PX = 110
 /** Keeps the first and last label inside the plot. */
-const edge = (place: number) => (place < 0.03 ? 'first' : place > 0.97 ? 'last' : undefined)
+const edge = (position: number) => (position < 0.03 ? 'first' : position > 0.97 ? 'last' : undefined)
 
 /** The x axis under the lowest plot. It also shows the time and revision at the cursor. */
 export function XAxisRow() {
@@ -20,9 +20,9 @@ export function XAxisRow() {
   return (
     <div className="plot-x" ref={ref}>
       {width > 0 &&
-        scale.ticks(count).map(({ place, label, revision }) => (
-          <span key={label} data-edge={edge(place)} style={{ left: `${place * 100}%` }}>
-            {revision === null ? label : <Grouped digits={revision} />}
+        scale.ticks(count).map(({ position, label, revision }) => (
+          <span key={label} data-edge={edge(position)} style={{ left: `${position * 100}%` }}>
+            {revision === null ? label : <GroupedDigits digits={revision} />}
           </span>
         ))}
       <CursorLabel />
@@ -30,7 +30,7 @@ export function XAxisRow() {
   )
 }
 
-function Grouped({ digits }: { digits: string }) {
+function GroupedDigits({ digits }: { digits: string }) {
   return (
     <span className="rev">
       {digitGroups(digits).map((group, index) => (
@@ -45,16 +45,16 @@ export function CursorLabel() {
   const ms = useCursor()
   const revision = useRestingRevision(cluster, ms === null ? null : Math.round(ms))
   if (ms === null) return null
-  const place = scale.place(ms)
-  if (place < 0 || place > 1) return null
+  const position = scale.positionOf(ms)
+  if (position < 0 || position > 1) return null
   return (
     <div
       className="plot-cursor-label"
-      data-edge={place < 0.12 ? 'first' : place > 0.88 ? 'last' : undefined}
-      style={{ left: `${place * 100}%` }}
+      data-edge={position < 0.12 ? 'first' : position > 0.88 ? 'last' : undefined}
+      style={{ left: `${position * 100}%` }}
     >
       {formatClock(ms)}
-      {revision !== null && <Grouped digits={revision} />}
+      {revision !== null && <GroupedDigits digits={revision} />}
     </div>
   )
 }

@@ -14,11 +14,11 @@ const isoOf = (ms: number) => new Date(ms).toISOString()
 
 /** Builds one row per timestamp and one column per series. */
 export function seriesTable(series: readonly Pick<ChartSeries, 'name' | 'points'>[]): ChartTable {
-  const moments = [...new Set(series.flatMap(({ points }) => points.map(([ms]) => ms)))].sort((a, b) => a - b)
+  const times = [...new Set(series.flatMap(({ points }) => points.map(([ms]) => ms)))].sort((a, b) => a - b)
   const values = series.map(({ points }) => new Map(points))
   return {
     heads: ['time', ...series.map(({ name }) => name)],
-    rows: moments.map((ms) => [isoOf(ms), ...values.map((points) => points.get(ms) ?? null)]),
+    rows: times.map((ms) => [isoOf(ms), ...values.map((points) => points.get(ms) ?? null)]),
   }
 }
 
@@ -38,8 +38,8 @@ export function tableJson({ heads, rows }: ChartTable): string {
 }
 
 /** Summarizes each series for screen readers with its latest value and range, such as "etcd-1: 4 ms, 1 ms to 12 ms". */
-export function seriesWords(series: readonly Pick<ChartSeries, 'name' | 'points'>[], unit: string): string {
-  const told = series.map(({ name, points }) => {
+export function describeSeries(series: readonly Pick<ChartSeries, 'name' | 'points'>[], unit: string): string {
+  const summaries = series.map(({ name, points }) => {
     const values = points.flatMap(([, value]) => (value === null ? [] : [value]))
     const last = values.at(-1)
     if (last === undefined) return `${name}: no data`
@@ -48,5 +48,5 @@ export function seriesWords(series: readonly Pick<ChartSeries, 'name' | 'points'
     const range = low === high ? '' : `, ${formatMetric(low, unit)} to ${formatMetric(high, unit)}`
     return `${name}: ${formatMetric(last, unit)}${range}`
   })
-  return told.join('; ')
+  return summaries.join('; ')
 }

@@ -35,10 +35,10 @@ export function useCursorStore(): CursorStore {
   return useContext(CursorContext)
 }
 
-const nowhere = () => null
+const serverSnapshot = () => null
 
 /** Returns the time under the pointer, or null. The caller re-renders on every pointer move. */
 export function useCursor(): number | null {
   const store = useCursorStore()
-  return useSyncExternalStore(store.subscribe, store.get, nowhere)
+  return useSyncExternalStore(store.subscribe, store.get, serverSnapshot)
 }

@@ -8,9 +8,10 @@ const JOIN_PX = 2
 export function joinBands(bands: readonly Band[], scale: XScale, widthPx: number): readonly Band[] {
   const joined: Band[] = []
   for (const band of bands) {
-    if (scale.place(band.toMs) < 0 || scale.place(band.fromMs) > 1) continue
+    if (scale.positionOf(band.toMs) < 0 || scale.positionOf(band.fromMs) > 1) continue
     const last = joined[joined.length - 1]
-    const apartPx = last === undefined ? Infinity : (scale.place(band.fromMs) - scale.place(last.toMs)) * widthPx
+    const apartPx =
+      last === undefined ? Infinity : (scale.positionOf(band.fromMs) - scale.positionOf(last.toMs)) * widthPx
     if (last !== undefined && last.tone === band.tone && band.tone !== 'selected' && apartPx < JOIN_PX) {
       joined[joined.length - 1] = {
         ...last,

@@ -7,7 +7,7 @@ import type { ChartGap } from './prepareSeries'
  * Returns the parts of a span that history does not cover: recorded gaps, the time before recording began, and the time
  * since it stopped. A gap extends from the last revision before it to the first one after it.
  */
-export function recordGaps(cluster: Cluster | undefined, span: Span): readonly ChartGap[] {
+export function historyGaps(cluster: Cluster | undefined, span: Span): readonly ChartGap[] {
   if (cluster === undefined) return []
   const declared = gapsWithin(cluster).flatMap((gap): ChartGap[] => {
     const fromMs = gap.from === null ? span.fromMs : Date.parse(gap.from)
@@ -15,7 +15,9 @@ export function recordGaps(cluster: Cluster | undefined, span: Span): readonly C
     if (toMs <= span.fromMs || fromMs >= span.toMs || toMs <= fromMs) return []
     return [{ fromMs, toMs, reason: gap.reason }]
   })
-  return [...declared, ...beforeRecord(cluster, span), ...openGap(cluster, span)].sort((a, b) => a.fromMs - b.fromMs)
+  return [...declared, ...gapBeforeHistory(cluster, span), ...openGap(cluster, span)].sort(
+    (a, b) => a.fromMs - b.fromMs,
+  )
 }
 
 /** While the collector is disconnected, the time since then is shown as a gap, although it may still be backfilled. */
@@ -28,7 +30,7 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   return [{ fromMs, toMs: span.toMs, reason: `Not recorded yet: ${cluster.error ?? cluster.state}` }]
 }
 
-function beforeRecord(cluster: Cluster, span: Span): readonly ChartGap[] {
+function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
   if (cluster.firstTime === null) return []
   const firstMs = Date.parse(cluster.firstTime)
   if (firstMs <= span.fromMs) return []
@@ -37,7 +39,7 @@ function beforeRecord(cluster: Cluster, span: Span): readonly ChartGap[] {
 }
 
 /** Returns the intervals in which a series has no sample for more than three sampling periods. */
-export function silentGaps(
+export function samplingGaps(
   points: readonly (readonly [number, number | null])[],
   span: Span,
   sampleMs: number,

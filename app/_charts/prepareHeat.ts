@@ -40,8 +40,8 @@ export function prepareHeat(
 ): readonly HeatCell[] {
   return row.points.flatMap(([ms, value]) => {
     if (value === null || gaps.some((gap) => ms + stepMs > gap.fromMs && ms + stepMs <= gap.toMs)) return []
-    const from = Math.max(0, scale.place(ms))
-    const to = Math.min(1, scale.place(ms + stepMs))
+    const from = Math.max(0, scale.positionOf(ms))
+    const to = Math.min(1, scale.positionOf(ms + stepMs))
     return to <= from ? [] : [{ from, width: to - from, ms, value, shade: shadeOf(value, high) }]
   })
 }

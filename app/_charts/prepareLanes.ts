@@ -1,6 +1,6 @@
 import type { MemberState } from '@/lib/contract'
 import { formatDuration } from '../_client/format'
-import { seriesLook } from './prepareSeries'
+import { seriesAppearance } from './prepareSeries'
 import type { XScale } from './xScale'
 
 /** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
@@ -19,20 +19,20 @@ export interface LaneSegment {
   /** The hover text, with the state and its duration. */
   readonly label: string
   /** The text inside the bar. Only leader bars have one. */
-  readonly words: string
+  readonly caption: string
 }
 
 export interface Lane {
   readonly id: string
   readonly name: string
-  readonly look: { readonly color: string; readonly style: 'solid' | 'dashed' | 'dotted' }
+  readonly appearance: { readonly color: string; readonly style: 'solid' | 'dashed' | 'dotted' }
   readonly segments: readonly LaneSegment[]
   /** The newest state, or null when nothing was observed. */
   readonly now: LaneState['state'] | null
   readonly holder?: string
 }
 
-const words: Readonly<Record<LaneState['state'], string>> = {
+const stateLabels: Readonly<Record<LaneState['state'], string>> = {
   leader: 'leader',
   follower: 'follower',
   learner: 'learner',
@@ -42,7 +42,7 @@ const words: Readonly<Record<LaneState['state'], string>> = {
   free: 'free',
 }
 
-export const laneWords = (state: LaneState['state'] | null) => (state === null ? 'unknown' : words[state])
+export const laneStateLabel = (state: LaneState['state'] | null) => (state === null ? 'unknown' : stateLabels[state])
 
 /** `order` lists the member IDs. It determines the order and colours of the lanes. */
 export function prepareLanes(states: readonly LaneState[], order: readonly string[], scale: XScale): readonly Lane[] {
@@ -53,8 +53,8 @@ export function prepareLanes(states: readonly LaneState[], order: readonly strin
     return {
       id,
       name: newest?.name ?? id,
-      look: seriesLook(index),
-      segments: joined(own).flatMap((state) => segmentOf(state, scale)),
+      appearance: seriesAppearance(index),
+      segments: mergeAdjacent(own).flatMap((state) => segmentOf(state, scale)),
       now: newest?.state ?? null,
       ...(newest?.holder !== undefined && { holder: newest.holder }),
     }
@@ -62,7 +62,7 @@ export function prepareLanes(states: readonly LaneState[], order: readonly strin
 }
 
 /** Merges adjacent intervals with the same state. A new term or holder splits only a leader's bar. */
-function joined(states: readonly LaneState[]): readonly LaneState[] {
+function mergeAdjacent(states: readonly LaneState[]): readonly LaneState[] {
   const result: LaneState[] = []
   for (const state of states) {
     const last = result[result.length - 1]
@@ -78,8 +78,8 @@ function joined(states: readonly LaneState[]): readonly LaneState[] {
 function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
   const fromMs = Date.parse(state.from)
   const toMs = Date.parse(state.to)
-  const from = Math.max(0, scale.place(fromMs))
-  const to = Math.min(1, scale.place(toMs))
+  const from = Math.max(0, scale.positionOf(fromMs))
+  const to = Math.min(1, scale.positionOf(toMs))
   if (to < 0 || from > 1 || to < from) return []
   const length = formatDuration(toMs - fromMs)
   const term = state.term === null ? '' : `, term ${state.term}`
@@ -88,8 +88,9 @@ function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
       from,
       width: to - from,
       state: state.state,
-      label: `${state.name}: ${state.holder ?? words[state.state]} for ${length}${term}`,
-      words: state.state === 'leader' ? `${state.holder === undefined ? 'leader' : `${state.holder},`} ${length}` : '',
+      label: `${state.name}: ${state.holder ?? stateLabels[state.state]} for ${length}${term}`,
+      caption:
+        state.state === 'leader' ? `${state.holder === undefined ? 'leader' : `${state.holder},`} ${length}` : '',
     },
   ]
 }

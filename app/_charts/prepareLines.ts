@@ -83,16 +83,16 @@ function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readon
   if (kind === 'step') return series.map((one) => stepPoints(one, options))
   if (kind === 'line' || kind === 'area') {
     return series.map((one) =>
-      prepareRows([one], scale, { gaps }).map((row) => ({ x: row.place, y: row.values[0] ?? null })),
+      prepareRows([one], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null })),
     )
   }
   // A bar that a gap cuts still counts the changes outside the gap.
   const rows = prepareRows(series, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
   return series.map((_, index) =>
-    rows.map(({ ms, place, values }) => ({
+    rows.map(({ ms, position: place, values }) => ({
       x: place,
       y: values[index] ?? null,
-      ...(kind === 'bars' && { endX: scale.place(ms + stepMs) }),
+      ...(kind === 'bars' && { endX: scale.positionOf(ms + stepMs) }),
     })),
   )
 }

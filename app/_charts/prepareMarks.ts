@@ -25,10 +25,10 @@ export interface ChartMark {
 }
 
 export interface PlacedMark {
-  readonly place: number
+  readonly position: number
   readonly mark: ChartMark
   /** All markers that were merged into this one, including `mark`. */
-  readonly together: readonly ChartMark[]
+  readonly merged: readonly ChartMark[]
 }
 
 export const markLetter: Readonly<Record<MarkKind, string>> = {
@@ -64,18 +64,18 @@ export function placeMarks(
   apartPx = 16,
 ): readonly PlacedMark[] {
   const inside = marks
-    .map((mark) => ({ mark, place: scale.place(mark.ms) }))
+    .map((mark) => ({ mark, place: scale.positionOf(mark.ms) }))
     .filter(({ place }) => place >= 0 && place <= 1)
     .sort((a, b) => a.place - b.place)
-  const placed: { place: number; together: ChartMark[] }[] = []
+  const placed: { position: number; merged: ChartMark[] }[] = []
   for (const { mark, place } of inside) {
     const last = placed[placed.length - 1]
-    if (last !== undefined && (place - last.place) * widthPx < apartPx) last.together.push(mark)
-    else placed.push({ place, together: [mark] })
+    if (last !== undefined && (place - last.position) * widthPx < apartPx) last.merged.push(mark)
+    else placed.push({ position: place, merged: [mark] })
   }
-  return placed.flatMap(({ place, together }): PlacedMark[] => {
+  return placed.flatMap(({ position: place, merged: together }): PlacedMark[] => {
     const [mark] = [...together].sort((a, b) => rank[a.kind] - rank[b.kind])
-    return mark === undefined ? [] : [{ place, mark, together }]
+    return mark === undefined ? [] : [{ position: place, mark, merged: together }]
   })
 }
 

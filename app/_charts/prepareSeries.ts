@@ -35,7 +35,7 @@ export interface ChartGap {
 
 export interface ChartRow {
   readonly ms: number
-  readonly place: number
+  readonly position: number
   /** One entry per series: its value, the bottom and top of its part of a stack, or null. */
   readonly values: readonly (number | readonly [number, number] | null)[]
 }
@@ -47,7 +47,7 @@ export const seriesColors = [1, 2, 3, 4, 5, 6, 7, 8].map((n) => `var(--chart-${n
 const styles: readonly LineStyle[] = ['solid', 'dashed', 'dotted']
 
 /** The colour and line style of a series or member. They depend only on the index, so they match across screens. */
-export function seriesLook(index: number): { readonly color: string; readonly style: LineStyle } {
+export function seriesAppearance(index: number): { readonly color: string; readonly style: LineStyle } {
   return {
     color: seriesColors[index % seriesColors.length] ?? 'var(--chart-other)',
     style: styles[index % styles.length] ?? 'solid',
@@ -64,13 +64,13 @@ export interface PrepareOptions {
 export function prepareRows(series: readonly ChartSeries[], scale: XScale, options: PrepareOptions = {}): ChartRow[] {
   const shown = series.slice(0, MAX_SERIES)
   const gaps = options.gaps ?? []
-  const byMoment = new Map<number, (number | null)[]>()
+  const rowsByTime = new Map<number, (number | null)[]>()
   shown.forEach((one, index) => {
     for (const [ms, value] of one.points) {
-      let row = byMoment.get(ms)
+      let row = rowsByTime.get(ms)
       if (row === undefined) {
         row = shown.map(() => null)
-        byMoment.set(ms, row)
+        rowsByTime.set(ms, row)
       }
       row[index] = value
     }
@@ -78,18 +78,18 @@ export function prepareRows(series: readonly ChartSeries[], scale: XScale, optio
   // An empty row in the middle of each gap breaks the line, even if no point falls into the gap.
   for (const gap of gaps) {
     const middle = (gap.fromMs + gap.toMs) / 2
-    if (!byMoment.has(middle))
-      byMoment.set(
+    if (!rowsByTime.has(middle))
+      rowsByTime.set(
         middle,
         shown.map(() => null),
       )
   }
-  return [...byMoment.entries()]
+  return [...rowsByTime.entries()]
     .sort(([a], [b]) => a - b)
     .map(
       ([ms, values]): ChartRow => ({
         ms,
-        place: scale.place(ms),
+        position: scale.positionOf(ms),
         values: inGap(ms, gaps) ? values.map(() => null) : options.stacked === true ? stack(values) : values,
       }),
     )

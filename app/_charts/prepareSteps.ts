@@ -8,7 +8,7 @@ import type { XScale } from './xScale'
  */
 
 /** Positions are in pixels from the left edge. Within a run, each segment begins where the previous one ends. */
-export interface StepStretch {
+export interface StepSegment {
   readonly fromPx: number
   readonly toPx: number
   /** The value at the end of the segment. `low` and `high` are the extremes of the merged values. */
@@ -18,7 +18,7 @@ export interface StepStretch {
 }
 
 /** Consecutive segments that are drawn without a break. */
-export type StepRun = readonly StepStretch[]
+export type StepRun = readonly StepSegment[]
 
 export interface StepOptions {
   readonly scale: XScale
@@ -31,7 +31,7 @@ export interface StepOptions {
 /** Segments narrower than this share a column. */
 const COLUMN_PX = 1
 
-interface Piece {
+interface ValueInterval {
   readonly fromMs: number
   readonly toMs: number
   readonly value: number
@@ -39,22 +39,27 @@ interface Piece {
 
 export function prepareSteps(points: readonly StepPoint[], options: StepOptions): readonly StepRun[] {
   const { scale, widthPx } = options
-  const runs: StepStretch[][] = []
-  let run: StepStretch[] = []
+  const runs: StepSegment[][] = []
+  let run: StepSegment[] = []
   let lastMs = Number.NaN
-  for (const piece of pieces(points, options)) {
-    if (piece.fromMs !== lastMs) {
+  for (const interval of valueIntervals(points, options)) {
+    if (interval.fromMs !== lastMs) {
       run = []
       runs.push(run)
     }
-    lastMs = piece.toMs
-    add(run, scale.place(piece.fromMs) * widthPx, scale.place(piece.toMs) * widthPx, piece.value)
+    lastMs = interval.toMs
+    appendSegment(
+      run,
+      scale.positionOf(interval.fromMs) * widthPx,
+      scale.positionOf(interval.toMs) * widthPx,
+      interval.value,
+    )
   }
   return runs
 }
 
 /** Appends a segment. It is merged with the previous one if they have the same value or fit in one column. */
-function add(run: StepStretch[], fromPx: number, toPx: number, value: number): void {
+function appendSegment(run: StepSegment[], fromPx: number, toPx: number, value: number): void {
   const last = run[run.length - 1]
   if (last !== undefined && last.value === value && last.low === value && last.high === value) {
     run[run.length - 1] = { ...last, toPx }
@@ -69,7 +74,7 @@ function add(run: StepStretch[], fromPx: number, toPx: number, value: number): v
 }
 
 /** Yields the intervals of constant value, excluding gaps, null values and anything outside the plot. */
-function* pieces(points: readonly StepPoint[], options: StepOptions): Generator<Piece> {
+function* valueIntervals(points: readonly StepPoint[], options: StepOptions): Generator<ValueInterval> {
   const { span } = options.scale
   const gaps = options.gaps ?? []
   const endMs = Math.min(span.toMs, options.endMs)
@@ -83,14 +88,14 @@ function* pieces(points: readonly StepPoint[], options: StepOptions): Generator<
   }
 }
 
-function* outsideGaps(piece: Piece, gaps: readonly ChartGap[]): Generator<Piece> {
-  let { fromMs } = piece
+function* outsideGaps(interval: ValueInterval, gaps: readonly ChartGap[]): Generator<ValueInterval> {
+  let { fromMs } = interval
   for (const gap of gaps) {
-    if (gap.toMs <= fromMs || gap.fromMs >= piece.toMs) continue
-    if (gap.fromMs > fromMs) yield { ...piece, fromMs, toMs: gap.fromMs }
+    if (gap.toMs <= fromMs || gap.fromMs >= interval.toMs) continue
+    if (gap.fromMs > fromMs) yield { ...interval, fromMs, toMs: gap.fromMs }
     fromMs = Math.max(fromMs, gap.toMs)
   }
-  if (fromMs < piece.toMs) yield { ...piece, fromMs }
+  if (fromMs < interval.toMs) yield { ...interval, fromMs }
 }
 
 export interface StepPaths {

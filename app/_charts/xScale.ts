@@ -13,7 +13,7 @@ export interface Anchor {
 }
 
 export interface XTick {
-  readonly place: number
+  readonly position: number
   readonly ms: number
   readonly label: string
   /** The exact revision of a tick on the revision axis. It is null on the time axis. */
@@ -24,8 +24,8 @@ export interface XScale {
   readonly axis: Axis
   readonly span: Span
   /** The result is outside 0 to 1 for times outside the span. */
-  readonly place: (ms: number) => number
-  readonly msAt: (place: number) => number
+  readonly positionOf: (ms: number) => number
+  readonly msAt: (position: number) => number
   /** At most `count` ticks at round values, left to right. */
   readonly ticks: (count: number) => readonly XTick[]
 }
@@ -44,20 +44,17 @@ function stepFor(lengthMs: number, count: number): number {
 }
 
 /** Returns at most `count` round local times within the span. */
-export function roundMoments(
-  span: Span,
-  count: number,
-): { readonly stepMs: number; readonly moments: readonly number[] } {
+export function roundTimes(span: Span, count: number): { readonly stepMs: number; readonly times: readonly number[] } {
   const stepMs = stepFor(span.toMs - span.fromMs, count)
   // Steps of hours and days are round in local time, not in UTC.
   const zoneMs = stepMs >= HOUR ? zoneOffsetMs(span.fromMs) : 0
-  const moments: number[] = []
+  const times: number[] = []
   for (let ms = Math.ceil((span.fromMs + zoneMs) / stepMs) * stepMs - zoneMs; ms <= span.toMs; ms += stepMs)
-    moments.push(ms)
-  return { stepMs, moments }
+    times.push(ms)
+  return { stepMs, times }
 }
 
-export function momentLabel(ms: number, stepMs: number): string {
+export function tickLabel(ms: number, stepMs: number): string {
   if (stepMs < MINUTE) return formatClock(ms)
   if (stepMs >= DAY) return formatDay(ms)
   const clock = formatClockShort(ms)
@@ -66,15 +63,15 @@ export function momentLabel(ms: number, stepMs: number): string {
 
 export function timeScale(span: Span): XScale {
   const length = Math.max(1, span.toMs - span.fromMs)
-  const place = (ms: number) => (ms - span.fromMs) / length
+  const position = (ms: number) => (ms - span.fromMs) / length
   return {
     axis: 'time',
     span,
-    place,
+    positionOf: position,
     msAt: (at) => span.fromMs + at * length,
     ticks: (count) => {
-      const { stepMs, moments } = roundMoments(span, count)
-      return moments.map((ms): XTick => ({ ms, place: place(ms), label: momentLabel(ms, stepMs), revision: null }))
+      const { stepMs, times } = roundTimes(span, count)
+      return times.map((ms): XTick => ({ ms, position: position(ms), label: tickLabel(ms, stepMs), revision: null }))
     },
   }
 }
@@ -94,17 +91,17 @@ export function revisionScale(span: Span, anchors: readonly Anchor[]): XScale | 
   const clampedTo = interpolate(known, span.toMs, 'ms', 'revision')
   if (clampedTo <= clampedFrom) return null
   const length = clampedTo - clampedFrom
-  const place = (ms: number) => (interpolate(known, ms, 'ms', 'revision') - clampedFrom) / length
+  const position = (ms: number) => (interpolate(known, ms, 'ms', 'revision') - clampedFrom) / length
   const msAt = (at: number) => interpolate(known, clampedFrom + at * length, 'revision', 'ms')
   return {
     axis: 'revision',
     span,
-    place,
+    positionOf: position,
     msAt,
     ticks: (count) =>
       roundNumbers(clampedFrom, clampedTo, count).map((revision): XTick => {
         const at = (revision - clampedFrom) / length
-        return { ms: msAt(at), place: at, label: String(revision), revision: String(revision) }
+        return { ms: msAt(at), position: at, label: String(revision), revision: String(revision) }
       }),
   }
 }

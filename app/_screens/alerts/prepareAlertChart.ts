@@ -1,4 +1,4 @@
-import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
+import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
 
@@ -39,6 +39,6 @@ export function alertSeries(alert: Alert, answer: BacktestResponse | undefined):
     id: JSON.stringify(labels),
     name: labels.member ?? labels.name ?? (Object.values(labels).join(' ') || 'cluster'),
     points,
-    ...seriesLook(index),
+    ...seriesAppearance(index),
   }))
 }

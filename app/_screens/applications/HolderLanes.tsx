@@ -25,7 +25,7 @@ export function HolderLanes({
       markTitle={title}
       states={states}
       order={order}
-      markWords={({ id }) => (id.startsWith('leader-') ? 'etcd' : '')}
+      markCaption={({ id }) => (id.startsWith('leader-') ? 'etcd' : '')}
       onOpenMark={({ id }) => id.startsWith('leader-') && goTo(incidentHref(cluster, id.replace('leader-', '')))}
     />
   )

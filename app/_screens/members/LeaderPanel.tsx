@@ -80,7 +80,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
               states={shown}
               order={order}
               markTitle="Term"
-              markWords={(mark) => `term ${termOf(mark) ?? ''}`}
+              markCaption={(mark) => `term ${termOf(mark) ?? ''}`}
               onOpenMark={open}
               selectedMarkId={selected === null ? null : `${MARK}${selected.term}`}
             />

@@ -2,7 +2,7 @@
 
 import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
-import { useSame } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useSame'
 import { useLeaderChanges, useMembers, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -36,7 +36,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const [term, setTerm] = useUrlParam('change')
   const selected = useSelectedChange(name, term)
   const ordered = useMemo(() => inOrder(members.data ?? []), [members.data])
-  const named = useSame(ordered.map(({ id, name: own }) => ({ id, name: own })))
+  const named = useStableValue(ordered.map(({ id, name: own }) => ({ id, name: own })))
   const blocked = queryState(members, { failed: 'The members could not be loaded' })
   if (blocked !== null || cluster === undefined) return <div className="panel">{blocked}</div>
   const hasMembers = ordered.length > 0

@@ -1,4 +1,4 @@
-import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
+import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from './memberNames'
 
@@ -74,7 +74,7 @@ export function memberSeries(
     id: member.id,
     name: names[index] ?? memberName(member),
     points: bridged(largest(seriesOf(answer, member)), reachMs),
-    ...seriesLook(index),
+    ...seriesAppearance(index),
   }))
 }
 

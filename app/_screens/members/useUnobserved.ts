@@ -3,7 +3,7 @@
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { type ChartGap, stepForSpan } from '@/app/_charts/prepareSeries'
-import { useSame } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useSame'
 import { useSeries, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { type MemberState, stallMetric } from '@/lib/contract/plain'
@@ -16,7 +16,7 @@ export function useUnobserved(cluster: string, states: UseQueryResult<MemberStat
   const stepMs = stepForSpan(span.toMs - span.fromMs)
   const standstills = useSeries(cluster, { metric: stallMetric, ...params, agg: 'max' as const, stepMs }).data
   const connected = useSteadyCluster(cluster)?.epochs[0]?.startedAt
-  return useSame(
+  return useStableValue(
     useMemo(
       // The last gap ends at the time of the response, because later times were not queried.
       () => withStart(unobserved(data, span, askedMs, standstillsOf(standstills)), connected),

@@ -4,7 +4,7 @@ import { memo, useEffect } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useOnScreen } from '@/app/_charts/useOnScreen'
-import { useSame } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useSame'
 import { useMemberStates, useMembers, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
@@ -28,7 +28,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
   const { marks } = useChartScope()
   const known = useSteadyCluster(cluster)
   const query = useMembers(cluster)
-  const members = useSame(inOrder(query.data ?? []).map(({ id, name }) => ({ id, name })))
+  const members = useStableValue(inOrder(query.data ?? []).map(({ id, name }) => ({ id, name })))
   const gaps = useUnobserved(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
   const [only, setOnly] = useUrlList('only')
   const blocked = queryState(query, { failed: 'The members could not be loaded' })

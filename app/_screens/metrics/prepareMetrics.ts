@@ -1,4 +1,4 @@
-import { type ChartSeries, type StepPoint, seriesLook } from '@/app/_charts/prepareSeries'
+import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from '../members/memberNames'
@@ -25,7 +25,7 @@ export function labelledSeries(
       id: [id, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
       name: [who, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
       points: bridged(points, reachMs),
-      ...seriesLook(isWhole ? position : members.length + index),
+      ...seriesAppearance(isWhole ? position : members.length + index),
     }
   })
 }

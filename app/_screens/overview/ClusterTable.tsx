@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { recordGaps } from '@/app/_charts/prepareGaps'
+import { historyGaps } from '@/app/_charts/prepareGaps'
 import { Spark } from '@/app/_charts/Spark'
 import { formatCount, formatNumber, formatSpan, plural, splitBytes } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
@@ -69,7 +69,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
   const { nowMs, outer } = useRange()
   const mayVerify = useRefusal('verify') === null
   const health = clusterHealth(cluster, nowMs)
-  const gaps = useMemo(() => recordGaps(cluster, outer), [cluster, outer])
+  const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
   const held = gaps.filter((gap) => gap.kind !== 'before')
   const record = formatRecordingStatus(cluster, held)
   const away = cluster.state === 'stopped' || cluster.state === 'reconnecting'
@@ -180,7 +180,7 @@ const Reading = () => <span className="dim">…</span>
 function ChangeRate({ cluster, written }: { cluster: Cluster; written: KnownFacts['written'] }) {
   const { outer, nowMs } = useRange()
   const points = written?.points ?? []
-  const gaps = useMemo(() => recordGaps(cluster, outer), [cluster, outer])
+  const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
   const rate = newestRate(points, written?.stepMs ?? 0, nowMs)
   return (
     <div className="clusters-rate">

@@ -1,5 +1,5 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { MomentStrip } from '@/app/_charts/MomentStrip'
+import { EventStrip } from '@/app/_charts/MomentStrip'
 import { formatClock, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import type { Cluster, LeaderChange } from '@/lib/contract'
@@ -49,7 +49,7 @@ export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
   }))
   return (
     <Panel title="Leader changes" note={'24 h'}>
-      <MomentStrip rows={rows} span={{ fromMs: nowMs - DAY_MS, toMs: nowMs }} isLive />
+      <EventStrip rows={rows} span={{ fromMs: nowMs - DAY_MS, toMs: nowMs }} isLive />
       {still > 0 && (
         <p className="dim text-xs">No data for {plural(still, rows.length === 0 ? 'cluster' : 'other cluster')}</p>
       )}

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { seriesTable, seriesWords, tableCsv, tableJson } from '@/app/_charts/chartTable'
+import { describeSeries, seriesTable, tableCsv, tableJson } from '@/app/_charts/chartTable'
 
 const series = [
   {
@@ -29,7 +29,7 @@ describe('chart data table', () => {
   })
 
   it('summarizes each series for screen readers', () => {
-    expect(seriesWords(series.slice(0, 1), 'seconds')).toBe('etcd-1: 12 ms, 4 ms to 12 ms')
-    expect(seriesWords([{ name: 'x', points: [[0, null]] }], 'count')).toBe('x: no data')
+    expect(describeSeries(series.slice(0, 1), 'seconds')).toBe('etcd-1: 12 ms, 4 ms to 12 ms')
+    expect(describeSeries([{ name: 'x', points: [[0, null]] }], 'count')).toBe('x: no data')
   })
 })

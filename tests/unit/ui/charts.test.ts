@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { silentGaps } from '@/app/_charts/prepareGaps'
+import { samplingGaps } from '@/app/_charts/prepareGaps'
 import { prepareHeat, shadeOf } from '@/app/_charts/prepareHeat'
 import { prepareLanes } from '@/app/_charts/prepareLanes'
 import { type ChartMark, placeMarks } from '@/app/_charts/prepareMarks'
@@ -7,12 +7,12 @@ import {
   type ChartSeries,
   newestValue,
   prepareRows,
-  seriesLook,
+  seriesAppearance,
   stepForSpan,
   valueAt,
 } from '@/app/_charts/prepareSeries'
 import { prepareSpark } from '@/app/_charts/prepareSpark'
-import { revisionScale, roundMoments, roundNumbers, timeScale } from '@/app/_charts/xScale'
+import { revisionScale, roundNumbers, roundTimes, timeScale } from '@/app/_charts/xScale'
 import type { MemberState } from '@/lib/contract'
 
 const span = { fromMs: 1_000_000, toMs: 1_100_000 }
@@ -21,7 +21,7 @@ const series = (id: string, points: ChartSeries['points']): ChartSeries => ({ id
 
 describe('x scale', () => {
   it('converts between times and positions in both directions', () => {
-    expect(scale.place(1_050_000)).toBe(0.5)
+    expect(scale.positionOf(1_050_000)).toBe(0.5)
     expect(scale.msAt(0.25)).toBe(1_025_000)
   })
 
@@ -33,7 +33,7 @@ describe('x scale', () => {
       { ms: 1_100_000, revision: 200 },
     ]
     const byRevision = revisionScale(span, anchors)
-    expect([1_000_000, 1_025_000, 1_050_000, 1_070_000, 1_100_000].map((ms) => byRevision?.place(ms))).toEqual([
+    expect([1_000_000, 1_025_000, 1_050_000, 1_070_000, 1_100_000].map((ms) => byRevision?.positionOf(ms))).toEqual([
       0, 0.25, 0.5, 0.5, 1,
     ])
     expect(byRevision?.msAt(0.25)).toBe(1_025_000)
@@ -51,7 +51,7 @@ describe('x scale', () => {
   })
 
   it.each([1, 3, 6, 12])('has at most %s + 1 round ticks', (count) => {
-    expect(roundMoments(span, count).moments.length).toBeLessThanOrEqual(count + 1)
+    expect(roundTimes(span, count).times.length).toBeLessThanOrEqual(count + 1)
     expect(roundNumbers(0, 123_456, count).length).toBeLessThanOrEqual(count + 1)
   })
 })
@@ -112,7 +112,7 @@ describe('chart rows', () => {
   })
 
   it('assigns colours and styles in order', () => {
-    expect([seriesLook(0), seriesLook(1), seriesLook(8)]).toEqual([
+    expect([seriesAppearance(0), seriesAppearance(1), seriesAppearance(8)]).toEqual([
       { color: 'var(--chart-1)', style: 'solid' },
       { color: 'var(--chart-2)', style: 'dashed' },
       { color: 'var(--chart-1)', style: 'dotted' },
@@ -129,7 +129,7 @@ describe('chart marks', () => {
 
   it('merges marks closer than 16 px and shows the unplanned one', () => {
     const placed = placeMarks([mark('a', 1_010_000), mark('b', 1_011_000, 'leader'), mark('c', 1_050_000)], scale, 1000)
-    expect(placed.map(({ mark: { id }, together }) => [id, together.length])).toEqual([
+    expect(placed.map(({ mark: { id }, merged: together }) => [id, together.length])).toEqual([
       ['b', 2],
       ['c', 1],
     ])
@@ -224,7 +224,7 @@ it('breaks a sparkline at missing values', () => {
 })
 
 it('treats more than three missed samples as a gap', () => {
-  const gaps = silentGaps(
+  const gaps = samplingGaps(
     [
       [1_000_000, 1],
       [1_005_000, 1],

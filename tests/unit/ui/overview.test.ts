@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { recordGaps } from '@/app/_charts/prepareGaps'
+import { historyGaps } from '@/app/_charts/prepareGaps'
 import { newestRate } from '@/app/_screens/overview/clusterFigures'
 import { latelyChanged } from '@/app/_screens/overview/latelyChanged'
 import { findScreen } from '@/app/_screens/screenPaths'
@@ -285,7 +285,7 @@ describe('gaps in a time span', () => {
       from: iso(now - 60_000),
       to: iso(now - 30_000),
     }
-    expect(recordGaps(cluster({ gaps: [gap] }), span)).toEqual([
+    expect(historyGaps(cluster({ gaps: [gap] }), span)).toEqual([
       { fromMs: now - 60_000, toMs: now - 30_000, reason: 'compacted' },
     ])
   })
@@ -301,13 +301,13 @@ describe('gaps in a time span', () => {
       to: iso(now - 30_000),
     }
     const epochs = [{ epoch: 1, startedAt: iso(now - 60_000), reason: null }]
-    expect(recordGaps(cluster({ gaps: [gap], epochs, firstTime: iso(now - 30_000) }), span)).toEqual([
+    expect(historyGaps(cluster({ gaps: [gap], epochs, firstTime: iso(now - 30_000) }), span)).toEqual([
       { fromMs: span.fromMs, toMs: now - 30_000, reason: 'Recording starts here', kind: 'before' },
     ])
   })
 
   it('includes the time before recording started and since it stopped', () => {
-    const gaps = recordGaps(
+    const gaps = historyGaps(
       cluster({ firstTime: iso(now - 600_000), state: 'reconnecting', error: 'refused', since: iso(now - 5000) }),
       span,
     )

@@ -4,7 +4,7 @@ import { useEffect, useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
-import { useSame } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useSame'
 import { useBacktest, useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useClock } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -43,7 +43,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
   const [chosen, choose] = useUrlParam('back')
   const firstMs = Date.parse(useCluster(cluster).data?.firstTime ?? '1970-01-01')
   const lookback: Lookback = lookbacks.find((one) => one === chosen) ?? usualLookback(nowMs, firstMs)
-  const span = useSame(lookbackSpan(lookback, nowMs, firstMs))
+  const span = useStableValue(lookbackSpan(lookback, nowMs, firstMs))
   const query = useBacktest(backtestQuestion(rule, cluster, span))
   const answer = query.data
   const changes = useLeaderChanges(cluster, { from: String(span.fromMs), to: String(span.toMs) }).data ?? noChanges

@@ -1,5 +1,5 @@
 import type { Band } from '@/app/_charts/Overlays'
-import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
+import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
 import { durationMs, type Span } from '@/app/_client/urlState'
@@ -88,7 +88,7 @@ export function backtestSeries(answer: BacktestResponse | undefined, below: bool
       id: JSON.stringify(labels),
       name: seriesName(labels),
       points,
-      ...seriesLook(index),
+      ...seriesAppearance(index),
     }))
   }
   const farthest = new Map<number, number | null>()
@@ -99,7 +99,7 @@ export function backtestSeries(answer: BacktestResponse | undefined, below: bool
     farthest.set(ms, next)
   }
   const points = [...farthest].sort(([a], [b]) => a - b)
-  return [{ id: 'farthest', name: below ? 'lowest' : 'highest', points, ...seriesLook(0) }]
+  return [{ id: 'farthest', name: below ? 'lowest' : 'highest', points, ...seriesAppearance(0) }]
 }
 
 export function seriesName(labels: Readonly<Record<string, string>>): string {

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
-import { recordGaps } from '@/app/_charts/prepareGaps'
+import { historyGaps } from '@/app/_charts/prepareGaps'
 import { formatCount, plural } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useCluster } from '@/app/_client/queries'
@@ -40,7 +40,7 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
   const { span, which } = trackSpan(versions, range, nowMs, asked)
   const data = useCluster(cluster).data
   const gaps = useMemo(
-    () => recordGaps(data, span).filter((gap) => gap.kind === undefined),
+    () => historyGaps(data, span).filter((gap) => gap.kind === undefined),
     [data, span.fromMs, span.toMs],
   )
   const text = keyText(named)

@@ -59,7 +59,7 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
   }
   const nearerEnd = (version: Change): End => {
     if (ends.from === null || ends.to === null) return 'to'
-    const place = (one: Change) => scale.place(Date.parse(one.at))
+    const place = (one: Change) => scale.positionOf(Date.parse(one.at))
     return Math.abs(place(ends.from) - place(version)) < Math.abs(place(ends.to) - place(version)) ? 'from' : 'to'
   }
   const move = (event: PointerEvent) => {
@@ -70,7 +70,7 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
     dragged.current = null
     setDragging(null)
   }
-  const placeOf = (version: Change | null) => (version === null ? null : scale.place(Date.parse(version.at)))
+  const placeOf = (version: Change | null) => (version === null ? null : scale.positionOf(Date.parse(version.at)))
   const from = placeOf(ends.from)
   const to = placeOf(ends.to)
   const sides = labelSides(from, to, width)

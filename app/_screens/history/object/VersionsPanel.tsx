@@ -3,7 +3,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useMemo, useRef } from 'react'
 import { gapLabel } from '@/app/_charts/Overlays'
-import { recordGaps } from '@/app/_charts/prepareGaps'
+import { historyGaps } from '@/app/_charts/prepareGaps'
 import { formatBytes, formatCount, formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -41,7 +41,7 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
     const newest = versions[0]
     if (oldest === undefined || newest === undefined) return []
     const span = { fromMs: Date.parse(oldest.at), toMs: Date.parse(newest.at) + 1 }
-    return prepareVersionRows({ versions, gaps: recordGaps(data, span), removed, all, ends })
+    return prepareVersionRows({ versions, gaps: historyGaps(data, span), removed, all, ends })
   }, [versions, data, removed, all, ends])
   const scroller = useRef<HTMLElement>(null)
   const virtual = useVirtualizer({

@@ -38,7 +38,7 @@ export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx
   const hairs = new Set<number>()
   let inside = 0
   for (const version of versions) {
-    const place = scale.place(Date.parse(version.at))
+    const place = scale.positionOf(Date.parse(version.at))
     if (place < 0 || place > 1) continue
     inside += 1
     const shape = shapeOf(version)
@@ -46,8 +46,8 @@ export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx
     else bars.set(`${shape} ${Math.round((place * width) / BAR_PX)}`, { id: rowIdOf(version), place, shape })
   }
   const lives = lifeStretches(versions).flatMap(({ fromMs, toMs }) => {
-    const from = Math.max(0, scale.place(fromMs))
-    const to = toMs === null ? 1 : Math.min(1, scale.place(toMs))
+    const from = Math.max(0, scale.positionOf(fromMs))
+    const to = toMs === null ? 1 : Math.min(1, scale.positionOf(toMs))
     return to < 0 || from > 1 ? [] : [{ from, to: Math.max(from, to) }]
   })
   return {
@@ -69,7 +69,7 @@ export function nearestVersion(
   const reach = 6 / Math.max(1, widthPx)
   let nearest: { version: Change; score: number } | null = null
   for (const version of versions) {
-    const away = Math.abs(scale.place(Date.parse(version.at)) - place)
+    const away = Math.abs(scale.positionOf(Date.parse(version.at)) - place)
     const shape = shapeOf(version)
     const score = away <= reach && shape !== 'status' ? away - (rank[shape] + 1) * reach : away
     if (nearest === null || score < nearest.score) nearest = { version, score }

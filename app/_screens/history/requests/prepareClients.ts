@@ -1,4 +1,4 @@
-import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
+import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import type { ResponseOf } from '@/lib/contract'
 import { shortUser } from '@/lib/words/author'
@@ -30,7 +30,7 @@ export function clientSeries(
     for (let ms = Math.ceil(fromMs / minuteMs) * minuteMs; ms < toMs; ms += minuteMs)
       points.push([ms, counts.get(ms) ?? 0])
     const name = `${shortClient(client)}: ${askedFor(client)}`
-    return { id: `${client.user} ${client.agent} ${name}`, name, points, ...seriesLook(index) }
+    return { id: `${client.user} ${client.agent} ${name}`, name, points, ...seriesAppearance(index) }
   })
 }
 

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
-import { useSame } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useSame'
 import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
@@ -60,7 +60,7 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
   const { nowMs, params } = useRange()
   const members = useMembers(cluster)
   const changes = useLeaderChanges(cluster, params).data ?? noChanges
-  const named = useSame(
+  const named = useStableValue(
     useMemo(() => inOrder(members.data ?? []).map(({ id, name }) => ({ id, name })), [members.data]),
   )
   const { around, atMs } = windowsOf(change)

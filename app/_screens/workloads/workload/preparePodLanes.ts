@@ -101,8 +101,8 @@ function segmentsOf(pod: WorkloadPod, scale: XScale, widthPx: number, endMs: num
   for (const { from: start, to: end, phase, reason } of pod.stretches) {
     const fromMs = Date.parse(start)
     const toMs = end === null ? endMs : Date.parse(end)
-    const from = Math.max(0, scale.place(fromMs))
-    const to = Math.min(1, scale.place(toMs))
+    const from = Math.max(0, scale.positionOf(fromMs))
+    const to = Math.min(1, scale.positionOf(toMs))
     if (to < 0 || from > 1 || to < from) continue
     const words = phase === 'ready' || reason === null ? '' : reason
     const why = reason === null ? '' : `, ${reason}`
