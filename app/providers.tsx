@@ -5,7 +5,7 @@ import { setNonce } from 'get-nonce'
 import { Tooltip } from 'radix-ui'
 import { type ReactNode, Suspense, useState } from 'react'
 import { withoutBasePath } from '@/lib/core/basePath'
-import { ApiProblem, isWorthRetrying } from './_client/apiProblem'
+import { ApiProblem, isRetryable } from './_client/apiProblem'
 import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
 import { signInHref } from './sign-in/signInAddress'
@@ -28,7 +28,7 @@ function makeClient(): QueryClient {
         refetchOnWindowFocus: false,
         // The server may be on this machine, so the browser's offline state is irrelevant.
         networkMode: 'always',
-        retry: (failures, error) => failures < MAX_RETRIES && isWorthRetrying(error),
+        retry: (failures, error) => failures < MAX_RETRIES && isRetryable(error),
         retryDelay: (attempt) => Math.min(8000, 500 * 2 ** attempt),
       },
       mutations: { networkMode: 'always' },

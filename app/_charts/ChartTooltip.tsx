@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react'
 import { formatTimestampWithSeconds } from '../_client/format'
-import { useRestingRevision } from '../_client/useRevisions'
+import { useDebouncedRevision } from '../_client/useRevisions'
 import { Revision } from '../_ui/Figures'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
@@ -15,7 +15,7 @@ const MAX_MARKS = 3
 export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
   const { scale, cluster, gaps, marks } = useChartScope()
   const ms = useCursor()
-  const revision = useRestingRevision(cluster, ms === null ? null : Math.round(ms))
+  const revision = useDebouncedRevision(cluster, ms === null ? null : Math.round(ms))
   if (ms === null) return null
   const position = scale.positionOf(ms)
   const near = marks.filter((mark) => Math.abs(scale.positionOf(mark.ms) - position) < MAX_MARK_DISTANCE)

@@ -2,7 +2,7 @@
 
 import { Fragment } from 'react'
 import { digitGroups, formatClock } from '../_client/format'
-import { useRestingRevision } from '../_client/useRevisions'
+import { useDebouncedRevision } from '../_client/useRevisions'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
 import { useWidth } from './useWidth'
@@ -43,7 +43,7 @@ function GroupedDigits({ digits }: { digits: string }) {
 export function CursorLabel() {
   const { scale, cluster } = useChartScope()
   const ms = useCursor()
-  const revision = useRestingRevision(cluster, ms === null ? null : Math.round(ms))
+  const revision = useDebouncedRevision(cluster, ms === null ? null : Math.round(ms))
   if (ms === null) return null
   const position = scale.positionOf(ms)
   if (position < 0 || position > 1) return null

@@ -3,7 +3,7 @@ import { type EndpointName, type endpoints, type ResponseOf, type Route, routes 
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/exactJson'
 import { problemOf, unreachable } from './apiProblem'
-import { contact } from './live/contact'
+import { connectivity } from './live/contact'
 
 /**
  * The UI's API client. Endpoints are called by name, with parameter and response types from the contract. Every failure
@@ -19,21 +19,27 @@ export interface RangeParams {
 }
 
 /** The type of a parameter in the UI, which passes numbers and arrays instead of their string forms. */
-type Sent<Given, Read> = unknown extends Given
+type ClientParam<SchemaInput, SchemaOutput> = unknown extends SchemaInput
   ? string | number | undefined
-  : [NonNullable<Read>] extends [readonly (infer Item)[]]
+  : [NonNullable<SchemaOutput>] extends [readonly (infer Item)[]]
     ? readonly Item[] | undefined
-    : Given
+    : SchemaInput
 /** An empty schema is typed as a record that accepts no fields. It must not constrain the intersection. */
 type Fields<T> = string extends keyof T ? unknown : T
-type SentAll<Given, Read> = Fields<{
-  readonly [K in keyof Given]: Sent<Given[K], K extends keyof Read ? Read[K] : unknown>
+type ClientParams<SchemaInput, SchemaOutput> = Fields<{
+  readonly [K in keyof SchemaInput]: ClientParam<
+    SchemaInput[K],
+    K extends keyof SchemaOutput ? SchemaOutput[K] : unknown
+  >
 }>
 
 type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.input<B> } : unknown
 
 /** The query parameters of an endpoint. */
-export type Query<N extends EndpointName> = SentAll<z.input<Endpoints[N]['query']>, z.output<Endpoints[N]['query']>>
+export type Query<N extends EndpointName> = ClientParams<
+  z.input<Endpoints[N]['query']>,
+  z.output<Endpoints[N]['query']>
+>
 /** The path parameters, query parameters and body of an endpoint. */
 export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params']>> & Query<N> & BodyOf<Endpoints[N]>
 
@@ -52,7 +58,7 @@ export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<
 }
 
 /** Calls an endpoint. If the body is rejected, `ApiProblem.parameter` names the invalid field. */
-export async function ask<N extends EndpointName>(
+export async function request<N extends EndpointName>(
   name: N,
   input: Input<N>,
   signal?: AbortSignal,
@@ -67,16 +73,16 @@ export async function ask<N extends EndpointName>(
   }).catch((error) => {
     // The caller aborted the request, which is not a connection failure.
     if (signal?.aborted === true) throw error
-    contact.lost()
+    connectivity.markLost()
     throw unreachable()
   })
   if (!response.ok) {
     const problem = await problemOf(response)
-    if (problem.code === 'UNREACHABLE') contact.lost()
-    else contact.heard()
+    if (problem.code === 'UNREACHABLE') connectivity.markLost()
+    else connectivity.markConnected()
     throw problem
   }
-  contact.heard()
+  connectivity.markConnected()
   // Server tests check responses against the contract. Validating here would add all schemas to the bundle.
   return parseExactJson(await response.text()) as ResponseOf<N>
 }

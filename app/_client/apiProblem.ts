@@ -1,7 +1,7 @@
 import type { Problem } from '@/lib/contract'
 
 /** Status 0 means that there was no response, because the server or the network is down. */
-const NO_ANSWER = 0
+const NO_RESPONSE = 0
 
 /**
  * A failed request, with the fields of the server's RFC 9457 problem document. `detail` is shown to the user unchanged.
@@ -15,14 +15,14 @@ export class ApiProblem extends Error {
   /** For NOT_COVERED, the nearest range that history covers. */
   readonly nearest: Problem['nearest'] | null
 
-  constructor(given: Pick<Problem, 'status' | 'code' | 'detail'> & Partial<Pick<Problem, 'parameter' | 'nearest'>>) {
-    super(given.detail)
+  constructor(fields: Pick<Problem, 'status' | 'code' | 'detail'> & Partial<Pick<Problem, 'parameter' | 'nearest'>>) {
+    super(fields.detail)
     this.name = 'ApiProblem'
-    this.status = given.status
-    this.code = given.code
-    this.detail = given.detail
-    this.parameter = given.parameter ?? null
-    this.nearest = given.nearest ?? null
+    this.status = fields.status
+    this.code = fields.code
+    this.detail = fields.detail
+    this.parameter = fields.parameter ?? null
+    this.nearest = fields.nearest ?? null
   }
 }
 
@@ -42,21 +42,21 @@ export async function problemOf(response: Response): Promise<ApiProblem> {
 const gatewayStatuses: ReadonlySet<number> = new Set([502, 503, 504])
 
 function isProblem(body: unknown): body is Problem {
-  const given: Partial<Problem> = typeof body === 'object' && body !== null ? body : {}
-  return typeof given.detail === 'string' && typeof given.code === 'string' && typeof given.status === 'number'
+  const fields: Partial<Problem> = typeof body === 'object' && body !== null ? body : {}
+  return typeof fields.detail === 'string' && typeof fields.code === 'string' && typeof fields.status === 'number'
 }
 
 export function unreachable(): ApiProblem {
-  return new ApiProblem({ status: NO_ANSWER, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
+  return new ApiProblem({ status: NO_RESPONSE, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
 }
 
 /** Returns the message to show for a query error. */
-export function problemSentence(error: unknown): string {
+export function problemMessage(error: unknown): string {
   if (error instanceof ApiProblem) return error.detail
   return error instanceof Error ? error.message : String(error)
 }
 
 /** Connection failures, rate limits and server errors are retried. An invalid request would fail again. */
-export function isWorthRetrying(error: unknown): boolean {
-  return error instanceof ApiProblem && (error.status === NO_ANSWER || error.status === 429 || error.status >= 500)
+export function isRetryable(error: unknown): boolean {
+  return error instanceof ApiProblem && (error.status === NO_RESPONSE || error.status === 429 || error.status >= 500)
 }

@@ -5,14 +5,14 @@ import type { KeyName } from '@/lib/contract'
  * escaped. Two different keys therefore never look the same.
  */
 
-export interface Shown {
+export interface EscapedText {
   readonly text: string
   /** True if the text contains escapes, so that copying it does not give the key. */
   readonly escaped: boolean
 }
 
 /** Controls, invisible and direction-changing characters, line separators, lone surrogates. */
-const unseen =
+const invisibleCharacters =
   /[\p{Cc}\p{Zl}\p{Zp}\u00ad\u061c\u180e\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff\ufff9-\ufffb]|\p{Surrogate}/gu
 const short: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
@@ -24,18 +24,18 @@ function escapeOf(char: string): string {
 }
 
 /** Escapes invisible characters. Backslashes are doubled only if there are escapes to distinguish them from. */
-export function showText(text: string): Shown {
-  if (text.search(unseen) === -1) return { text, escaped: false }
-  return { text: text.replaceAll('\\', '\\\\').replace(unseen, escapeOf), escaped: true }
+export function showText(text: string): EscapedText {
+  if (text.search(invisibleCharacters) === -1) return { text, escaped: false }
+  return { text: text.replaceAll('\\', '\\\\').replace(invisibleCharacters, escapeOf), escaped: true }
 }
 
 /** Escapes a line of a value. It keeps tabs and backslashes. */
 export function showLine(text: string): string {
-  return text.replace(unseen, (char) => (char === '\t' ? char : escapeOf(char)))
+  return text.replace(invisibleCharacters, (char) => (char === '\t' ? char : escapeOf(char)))
 }
 
 /** Decodes valid UTF-8 and escapes every other byte as `\xNN`. */
-export function showBytes(bytes: Uint8Array): Shown {
+export function showBytes(bytes: Uint8Array): EscapedText {
   let text = ''
   let escaped = false
   for (let at = 0; at < bytes.length; ) {
@@ -50,7 +50,7 @@ export function showBytes(bytes: Uint8Array): Shown {
     at += length
   }
   if (!escaped) return showText(text.replaceAll('\\\\', '\\'))
-  return { text: text.replace(unseen, escapeOf), escaped: true }
+  return { text: text.replace(invisibleCharacters, escapeOf), escaped: true }
 }
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -74,12 +74,12 @@ export function bytesOfBase64(base64: string): Uint8Array {
 }
 
 /** Returns the part of a key after its prefix. */
-export function showName(name: KeyName, behindBytes: number, behindText: string): Shown {
-  if (name.keyBase64 !== undefined) return showBytes(bytesOfBase64(name.keyBase64).subarray(behindBytes))
-  return showText((name.key ?? '').slice(behindText.length))
+export function showName(name: KeyName, prefixBytes: number, prefix: string): EscapedText {
+  if (name.keyBase64 !== undefined) return showBytes(bytesOfBase64(name.keyBase64).subarray(prefixBytes))
+  return showText((name.key ?? '').slice(prefix.length))
 }
 
-export const showKey = (name: KeyName): Shown => showName(name, 0, '')
+export const showKey = (name: KeyName): EscapedText => showName(name, 0, '')
 
 /** A string that identifies a key. */
 export const keyText = (name: KeyName): string => name.key ?? name.keyBase64 ?? ''

@@ -1,7 +1,7 @@
 import type { Grant } from '@/lib/contract'
 
 /** Describes where a role applies, such as "prod, other; namespaces shop". */
-export function limitWords({ clusters, namespaces }: Pick<Grant, 'clusters' | 'namespaces'>): string {
-  const ofClusters = clusters === null ? 'all clusters' : clusters.join(', ')
-  return namespaces === null ? ofClusters : `${ofClusters}; namespaces ${namespaces.join(', ')}`
+export function describeGrantScope({ clusters, namespaces }: Pick<Grant, 'clusters' | 'namespaces'>): string {
+  const clusterList = clusters === null ? 'all clusters' : clusters.join(', ')
+  return namespaces === null ? clusterList : `${clusterList}; namespaces ${namespaces.join(', ')}`
 }

@@ -4,8 +4,8 @@ import { keepPreviousData, queryOptions, skipToken, useQuery } from '@tanstack/r
 import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf, RetentionPolicy } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
-import { ask, type Query, type RangeParams } from './api'
-import { keepAnswer } from './keepAnswer'
+import { type Query, type RangeParams, request } from './api'
+import { keepAcrossRanges } from './keepAnswer'
 
 // The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`, so that stream frames can find their
 // queries (see live/refresh.ts). Relative ranges such as `-15m` stay relative in the key, so a live page reuses one
@@ -19,25 +19,25 @@ export type ActivityBy = NonNullable<ActivityParams['by']>
 const stepOf = (stepMs: number | undefined) => ({ step: stepMs === undefined ? undefined : `${stepMs}ms` })
 
 /** The minimum refetch interval of expensive queries. */
-const HEAVY_MS = 1000
+const EXPENSIVE_QUERY_MS = 1000
 
 /** Metrics are scraped every five seconds, so refetching more often gives nothing new. */
-const MEASURED_MS = 5000
+const SCRAPE_INTERVAL_MS = 5000
 
 /** A chart changes visibly only when a bucket is complete. */
-const everyStep = (stepMs = 0) => Math.max(MEASURED_MS, stepMs)
+const everyStep = (stepMs = 0) => Math.max(SCRAPE_INTERVAL_MS, stepMs)
 
-type Off = { readonly enabled?: boolean | undefined }
+type QueryToggle = { readonly enabled?: boolean | undefined }
 
 const clustersQuery = queryOptions({
   queryKey: ['state', '*', 'clusters'],
-  queryFn: async ({ signal }) => (await ask('clusters', {}, signal)).items,
-  meta: { topics: ['leader', 'changes'], everyMs: MEASURED_MS },
+  queryFn: async ({ signal }) => (await request('clusters', {}, signal)).items,
+  meta: { topics: ['leader', 'changes'], everyMs: SCRAPE_INTERVAL_MS },
 })
 export const useClusters = () => useQuery(clustersQuery)
 
 /** Selects part of the cluster list, so that the caller re-renders only when that part changes. */
-export const useOfClusters = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
+export const useClustersSelector = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
   useQuery({ ...clustersQuery, select: pick }).data
 
 const onlyName = (clusters: readonly Cluster[]) => (clusters.length === 1 ? (clusters[0]?.name ?? null) : null)
@@ -60,7 +60,7 @@ function steady(cluster: Cluster): SteadyCluster {
 }
 
 export const useSteadyCluster = (name: string) =>
-  useOfClusters((clusters) => clusters.filter((cluster) => cluster.name === name).map(steady))?.[0]
+  useClustersSelector((clusters) => clusters.filter((cluster) => cluster.name === name).map(steady))?.[0]
 
 /**
  * Returns one cluster from the shared list, without a separate request. `data` is undefined while loading or if the
@@ -73,51 +73,51 @@ export const useCluster = (name: string) => {
 }
 
 export const useAbout = () =>
-  useQuery({ queryKey: ['state', '*', 'about'], queryFn: ({ signal }) => ask('about', {}, signal) })
+  useQuery({ queryKey: ['state', '*', 'about'], queryFn: ({ signal }) => request('about', {}, signal) })
 
 /** These queries scan the entire history, so they are polled instead of following the stream. */
-const COUNTING_MS = 20_000
+const FULL_SCAN_MS = 20_000
 
 export const useRetention = (cluster: string) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['retention', cluster],
-      queryFn: ({ signal }) => ask('retention', { cluster }, signal),
-      refetchInterval: COUNTING_MS,
+      queryFn: ({ signal }) => request('retention', { cluster }, signal),
+      refetchInterval: FULL_SCAN_MS,
     }),
   )
 
 /** The daily database growth of each cluster. */
-export const useRecordCosts = () =>
+export const useStorageCosts = () =>
   useQuery({
     queryKey: ['retention', '*', 'costs'],
-    queryFn: async ({ signal }) => (await ask('recordCosts', {}, signal)).items,
-    refetchInterval: 3 * COUNTING_MS,
+    queryFn: async ({ signal }) => (await request('recordCosts', {}, signal)).items,
+    refetchInterval: 3 * FULL_SCAN_MS,
   })
 
 export const useProbableCredentials = (cluster: string, enabled: boolean) =>
   useQuery({
     queryKey: ['probableCredentials', cluster],
-    queryFn: ({ signal }) => ask('probableCredentials', { cluster }, signal),
+    queryFn: ({ signal }) => request('probableCredentials', { cluster }, signal),
     staleTime: 'static',
     enabled,
   })
 
 export const useRedaction = (cluster: string) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['redaction', cluster],
-      queryFn: ({ signal }) => ask('redaction', { cluster }, signal),
-      refetchInterval: COUNTING_MS,
+      queryFn: ({ signal }) => request('redaction', { cluster }, signal),
+      refetchInterval: FULL_SCAN_MS,
     }),
   )
 
-export const useThinned = (cluster: string) =>
+export const usePruned = (cluster: string) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['state', cluster, 'thinned'],
-      queryFn: async ({ signal }) => (await ask('changes', { cluster, limit: 1 }, signal)).thinned,
-      meta: { everyMs: COUNTING_MS },
+      queryFn: async ({ signal }) => (await request('changes', { cluster, limit: 1 }, signal)).thinned,
+      meta: { everyMs: FULL_SCAN_MS },
     }),
   )
 
@@ -126,7 +126,8 @@ export const useRetentionPreview = (cluster: string, policy: RetentionPolicy | n
   useQuery({
     // `draft` is not a stream topic, so the preview is refetched only when the policy changes.
     queryKey: ['draft', cluster, 'retention', policy],
-    queryFn: policy === null ? skipToken : ({ signal }) => ask('previewRetention', { cluster, body: policy }, signal),
+    queryFn:
+      policy === null ? skipToken : ({ signal }) => request('previewRetention', { cluster, body: policy }, signal),
     // Keep the previous result on screen while the user edits the policy.
     placeholderData: keepPreviousData,
   })
@@ -134,56 +135,56 @@ export const useRetentionPreview = (cluster: string, policy: RetentionPolicy | n
 export const useMembers = (cluster: string) =>
   useQuery({
     queryKey: ['members', cluster, 'members'],
-    queryFn: async ({ signal }) => (await ask('members', { cluster }, signal)).items,
+    queryFn: async ({ signal }) => (await request('members', { cluster }, signal)).items,
     // The `members` topic covers only state changes. Latency, raft lag and sizes change with every poll.
-    meta: { topics: ['leader', 'state', 'metrics'], everyMs: MEASURED_MS },
+    meta: { topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
   })
 
 /** `stepMs` is the resolution of the charts for this range. */
 export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: number) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['members', cluster, 'states', range],
-      queryFn: async ({ signal }) => (await ask('memberStates', { cluster, ...range }, signal)).items,
+      queryFn: async ({ signal }) => (await request('memberStates', { cluster, ...range }, signal)).items,
       // A continuing state sends no frame, but the lanes must grow together with the charts below them.
       meta: { topics: ['leader', 'metrics'], seldom: { metrics: everyStep(stepMs) } },
     }),
   )
 
 export const leaderChangesQuery = (cluster: string, range: RangeParams) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: ['leader', cluster, 'changes', range] as const,
     queryFn: async ({ signal }: { signal: AbortSignal }) =>
-      (await ask('leaderChanges', { cluster, ...range }, signal)).items,
+      (await request('leaderChanges', { cluster, ...range }, signal)).items,
   })
-export const useLeaderChanges = (cluster: string, range: RangeParams, { enabled = true }: Off = {}) =>
+export const useLeaderChanges = (cluster: string, range: RangeParams, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...leaderChangesQuery(cluster, range), enabled })
 
 export const useSeries = (cluster: string, { stepMs, ...params }: SeriesParams, minEveryMs = 0) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['metrics', cluster, 'series', { ...params, stepMs }],
-      queryFn: ({ signal }) => ask('series', { cluster, ...params, ...stepOf(stepMs) }, signal),
+      queryFn: ({ signal }) => request('series', { cluster, ...params, ...stepOf(stepMs) }, signal),
       meta: { everyMs: Math.max(minEveryMs, everyStep(stepMs)) },
     }),
   )
 
 export const activityQuery = (cluster: string, { stepMs, ...params }: ActivityParams) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: ['changes', cluster, 'activity', { ...params, stepMs }] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) =>
-      ask('activity', { cluster, ...params, ...stepOf(stepMs) }, signal),
+      request('activity', { cluster, ...params, ...stepOf(stepMs) }, signal),
     meta: { everyMs: everyStep(stepMs) },
   })
-export const useActivity = (cluster: string, params: ActivityParams, { enabled = true }: Off = {}) =>
+export const useActivity = (cluster: string, params: ActivityParams, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...activityQuery(cluster, params), enabled })
 
-export const useLedger = (cluster: string, params: Query<'ledger'>) =>
+export const useTopWriters = (cluster: string, params: Query<'ledger'>) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'ledger', params],
-      queryFn: async ({ signal }) => (await ask('ledger', { cluster, ...params }, signal)).items,
-      meta: { everyMs: 2 * HEAVY_MS },
+      queryFn: async ({ signal }) => (await request('ledger', { cluster, ...params }, signal)).items,
+      meta: { everyMs: 2 * EXPENSIVE_QUERY_MS },
     }),
   )
 
@@ -191,50 +192,50 @@ export const useLedger = (cluster: string, params: Query<'ledger'>) =>
 const GROWTH_MS = 30_000
 export const useGrowth = (cluster: string, params: Query<'growth'>) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'growth', params],
-      queryFn: ({ signal }) => ask('growth', { cluster, ...params }, signal),
+      queryFn: ({ signal }) => request('growth', { cluster, ...params }, signal),
       meta: { everyMs: GROWTH_MS },
     }),
   )
 
 export const changesQuery = (cluster: string, params: Query<'changes'>) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: ['changes', cluster, 'list', params] as const,
-    queryFn: ({ signal }: { signal: AbortSignal }) => ask('changes', { cluster, ...params }, signal),
+    queryFn: ({ signal }: { signal: AbortSignal }) => request('changes', { cluster, ...params }, signal),
   })
-export const useChanges = (cluster: string, params: Query<'changes'>, { enabled = true }: Off = {}) =>
+export const useChanges = (cluster: string, params: Query<'changes'>, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...changesQuery(cluster, params), enabled })
 
 /** Lists changes across several clusters. */
 export const allChangesQuery = (params: Query<'allChanges'>) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: ['changes', '*', 'list', params] as const,
-    queryFn: ({ signal }: { signal: AbortSignal }) => ask('allChanges', params, signal),
+    queryFn: ({ signal }: { signal: AbortSignal }) => request('allChanges', params, signal),
   })
 
 /** Data at a fixed revision never changes. It uses the topic `recorded`, which no frame refetches. */
-const topicOf = (...moments: readonly (string | undefined)[]) =>
-  moments.every((moment) => moment !== undefined && /^\d{1,19}$/.test(moment)) ? 'recorded' : 'changes'
+const topicOf = (...points: readonly (string | undefined)[]) =>
+  points.every((point) => point !== undefined && /^\d{1,19}$/.test(point)) ? 'recorded' : 'changes'
 
 export const valueQuery = (
   cluster: string,
   named: KeyName,
   { at, epoch, raw = false }: { readonly at: string; readonly epoch?: number | undefined; readonly raw?: boolean },
 ) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: [topicOf(at), cluster, 'value', named, raw, { at, epoch }] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) =>
-      ask('value', { cluster, ...keyParams(named), at, epoch, raw: raw ? 'true' : undefined }, signal),
+      request('value', { cluster, ...keyParams(named), at, epoch, raw: raw ? 'true' : undefined }, signal),
     ...(at === 'now' && { staleTime: 0 }),
-    meta: { everyMs: HEAVY_MS },
+    meta: { everyMs: EXPENSIVE_QUERY_MS },
   })
 
-export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = true }: Off = {}) =>
+export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = true }: QueryToggle = {}) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: [topicOf(params.at), cluster, 'blame', params],
-      queryFn: ({ signal }) => ask('blame', { cluster, ...params }, signal),
+      queryFn: ({ signal }) => request('blame', { cluster, ...params }, signal),
       enabled,
     }),
   )
@@ -242,99 +243,100 @@ export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = tr
 /** This query is throttled because it reads every Pod of a namespace, and Pods change often. */
 export const usePodConfig = (cluster: string, params: Query<'podConfig'>) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'pod-config', params],
-      queryFn: ({ signal }) => ask('podConfig', { cluster, ...params }, signal),
-      meta: { everyMs: 5 * HEAVY_MS },
+      queryFn: ({ signal }) => request('podConfig', { cluster, ...params }, signal),
+      meta: { everyMs: 5 * EXPENSIVE_QUERY_MS },
     }),
   )
 
-export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true }: Off = {}) =>
+export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true }: QueryToggle = {}) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: [topicOf(params.from, params.to), cluster, 'diff', params],
-      queryFn: ({ signal }) => ask('diff', { cluster, ...params }, signal),
+      queryFn: ({ signal }) => request('diff', { cluster, ...params }, signal),
       enabled,
     }),
   )
 
 /** Without a limit, this reads every page. */
 async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise<ResponseOf<'alerts'>> {
-  let answer = await ask('alerts', { limit: 1000, ...params }, signal)
-  while (params.limit === undefined && answer.nextCursor !== null) {
-    const next = await ask('alerts', { ...params, limit: 1000, cursor: answer.nextCursor }, signal)
-    answer = { ...next, items: [...answer.items, ...next.items] }
+  let response = await request('alerts', { limit: 1000, ...params }, signal)
+  while (params.limit === undefined && response.nextCursor !== null) {
+    const next = await request('alerts', { ...params, limit: 1000, cursor: response.nextCursor }, signal)
+    response = { ...next, items: [...response.items, ...next.items] }
   }
-  return answer
+  return response
 }
 
 const alertsQuery = (params: Query<'alerts'>) =>
-  keepAnswer({
+  keepAcrossRanges({
     queryKey: ['alerts', params.cluster ?? '*', 'alerts', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => readAlerts(params, signal),
-    meta: { everyMs: MEASURED_MS },
+    meta: { everyMs: SCRAPE_INTERVAL_MS },
   })
 export const useAlerts = (params: Query<'alerts'>) => useQuery(alertsQuery(params))
 
 export const useAlertEvents = (params: Query<'alertHistory'>) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['alerts', params.cluster ?? '*', 'events', params],
-      queryFn: ({ signal }) => ask('alertHistory', params, signal),
+      queryFn: ({ signal }) => request('alertHistory', params, signal),
     }),
   )
 
 /** The firing alerts of one cluster, or of all if `cluster` is null. All callers share one query. */
 export const useFiringAlerts = (cluster: string | null) => {
   const select = useCallback(
-    (answer: ResponseOf<'alerts'>) =>
-      cluster === null ? answer : { ...answer, items: answer.items.filter((alert) => alert.cluster === cluster) },
+    (response: ResponseOf<'alerts'>) =>
+      cluster === null ? response : { ...response, items: response.items.filter((alert) => alert.cluster === cluster) },
     [cluster],
   )
   return useQuery({ ...alertsQuery({ state: 'firing' }), select })
 }
 
 /** Searches one cluster, or all if `cluster` is null. */
-export const useSearch = (cluster: string | null, q: string, { enabled = true }: Off = {}) =>
+export const useSearch = (cluster: string | null, q: string, { enabled = true }: QueryToggle = {}) =>
   useQuery({
     queryKey: ['search', cluster ?? '*', q],
-    queryFn: ({ signal }) => ask('searchClusters', { cluster: cluster === null ? undefined : [cluster], q }, signal),
+    queryFn: ({ signal }) =>
+      request('searchClusters', { cluster: cluster === null ? undefined : [cluster], q }, signal),
     enabled,
   })
 
-export const useAlertRules = (cluster: string | null, { enabled = true }: Off = {}) =>
+export const useAlertRules = (cluster: string | null, { enabled = true }: QueryToggle = {}) =>
   useQuery({
     enabled,
     queryKey: ['alerts', cluster ?? '*', 'rules'],
-    queryFn: async ({ signal }) => (await ask('alertRules', { cluster: cluster ?? undefined }, signal)).items,
-    meta: { everyMs: HEAVY_MS },
+    queryFn: async ({ signal }) => (await request('alertRules', { cluster: cluster ?? undefined }, signal)).items,
+    meta: { everyMs: EXPENSIVE_QUERY_MS },
   })
 
-export const useSilences = ({ enabled = true }: Off = {}) =>
+export const useSilences = ({ enabled = true }: QueryToggle = {}) =>
   useQuery({
     queryKey: ['alerts', '*', 'silences'],
-    queryFn: async ({ signal }) => (await ask('silences', {}, signal)).items,
+    queryFn: async ({ signal }) => (await request('silences', {}, signal)).items,
     enabled,
   })
 
-export const useChannels = ({ enabled = true }: Off = {}) =>
+export const useChannels = ({ enabled = true }: QueryToggle = {}) =>
   useQuery({
     queryKey: ['alerts', '*', 'channels'],
-    queryFn: async ({ signal }) => (await ask('channels', {}, signal)).items,
+    queryFn: async ({ signal }) => (await request('channels', {}, signal)).items,
     enabled,
   })
 
 export const useMetrics = (cluster: string) =>
   useQuery({
     queryKey: ['recorded', cluster, 'metrics'],
-    queryFn: async ({ signal }) => (await ask('metrics', { cluster }, signal)).items,
+    queryFn: async ({ signal }) => (await request('metrics', { cluster }, signal)).items,
   })
 
 /** Backtests a rule. It runs when the input changes and ignores the stream, because a backtest over days is slow. */
 export const useBacktest = (input: BacktestInput | null) =>
   useQuery({
     queryKey: ['backtest', input?.cluster ?? '*', input],
-    queryFn: input === null ? skipToken : ({ signal }) => ask('backtestAlertRule', { body: input }, signal),
+    queryFn: input === null ? skipToken : ({ signal }) => request('backtestAlertRule', { body: input }, signal),
     staleTime: 15_000,
     retry: false,
     // Keep the previous result on screen while the user edits the rule.

@@ -2,10 +2,11 @@
 
 import { createContext, type ReactNode, useCallback, useContext, useEffect, useMemo, useState } from 'react'
 import type { RangeParams } from './api'
-import { useContact } from './live/contact'
+import { useConnectivity } from './live/contact'
 import { useClusters } from './queries'
 import {
   type Axis,
+  defaultRange,
   durationMs,
   isFollowing,
   MIN_SPAN_MS,
@@ -13,7 +14,6 @@ import {
   type RangeState,
   resolveSpans,
   type Span,
-  usualRange,
   zoomedOut,
 } from './urlState'
 import { useUrlState } from './useUrlState'
@@ -44,28 +44,28 @@ export interface PageRange {
   readonly zoomOut: () => void
 }
 
-interface Provided extends PageRange {
-  readonly setOwn: (range: Range | null) => void
+interface RangeContextValue extends PageRange {
+  readonly setScreenDefault: (range: Range | null) => void
 }
 
-const RangeContext = createContext<Provided | null>(null)
+const RangeContext = createContext<RangeContextValue | null>(null)
 
-function useProvided(): Provided {
+function useRangeContext(): RangeContextValue {
   const range = useContext(RangeContext)
   if (range === null) throw new Error('useRange outside RangeProvider')
   return range
 }
 
-export const useRange = (): PageRange => useProvided()
+export const useRange = (): PageRange => useRangeContext()
 
 /** Sets this screen's default range. Null keeps the cluster's default. A range in the URL takes precedence. */
-export function useOwnRange(range: Range | null): void {
-  const { setOwn } = useProvided()
+export function useScreenDefaultRange(range: Range | null): void {
+  const { setScreenDefault } = useRangeContext()
   const key = JSON.stringify(range)
   useEffect(() => {
-    setOwn(JSON.parse(key) as Range | null)
-    return () => setOwn(null)
-  }, [key, setOwn])
+    setScreenDefault(JSON.parse(key) as Range | null)
+    return () => setScreenDefault(null)
+  }, [key, setScreenDefault])
 }
 
 /** Returns the current time, updated every `everyMs`. */
@@ -86,16 +86,16 @@ const absolute = (span: Span): RangeParams => ({
   to: String(Math.round(span.toMs)),
 })
 
-type Fits = Parameters<typeof usualRange>[2]
+type Fits = Parameters<typeof defaultRange>[2]
 
 /** The default range of a cluster. For all clusters, it is that of the one with the oldest history. */
-function useUsualRange(cluster: string | null, fits: Fits): { readonly usual: Range; readonly isKnown: boolean } {
+function useDefaultRange(cluster: string | null, fits: Fits): { readonly usual: Range; readonly isKnown: boolean } {
   const { data, isPending } = useClusters()
   const known = data?.filter(({ name, state }) => (cluster === null ? state !== 'archived' : name === cluster)) ?? []
   const [oldest] = known.toSorted(
     (a, b) => Date.parse(a.firstTime ?? '9999-12-31') - Date.parse(b.firstTime ?? '9999-12-31'),
   )
-  const key = JSON.stringify(usualRange(oldest, Date.now(), fits))
+  const key = JSON.stringify(defaultRange(oldest, Date.now(), fits))
   const usual = useMemo(() => JSON.parse(key) as Range, [key])
   return { usual, isKnown: !isPending }
 }
@@ -109,13 +109,16 @@ interface RangeProviderProps {
 }
 
 export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProviderProps) {
-  const [address, update] = useUrlState()
-  const { usual, isKnown } = useUsualRange(cluster, fits)
-  const [own, setOwn] = useState<Range | null>(null)
-  const state = useMemo((): RangeState => ({ ...address, range: address.range ?? own ?? usual }), [address, own, usual])
+  const [urlState, update] = useUrlState()
+  const { usual, isKnown } = useDefaultRange(cluster, fits)
+  const [screenDefault, setScreenDefault] = useState<Range | null>(null)
+  const state = useMemo(
+    (): RangeState => ({ ...urlState, range: urlState.range ?? screenDefault ?? usual }),
+    [urlState, screenDefault, usual],
+  )
   const lengthMs = state.range.kind === 'relative' ? (durationMs(state.range.duration) ?? 0) : 0
   // The clock stops while the server is unreachable, so that the charts stay with the last known data.
-  const isCurrent = useContact().asOfMs === null && state.pausedAtMs === null
+  const isCurrent = useConnectivity().asOfMs === null && state.pausedAtMs === null
   // Tick often enough that a live chart moves by only one or two pixels.
   const nowMs = useClock(Math.min(60_000, Math.max(minTickMs, lengthMs / 450)), isCurrent)
   const zoomTo = useCallback(
@@ -128,7 +131,7 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
     [update],
   )
   const zoomOut = useCallback(() => update(zoomedOut(state, Date.now())), [state, update])
-  const range = useMemo((): Provided => {
+  const range = useMemo((): RangeContextValue => {
     const { outer, page } = resolveSpans(state, nowMs)
     const moving = state.range.kind === 'relative' && state.pausedAtMs === null
     const relative = state.range.kind === 'relative' ? { from: `-${state.range.duration}`, to: 'now' } : absolute(outer)
@@ -142,12 +145,12 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
       params: state.zoom === null ? outerParams : absolute(page),
       outerParams,
       state,
-      isSettled: address.range !== null || isKnown,
-      isChosen: address.range !== null || state.zoom !== null,
+      isSettled: urlState.range !== null || isKnown,
+      isChosen: urlState.range !== null || state.zoom !== null,
       zoomTo,
       zoomOut,
-      setOwn,
+      setScreenDefault,
     }
-  }, [address, state, nowMs, isKnown, zoomTo, zoomOut])
+  }, [urlState, state, nowMs, isKnown, zoomTo, zoomOut])
   return <RangeContext value={range}>{children}</RangeContext>
 }

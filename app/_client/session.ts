@@ -2,18 +2,18 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { type EndpointName, endpointDenialReason, routes } from '@/lib/contract/plain'
-import { ask } from './api'
+import { request } from './api'
 
 /** The current user's session. It is fetched once, because signing in or out reloads the page. */
 export const useSession = () =>
   useQuery({
     queryKey: ['session'],
-    queryFn: ({ signal }) => ask('session', {}, signal),
+    queryFn: ({ signal }) => request('session', {}, signal),
     staleTime: Number.POSITIVE_INFINITY,
   })
 
 /** Returns why the current user may not call an endpoint. It is null if they may, or if the user is not known yet. */
-export function useRefusal(endpoint: EndpointName): string | null {
+export function useDenialReason(endpoint: EndpointName): string | null {
   const user = useSession().data?.user
   return user === undefined || user === null ? null : endpointDenialReason(routes[endpoint], user)
 }

@@ -152,11 +152,11 @@ export function durationCovering(ms: number): string {
   return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / 86_400_000)}d`
 }
 
-const USUAL_MS = 6 * 3_600_000
+const DEFAULT_RANGE_MS = 6 * 3_600_000
 
 /** Returns a range that covers `ms`, or null if the default range already does. */
 export const widerRange = (ms: number): Range | null =>
-  ms <= USUAL_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
+  ms <= DEFAULT_RANGE_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
 
 /** Each is at most 1.5 times the previous one, so that data fills at least two thirds of a chart. */
 const fittedDurations = '1m 90s 2m 3m 4m 5m 7m 10m 15m 20m 30m 45m 1h 90m 2h 3h 4h 6h'.split(' ')
@@ -169,7 +169,7 @@ export const fittedDuration = (ms: number): string =>
  * The automatic range: six hours, or all the data if there is less, or all of an archive. Member data starts when
  * etcdscope first connected, but history can be older, because it is read back from etcd.
  */
-export function usualRange(
+export function defaultRange(
   cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs'>>) | undefined,
   nowMs: number,
   fits: 'history' | 'members' = 'history',
@@ -183,8 +183,8 @@ export function usualRange(
   }
   const connected = cluster?.epochs?.[0]?.startedAt
   const startMs = connected !== undefined && (fits === 'members' || firstMs === null) ? Date.parse(connected) : firstMs
-  const ageMs = startMs === null ? USUAL_MS : nowMs - startMs
-  return { kind: 'relative', duration: fittedDuration(Math.min(USUAL_MS, ageMs)) }
+  const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs
+  return { kind: 'relative', duration: fittedDuration(Math.min(DEFAULT_RANGE_MS, ageMs)) }
 }
 
 /** Doubles a span around its centre, within `limit`. Returns null if the result would cover all of `limit`. */

@@ -2,7 +2,7 @@
 
 import { useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { ask } from './api'
+import { request } from './api'
 
 /** History lags slightly behind etcd, so the revision at a more recent time may still change. */
 const SETTLED_MS = 5000
@@ -14,7 +14,7 @@ function revisionQuery(cluster: string, ms: number) {
     // 'moment' is not a stream topic, so frames never refetch this query.
     queryKey: ['moment', cluster, 'revision', ms] as const,
     queryFn: async ({ signal }: { signal: AbortSignal }) => {
-      const page = await ask('changes', { cluster, to: String(Math.round(ms)), order: 'desc', limit: 1 }, signal)
+      const page = await request('changes', { cluster, to: String(Math.round(ms)), order: 'desc', limit: 1 }, signal)
       return page.items[0]?.revision ?? null
     },
     staleTime: settled ? Number.POSITIVE_INFINITY : SETTLED_MS,
@@ -23,28 +23,28 @@ function revisionQuery(cluster: string, ms: number) {
 }
 
 /** Returns the revisions at the given times as decimal strings. Times that are still loading are omitted. */
-export function useRevisionsAt(cluster: string | null, moments: readonly number[]): ReadonlyMap<number, string> {
-  const answers = useQueries({
-    queries: cluster === null ? [] : moments.map((ms) => revisionQuery(cluster, ms)),
+export function useRevisionsAt(cluster: string | null, times: readonly number[]): ReadonlyMap<number, string> {
+  const results = useQueries({
+    queries: cluster === null ? [] : times.map((ms) => revisionQuery(cluster, ms)),
   })
   const found = new Map<number, string>()
-  moments.forEach((ms, index) => {
-    const revision = answers[index]?.data
+  times.forEach((ms, index) => {
+    const revision = results[index]?.data
     if (typeof revision === 'string') found.set(ms, revision)
   })
   return found
 }
 
 /** Returns the revision at the cursor. The request is debounced, so that pointer movement does not flood the server. */
-export function useRestingRevision(cluster: string | null, ms: number | null, restMs = 120): string | null {
-  const [resting, setResting] = useState<number | null>(null)
+export function useDebouncedRevision(cluster: string | null, ms: number | null, debounceMs = 120): string | null {
+  const [debouncedMs, setDebouncedMs] = useState<number | null>(null)
   useEffect(() => {
-    const timer = setTimeout(() => setResting(ms), ms === null ? 0 : restMs)
+    const timer = setTimeout(() => setDebouncedMs(ms), ms === null ? 0 : debounceMs)
     return () => clearTimeout(timer)
-  }, [ms, restMs])
+  }, [ms, debounceMs])
   const query = useQuery({
-    ...revisionQuery(cluster ?? '', resting ?? 0),
-    enabled: cluster !== null && resting !== null,
+    ...revisionQuery(cluster ?? '', debouncedMs ?? 0),
+    enabled: cluster !== null && debouncedMs !== null,
   })
-  return resting !== null && resting === ms ? (query.data ?? null) : null
+  return debouncedMs !== null && debouncedMs === ms ? (query.data ?? null) : null
 }

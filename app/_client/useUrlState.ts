@@ -4,13 +4,13 @@ import { useSearchParams } from 'next/navigation'
 import { useCallback, useMemo } from 'react'
 import { parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
 
-type Entry = 'push' | 'replace'
+type HistoryMode = 'push' | 'replace'
 
 /**
  * Updates URL parameters without a server request. `push` adds a history entry, as for zooming or opening a panel.
  * `replace` does not, as for typing.
  */
-export function writeParams(changes: Readonly<Record<string, string | null>>, entry: Entry): void {
+export function writeParams(changes: Readonly<Record<string, string | null>>, entry: HistoryMode): void {
   const current = new URLSearchParams(window.location.search)
   const next = withParams(current, changes).toString()
   if (next === current.toString()) return
@@ -21,11 +21,11 @@ export function writeParams(changes: Readonly<Record<string, string | null>>, en
 }
 
 /** Returns the range, zoom, axis and pause time from the URL, and a function that updates them. */
-export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, entry?: Entry) => void] {
+export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, entry?: HistoryMode) => void] {
   const params = useSearchParams()
   const text = params.toString()
   const state = useMemo(() => parseUrlState(new URLSearchParams(text)), [text])
-  const update = useCallback((change: Partial<UrlState>, entry: Entry = 'push') => {
+  const update = useCallback((change: Partial<UrlState>, entry: HistoryMode = 'push') => {
     const now = parseUrlState(new URLSearchParams(window.location.search))
     writeParams(urlStateParams({ ...now, ...change }), entry)
   }, [])
@@ -33,23 +33,28 @@ export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, e
 }
 
 /** One URL parameter of a screen, such as a filter or a selection. Its value is null if it is absent. */
-export function useUrlParam(name: string): readonly [string | null, (value: string | null, entry?: Entry) => void] {
+export function useUrlParam(
+  name: string,
+): readonly [string | null, (value: string | null, entry?: HistoryMode) => void] {
   const value = useSearchParams().get(name)
-  const set = useCallback((next: string | null, entry: Entry = 'push') => writeParams({ [name]: next }, entry), [name])
+  const set = useCallback(
+    (next: string | null, entry: HistoryMode = 'push') => writeParams({ [name]: next }, entry),
+    [name],
+  )
   return [value, set]
 }
 
 /** A comma-separated list in one URL parameter. Commas inside items are escaped. */
 export function useUrlList(
   name: string,
-): readonly [readonly string[], (items: readonly string[], entry?: Entry) => void] {
+): readonly [readonly string[], (items: readonly string[], entry?: HistoryMode) => void] {
   const [text, setText] = useUrlParam(name)
   const items = useMemo(
     () => (text === null || text === '' ? [] : text.split(',').map(decodeURIComponentSafely)),
     [text],
   )
   const set = useCallback(
-    (next: readonly string[], entry: Entry = 'push') =>
+    (next: readonly string[], entry: HistoryMode = 'push') =>
       setText(
         next.length === 0 ? null : next.map((item) => item.replaceAll('%', '%25').replaceAll(',', '%2C')).join(','),
         entry,

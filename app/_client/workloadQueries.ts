@@ -3,20 +3,20 @@
 import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
 import type { WorkloadItem, WorkloadName, WorkloadsResponse } from '@/lib/contract'
-import { ask, type Query, type RangeParams } from './api'
-import { keepAnswer } from './keepAnswer'
+import { type Query, type RangeParams, request } from './api'
+import { keepAcrossRanges } from './keepAnswer'
 import { useCluster } from './queries'
 
 /**
  * Workload queries are computed from many objects, so their refetch rate is limited. Small, detailed views use the fast
  * interval.
  */
-const CLOSE_MS = 1000
-const WIDE_MS = 10_000
+const FAST_REFETCH_MS = 1000
+const SLOW_REFETCH_MS = 10_000
 /** A list with more workloads than this uses the slow interval. */
-const MANY = 1000
-const PAGE = 1000
-const MOST_PAGES = 10
+const LARGE_LIST_SIZE = 1000
+const PAGE_SIZE = 1000
+const MAX_PAGES = 10
 
 export interface WorkloadList extends Omit<WorkloadsResponse, 'nextCursor'> {
   /** True if more workloads match than the 10,000 that were read. */
@@ -24,10 +24,10 @@ export interface WorkloadList extends Omit<WorkloadsResponse, 'nextCursor'> {
 }
 
 async function readAll(cluster: string, params: Query<'workloads'>, signal: AbortSignal): Promise<WorkloadList> {
-  let { nextCursor, ...first } = await ask('workloads', { cluster, ...params, limit: PAGE }, signal)
+  let { nextCursor, ...first } = await request('workloads', { cluster, ...params, limit: PAGE_SIZE }, signal)
   const found = new Map<string, WorkloadItem>(first.items.map((item) => [item.key, item]))
-  for (let page = 1; nextCursor !== null && page < MOST_PAGES; page++) {
-    const next = await ask('workloads', { cluster, ...params, limit: PAGE, cursor: nextCursor }, signal)
+  for (let page = 1; nextCursor !== null && page < MAX_PAGES; page++) {
+    const next = await request('workloads', { cluster, ...params, limit: PAGE_SIZE, cursor: nextCursor }, signal)
     for (const item of next.items) found.set(item.key, item)
     nextCursor = next.nextCursor
   }
@@ -36,43 +36,43 @@ async function readAll(cluster: string, params: Query<'workloads'>, signal: Abor
 
 /** Reads all workloads that match the filters, because the list is sorted and grouped in the browser. */
 export const useWorkloads = (cluster: string, params: Query<'workloads'>, enabled = true) => {
-  const seen = useRef(0)
+  const lastCount = useRef(0)
   const query = useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['workloads', cluster, 'workloads', params],
       queryFn: ({ signal }) => readAll(cluster, params, signal),
       enabled,
-      meta: { everyMs: seen.current > MANY ? WIDE_MS : CLOSE_MS },
+      meta: { everyMs: lastCount.current > LARGE_LIST_SIZE ? SLOW_REFETCH_MS : FAST_REFETCH_MS },
     }),
   )
-  seen.current = query.data?.items.length ?? 0
+  lastCount.current = query.data?.items.length ?? 0
   return query
 }
 
 export const useWorkload = (cluster: string, which: WorkloadName, range: RangeParams) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['workloads', cluster, 'workload', which, range],
       queryFn: ({ signal }) =>
-        ask('workload', { cluster, ...which, namespace: which.namespace ?? '-', ...range }, signal),
-      meta: { everyMs: CLOSE_MS },
+        request('workload', { cluster, ...which, namespace: which.namespace ?? '-', ...range }, signal),
+      meta: { everyMs: FAST_REFETCH_MS },
     }),
   )
 
 export const useWorkloadSummary = (cluster: string, params: Query<'workloadSummary'>) =>
   useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['workloads', cluster, 'workload-summary', params],
-      queryFn: ({ signal }) => ask('workloadSummary', { cluster, ...params }, signal),
-      meta: { everyMs: WIDE_MS },
+      queryFn: ({ signal }) => request('workloadSummary', { cluster, ...params }, signal),
+      meta: { everyMs: SLOW_REFETCH_MS },
     }),
   )
 
 /** The current number of workloads in each state, and the worst workload. */
 export const workloadCountsQuery = (cluster: string) => ({
   queryKey: ['workloads', cluster, 'workload-counts'],
-  queryFn: ({ signal }: { signal: AbortSignal }) => ask('workloads', { cluster, limit: 1 }, signal),
-  meta: { everyMs: WIDE_MS },
+  queryFn: ({ signal }: { signal: AbortSignal }) => request('workloads', { cluster, limit: 1 }, signal),
+  meta: { everyMs: SLOW_REFETCH_MS },
 })
 export const useWorkloadCounts = (cluster: string) =>
   useQuery({
@@ -81,8 +81,8 @@ export const useWorkloadCounts = (cluster: string) =>
   })
 
 /** Searches the current workloads by kind, namespace, name, reason and insights. */
-export const foundWorkloadsQuery = (cluster: string, params: Query<'workloads'>) => ({
+export const searchWorkloadsQuery = (cluster: string, params: Query<'workloads'>) => ({
   queryKey: ['workloads', cluster, 'workloads-found', params] as const,
-  queryFn: ({ signal }: { signal: AbortSignal }) => ask('workloads', { cluster, ...params }, signal),
-  meta: { everyMs: WIDE_MS },
+  queryFn: ({ signal }: { signal: AbortSignal }) => request('workloads', { cluster, ...params }, signal),
+  meta: { everyMs: SLOW_REFETCH_MS },
 })

@@ -1,8 +1,8 @@
 'use client'
 
 import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
-import { problemSentence } from '@/app/_client/apiProblem'
-import { useContact } from '@/app/_client/live/contact'
+import { problemMessage } from '@/app/_client/apiProblem'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
 import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'
@@ -104,14 +104,14 @@ class Boundary extends Component<{ readonly children: ReactNode }, { readonly er
 
 /** Shown when a screen throws while rendering or fails to load, for example while the server is unreachable. */
 function Stopped({ error }: { error: unknown }) {
-  const isAway = useContact().asOfMs !== null
+  const isAway = useConnectivity().asOfMs !== null
   const again = () => window.location.reload()
   return (
     <section className="panel state" role="alert">
       <p>
         <b>{isAway ? 'This page will open when etcdscope responds again' : 'This page failed'}</b>
       </p>
-      {!isAway && <p className="mid">{problemSentence(error)}</p>}
+      {!isAway && <p className="mid">{problemMessage(error)}</p>}
       <Button onClick={again}>Try again</Button>
     </section>
   )

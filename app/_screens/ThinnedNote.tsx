@@ -1,13 +1,13 @@
 'use client'
 
-import { useThinned } from '@/app/_client/queries'
+import { usePruned } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { screenHref } from '@/lib/contract/plain'
 
 /** Notes what retention has pruned, next to lists that may be incomplete. Renders nothing if nothing was pruned. */
 export function ThinnedNote({ cluster }: { cluster: string }) {
-  const horizons = useThinned(cluster).data ?? []
+  const horizons = usePruned(cluster).data ?? []
   const shared = useSharedSearch()
   if (horizons.length === 0) return null
   const newest = Math.max(...horizons.map(({ epoch }) => epoch))

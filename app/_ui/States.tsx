@@ -2,7 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import { ApiProblem, problemSentence } from '../_client/apiProblem'
+import { ApiProblem, problemMessage } from '../_client/apiProblem'
 import { Button } from './Button'
 import { StatusMark } from './StatusMark'
 
@@ -73,7 +73,7 @@ export function FailedState({ title, error, onRetry, plot = false }: FailedState
         <StatusMark tone="critical" />
         <b>{title}</b>
       </p>
-      <p className="mid">{problemSentence(error)}</p>
+      <p className="mid">{problemMessage(error)}</p>
       {onRetry !== undefined && <Button onClick={onRetry}>Try again</Button>}
     </div>
   )

@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react'
 import { formatClock } from '@/app/_client/format'
-import { useContact } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { StatusMark, type StatusTone } from './StatusMark'
 
 export interface VerdictProps {
@@ -17,7 +17,7 @@ export interface VerdictProps {
 }
 
 export function Verdict({ tone, sentence, reasons, actions, keepsLine = false }: VerdictProps) {
-  const { asOfMs } = useContact()
+  const { asOfMs } = useConnectivity()
   return (
     <div className="verdict" data-wide={keepsLine || actions !== undefined}>
       {tone !== undefined && <StatusMark tone={asOfMs === null ? tone : 'unknown'} size={12} />}

@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { workloadHref } from '@/lib/contract/plain'
 import { useSharedSearch } from '../_client/useUrlState'
-import { foundWorkloadsQuery } from '../_client/workloadQueries'
+import { searchWorkloadsQuery } from '../_client/workloadQueries'
 import { LinkButton } from './Button'
 
 /** Links to a key's workload page, if it has one. A standalone Pod does, but a Pod of a Deployment does not. */
@@ -11,7 +11,7 @@ export function WorkloadLink({ cluster, objectKey }: { cluster: string; objectKe
   const shared = useSharedSearch()
   // A workload's key ends with its name.
   const name = objectKey?.split('/').at(-1) ?? ''
-  const found = useQuery({ ...foundWorkloadsQuery(cluster, { q: name, limit: 1000 }), enabled: name !== '' })
+  const found = useQuery({ ...searchWorkloadsQuery(cluster, { q: name, limit: 1000 }), enabled: name !== '' })
   const item = found.data?.items.find((one) => one.key === objectKey)
   if (item === undefined) return null
   return (

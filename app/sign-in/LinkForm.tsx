@@ -2,8 +2,8 @@
 
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '../_client/api'
-import { ApiProblem, problemSentence } from '../_client/apiProblem'
+import { request } from '../_client/api'
+import { ApiProblem, problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
 import { FormField, Wrong, wrongAt } from '../_ui/FormParts'
 
@@ -19,7 +19,7 @@ export function LinkForm({ link, name: given, onDone }: LinkFormProps) {
   const [name, setName] = useState(given ?? '')
   const [password, setPassword] = useState('')
   const set = useMutation({
-    mutationFn: () => ask('signInWithLink', { body: { link, password, ...(given === null ? { name } : {}) } }),
+    mutationFn: () => request('signInWithLink', { body: { link, password, ...(given === null ? { name } : {}) } }),
     onSuccess: onDone,
   })
   const problem = set.error instanceof ApiProblem ? set.error : null
@@ -56,7 +56,7 @@ export function LinkForm({ link, name: given, onDone }: LinkFormProps) {
         />
       </FormField>
       {set.isError && wrong('name') === null && wrong('password') === null && (
-        <Wrong>{problemSentence(set.error)}</Wrong>
+        <Wrong>{problemMessage(set.error)}</Wrong>
       )}
       <Button tone="ink" type="submit" disabled={set.isPending || set.isSuccess}>
         Sign in

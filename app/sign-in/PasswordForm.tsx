@@ -2,8 +2,8 @@
 
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '../_client/api'
-import { problemSentence } from '../_client/apiProblem'
+import { request } from '../_client/api'
+import { problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
 import { FormField, Wrong } from '../_ui/FormParts'
 
@@ -16,7 +16,7 @@ interface PasswordFormProps {
 export function PasswordForm({ isFirst, onDone }: PasswordFormProps) {
   const [name, setName] = useState('')
   const [password, setPassword] = useState('')
-  const signIn = useMutation({ mutationFn: () => ask('signIn', { body: { name, password } }), onSuccess: onDone })
+  const signIn = useMutation({ mutationFn: () => request('signIn', { body: { name, password } }), onSuccess: onDone })
   const submit = (event: FormEvent) => {
     event.preventDefault()
     signIn.mutate()
@@ -44,7 +44,7 @@ export function PasswordForm({ isFirst, onDone }: PasswordFormProps) {
           onChange={(event) => setPassword(event.target.value)}
         />
       </FormField>
-      {signIn.isError && <Wrong>{problemSentence(signIn.error)}</Wrong>}
+      {signIn.isError && <Wrong>{problemMessage(signIn.error)}</Wrong>}
       <Button tone={isFirst ? 'ink' : 'plain'} type="submit" disabled={signIn.isPending || signIn.isSuccess}>
         {isFirst ? 'Sign in' : 'Sign in with a password'}
       </Button>

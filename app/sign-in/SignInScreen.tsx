@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { withBasePath } from '@/lib/core/basePath'
-import { ask, endpointHref } from '../_client/api'
+import { endpointHref, request } from '../_client/api'
 import { Wrong } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
 import { LinkForm } from './LinkForm'
@@ -21,7 +21,7 @@ export function SignInScreen() {
     window.addEventListener('hashchange', read)
     return () => window.removeEventListener('hashchange', read)
   }, [])
-  const session = useQuery({ queryKey: ['session'], queryFn: ({ signal }) => ask('session', {}, signal) })
+  const session = useQuery({ queryKey: ['session'], queryFn: ({ signal }) => request('session', {}, signal) })
   const isIn = session.data !== undefined && session.data.user !== null && address !== null && address.link === null
   useEffect(() => {
     if (isIn) goTo(address.to)

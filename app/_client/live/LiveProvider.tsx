@@ -6,8 +6,8 @@ import { createContext, type ReactNode, useContext, useEffect, useState } from '
 import type { ChangedFrame } from '@/lib/contract'
 import { basePath } from '@/lib/core/basePath'
 import { useUrlState } from '../useUrlState'
-import { contact, useContact } from './contact'
-import { type HeardFrame, mergeFrames, planRefresh, type WatchedQuery } from './refresh'
+import { connectivity, useConnectivity } from './contact'
+import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from './refresh'
 import { type Channel, shareStream } from './sharedStream'
 
 /**
@@ -16,7 +16,7 @@ import { type Channel, shareStream } from './sharedStream'
  */
 const COALESCE_MS = 180
 /** A dead collector sends no frames, so cluster state is also polled at this interval. */
-const SILENCE_MS = 10_000
+const STATE_POLL_MS = 10_000
 /** The stream stays open this long after the tab is hidden. */
 const HIDDEN_MS = 15_000
 
@@ -27,19 +27,19 @@ const StreamContext = createContext<Exclude<StreamState, 'lost' | 'paused'>>('co
 /** The state of the live indicator. `polling` means that the server responds, but the stream is broken. */
 export function useStreamState(): StreamState {
   const stream = useContext(StreamContext)
-  const { asOfMs } = useContact()
+  const { asOfMs } = useConnectivity()
   const [{ pausedAtMs }] = useUrlState()
   return pausedAtMs !== null ? 'paused' : asOfMs !== null ? 'lost' : stream
 }
 
 /** A counter that orders received frames and started requests. Timestamps are too coarse for this. */
 let order = 0
-const askedOrders = new WeakMap<Query, number>()
+const lastFetchOrders = new WeakMap<Query, number>()
 
 /** Records the sequence number of every fetch. Returns a function that stops it. */
-const noteRequests = (client: QueryClient) =>
+const trackFetches = (client: QueryClient) =>
   client.getQueryCache().subscribe((event) => {
-    if (event.type === 'updated' && event.action.type === 'fetch') askedOrders.set(event.query, ++order)
+    if (event.type === 'updated' && event.action.type === 'fetch') lastFetchOrders.set(event.query, ++order)
   })
 
 interface ActiveQuery extends WatchedQuery {
@@ -59,41 +59,41 @@ function activeQueries(client: QueryClient): ActiveQuery[] {
         everyMs: query.meta?.everyMs ?? 0,
         seldom: query.meta?.seldom,
         updatedAtMs: query.state.dataUpdatedAt,
-        askedOrder: askedOrders.get(query) ?? 0,
+        lastFetchOrder: lastFetchOrders.get(query) ?? 0,
         fetching: query.state.fetchStatus === 'fetching',
       }),
     )
 }
 
 /** Batches frames and refetches the queries that they affect. */
-function createRounds(client: QueryClient) {
-  let frames: readonly HeardFrame[] = []
+function createRefetchScheduler(client: QueryClient) {
+  let frames: readonly ReceivedFrame[] = []
   let timer: ReturnType<typeof setTimeout> | undefined
   let dueMs = Number.POSITIVE_INFINITY
-  let lastRoundMs = 0
-  const runRound = () => {
+  let lastRefetchMs = 0
+  const refetchDue = () => {
     dueMs = Number.POSITIVE_INFINITY
-    lastRoundMs = Date.now()
-    const plan = planRefresh(frames, activeQueries(client), lastRoundMs)
+    lastRefetchMs = Date.now()
+    const plan = planRefresh(frames, activeQueries(client), lastRefetchMs)
     frames = plan.waiting
     for (const { query } of plan.now)
       void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false })
-    if (plan.laterMs !== null) runBy(lastRoundMs + plan.laterMs)
+    if (plan.laterMs !== null) runBy(lastRefetchMs + plan.laterMs)
   }
   /** Keeps the earliest due time, so that a throttled query never delays an urgent one. */
-  const runBy = (wishedMs: number) => {
-    if (wishedMs >= dueMs) return
-    dueMs = wishedMs
+  const runBy = (atMs: number) => {
+    if (atMs >= dueMs) return
+    dueMs = atMs
     clearTimeout(timer)
-    timer = setTimeout(runRound, Math.max(0, dueMs - Date.now()))
+    timer = setTimeout(refetchDue, Math.max(0, dueMs - Date.now()))
   }
   return {
     take(frame: ChangedFrame) {
       frames = mergeFrames([...frames, { ...frame, order: ++order }])
       const nowMs = Date.now()
-      if (lastRoundMs + COALESCE_MS > nowMs) return runBy(lastRoundMs + COALESCE_MS)
+      if (lastRefetchMs + COALESCE_MS > nowMs) return runBy(lastRefetchMs + COALESCE_MS)
       clearTimeout(timer)
-      runRound()
+      refetchDue()
     },
     end: () => clearTimeout(timer),
   }
@@ -104,19 +104,19 @@ let position = ''
 
 /** Subscribes to the stream. Returns a function that unsubscribes. */
 function follow(client: QueryClient, onState: (state: 'open' | 'polling') => void): () => void {
-  const rounds = createRounds(client)
-  const endNotes = noteRequests(client)
+  const scheduler = createRefetchScheduler(client)
+  const stopTracking = trackFetches(client)
   // Instances under different paths of one origin must not share a stream.
   const channel = typeof BroadcastChannel === 'undefined' ? null : new BroadcastChannel(`etcdscope-stream${basePath}`)
   const refetch = () => void client.invalidateQueries()
-  const silence = setInterval(() => rounds.take({ topic: 'state', cluster: '', cursor: '' }), SILENCE_MS)
+  const statePoll = setInterval(() => scheduler.take({ topic: 'state', cluster: '', cursor: '' }), STATE_POLL_MS)
   let broken = false
   const stream = shareStream(
     {
-      onFrame: rounds.take,
+      onFrame: scheduler.take,
       onResync: refetch,
       onOpen: () => {
-        contact.heard()
+        connectivity.markConnected()
         onState('open')
         // No frame would retry the requests that failed during the interruption.
         if (broken) refetch()
@@ -126,23 +126,23 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
         broken = true
         onState('polling')
         // The refetch reveals whether the server is down, the session has expired or only the stream is broken.
-        contact.trying(nextTryAtMs)
+        connectivity.setNextAttempt(nextTryAtMs)
         refetch()
       },
     },
     { position, channel: channel as Channel | null },
   )
-  const again = () => stream.retryNow()
-  window.addEventListener('online', again)
-  window.addEventListener(retryEvent, again)
+  const reconnect = () => stream.retryNow()
+  window.addEventListener('online', reconnect)
+  window.addEventListener(retryEvent, reconnect)
   return () => {
-    window.removeEventListener('online', again)
-    window.removeEventListener(retryEvent, again)
+    window.removeEventListener('online', reconnect)
+    window.removeEventListener(retryEvent, reconnect)
     position = stream.position()
     stream.close()
-    clearInterval(silence)
-    rounds.end()
-    endNotes()
+    clearInterval(statePoll)
+    scheduler.end()
+    stopTracking()
   }
 }
 
@@ -157,31 +157,31 @@ export function LiveProvider({ streamPosition, children }: { streamPosition: str
   const [state, setState] = useState<'connecting' | 'open' | 'polling'>('connecting')
   const paused = url.pausedAtMs !== null
   const hasClusters = !usePathname().startsWith('/sign-in')
-  const isSeen = useSeen()
+  const isVisible = useRecentlyVisible()
   useEffect(() => {
-    if (!hasClusters || paused || !isSeen) return
+    if (!hasClusters || paused || !isVisible) return
     if (position === '') position = streamPosition
     return follow(client, setState)
-  }, [client, paused, hasClusters, isSeen, streamPosition])
+  }, [client, paused, hasClusters, isVisible, streamPosition])
   return <StreamContext value={state}>{children}</StreamContext>
 }
 
 /** Whether the page is visible, or was within the last `HIDDEN_MS`. */
-function useSeen(): boolean {
-  const [isSeen, setSeen] = useState(true)
+function useRecentlyVisible(): boolean {
+  const [isVisible, setVisible] = useState(true)
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
-    const look = () => {
+    const onVisibilityChange = () => {
       clearTimeout(timer)
-      if (document.visibilityState === 'visible') setSeen(true)
-      else timer = setTimeout(() => setSeen(false), HIDDEN_MS)
+      if (document.visibilityState === 'visible') setVisible(true)
+      else timer = setTimeout(() => setVisible(false), HIDDEN_MS)
     }
-    look()
-    document.addEventListener('visibilitychange', look)
+    onVisibilityChange()
+    document.addEventListener('visibilitychange', onVisibilityChange)
     return () => {
       clearTimeout(timer)
-      document.removeEventListener('visibilitychange', look)
+      document.removeEventListener('visibilitychange', onVisibilityChange)
     }
   }, [])
-  return isSeen
+  return isVisible
 }

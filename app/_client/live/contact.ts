@@ -6,46 +6,46 @@ import { useSyncExternalStore } from 'react'
  * Whether the server is reachable, according to requests and the stream. While it is not, the UI marks its data as
  * stale.
  */
-export interface Contact {
+export interface Connectivity {
   /** The time of the last response, or null while the server is reachable. */
   readonly asOfMs: number | null
   readonly nextTryAtMs: number | null
 }
 
-const there: Contact = { asOfMs: null, nextTryAtMs: null }
-let now: Contact = there
-let heardAtMs = 0
+const connected: Connectivity = { asOfMs: null, nextTryAtMs: null }
+let current: Connectivity = connected
+let lastResponseMs = 0
 let nextTryAtMs: number | null = null
-const watchers = new Set<() => void>()
+const listeners = new Set<() => void>()
 
-function change(next: Contact): void {
-  if (next.asOfMs === now.asOfMs && next.nextTryAtMs === now.nextTryAtMs) return
-  now = next
-  for (const tell of watchers) tell()
+function change(next: Connectivity): void {
+  if (next.asOfMs === current.asOfMs && next.nextTryAtMs === current.nextTryAtMs) return
+  current = next
+  for (const listener of listeners) listener()
 }
 
-export const contact = {
-  heard(): void {
-    heardAtMs = Date.now()
+export const connectivity = {
+  markConnected(): void {
+    lastResponseMs = Date.now()
     nextTryAtMs = null
-    change(there)
+    change(connected)
   },
-  lost(): void {
-    change({ asOfMs: now.asOfMs ?? heardAtMs, nextTryAtMs })
+  markLost(): void {
+    change({ asOfMs: current.asOfMs ?? lastResponseMs, nextTryAtMs })
   },
-  trying(atMs: number): void {
+  setNextAttempt(atMs: number): void {
     nextTryAtMs = atMs
-    if (now.asOfMs !== null) change({ ...now, nextTryAtMs })
+    if (current.asOfMs !== null) change({ ...current, nextTryAtMs })
   },
 } as const
 
-export function useContact(): Contact {
+export function useConnectivity(): Connectivity {
   return useSyncExternalStore(
-    (tell) => {
-      watchers.add(tell)
-      return () => watchers.delete(tell)
+    (listener) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
     },
-    () => now,
-    () => there,
+    () => current,
+    () => connected,
   )
 }

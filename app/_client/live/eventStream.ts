@@ -23,7 +23,7 @@ export interface OpenStream {
 }
 
 /** The subset of EventSource that is used. */
-export interface Source {
+export interface EventSourceLike {
   readonly addEventListener: (type: string, listener: (event: MessageEvent<string>) => void) => void
   readonly close: () => void
 }
@@ -37,16 +37,16 @@ const SILENCE_MS = 40_000
 export function openStream(
   events: StreamEvents,
   position: string,
-  connect: (url: string) => Source = (url) => new EventSource(url),
+  connect: (url: string) => EventSourceLike = (url) => new EventSource(url),
 ): OpenStream {
-  let source: Source | null = null
+  let source: EventSourceLike | null = null
   let timer: ReturnType<typeof setTimeout> | undefined
   let lastId = position
   let failures = 0
 
-  const wait = (ms: number, then: () => void) => {
+  const wait = (ms: number, callback: () => void) => {
     clearTimeout(timer)
-    timer = setTimeout(then, ms)
+    timer = setTimeout(callback, ms)
   }
   const drop = () => {
     source?.close()
@@ -64,12 +64,12 @@ export function openStream(
     drop()
     const opened = connect(lastId === '' ? STREAM_URL : `${STREAM_URL}?lastEventId=${encodeURIComponent(lastId)}`)
     source = opened
-    const on = (type: string, then?: (event: MessageEvent<string>) => void) =>
+    const on = (type: string, callback?: (event: MessageEvent<string>) => void) =>
       opened.addEventListener(type, (event) => {
         if (source !== opened) return
         wait(SILENCE_MS, fail)
         if (event.lastEventId) lastId = event.lastEventId
-        then?.(event)
+        callback?.(event)
       })
     on('open', () => {
       failures = 0

@@ -17,7 +17,7 @@ declare module '@tanstack/react-query' {
 const RECHECK_MS = 30
 
 /** A frame with its sequence number among received frames and started requests. */
-export interface HeardFrame extends ChangedFrame {
+export interface ReceivedFrame extends ChangedFrame {
   readonly order: number
 }
 
@@ -28,7 +28,7 @@ export interface WatchedQuery {
   readonly seldom?: Readonly<Partial<Record<StreamTopic, number>>> | undefined
   readonly updatedAtMs: number
   /** The sequence number of its last request, whose response covers all earlier frames. Zero means unknown. */
-  readonly askedOrder: number
+  readonly lastFetchOrder: number
   /** A request is in progress. It may have read before the change, so the query is refetched after it ends. */
   readonly fetching: boolean
 }
@@ -38,32 +38,32 @@ export interface RefreshPlan<Q> {
   /** The milliseconds until the first postponed query is due, or null if there is none. */
   readonly laterMs: number | null
   /** Frames that postponed queries still wait for. */
-  readonly waiting: readonly HeardFrame[]
+  readonly waiting: readonly ReceivedFrame[]
 }
 
 /** Keeps only the latest frame of each topic and cluster, which supersedes the others. */
-export function mergeFrames(frames: readonly HeardFrame[]): readonly HeardFrame[] {
-  const newest = new Map<string, HeardFrame>()
+export function mergeFrames(frames: readonly ReceivedFrame[]): readonly ReceivedFrame[] {
+  const newest = new Map<string, ReceivedFrame>()
   for (const frame of frames) newest.set(`${frame.topic}\n${frame.cluster}`, frame)
   return [...newest.values()]
 }
 
-export function concerns(frame: ChangedFrame, query: Pick<WatchedQuery, 'key' | 'topics'>): boolean {
+export function affectsQuery(frame: ChangedFrame, query: Pick<WatchedQuery, 'key' | 'topics'>): boolean {
   const [topic, cluster] = query.key
   if (cluster !== '*' && cluster !== frame.cluster) return false
   return topic === frame.topic || query.topics.includes(frame.topic)
 }
 
 export function planRefresh<Q extends WatchedQuery>(
-  frames: readonly HeardFrame[],
+  frames: readonly ReceivedFrame[],
   queries: readonly Q[],
   nowMs: number,
 ): RefreshPlan<Q> {
   const now: Q[] = []
-  const waiting = new Set<HeardFrame>()
+  const waiting = new Set<ReceivedFrame>()
   let laterMs: number | null = null
   for (const query of queries) {
-    const causes = frames.filter((frame) => frame.order > query.askedOrder && concerns(frame, query))
+    const causes = frames.filter((frame) => frame.order > query.lastFetchOrder && affectsQuery(frame, query))
     if (causes.length === 0) continue
     const everyMs = Math.min(...causes.map(({ topic }) => query.seldom?.[topic] ?? query.everyMs))
     const waitMs = query.fetching ? RECHECK_MS : query.updatedAtMs + everyMs - nowMs

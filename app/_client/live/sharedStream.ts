@@ -31,31 +31,31 @@ export interface SharedStreamOptions {
 /**
  * How long to wait for an owner to reply. If a busy owner replies later, the two are resolved by their `here` messages.
  */
-const ANSWER_MS = 120
-const REPEAT_MS = 5_000
+const REPLY_TIMEOUT_MS = 120
+const HEARTBEAT_MS = 5_000
 const SILENCE_MS = 12_000
 
 export function shareStream(events: StreamEvents, options: SharedStreamOptions): OpenStream {
   const { channel, open = openStream } = options
   const id = Math.random()
-  let own: OpenStream | null = null
+  let ownStream: OpenStream | null = null
   let position = options.position
   let listening = false
   /** Frames are forwarded only after another tab has sent a message, which every listener does first. */
   let hasOthers = false
   let nextTryAtMs: number | null = null
   let timer: ReturnType<typeof setTimeout> | undefined
-  const wait = (ms: number, then: () => void) => {
+  const wait = (ms: number, callback: () => void) => {
     clearTimeout(timer)
-    timer = setTimeout(then, ms)
+    timer = setTimeout(callback, ms)
   }
 
-  const sayHere = () => {
-    channel?.postMessage({ kind: 'here', id, position: own?.position() ?? position, nextTryAtMs })
-    if (channel !== null) wait(REPEAT_MS, sayHere)
+  const announceOwner = () => {
+    channel?.postMessage({ kind: 'here', id, position: ownStream?.position() ?? position, nextTryAtMs })
+    if (channel !== null) wait(HEARTBEAT_MS, announceOwner)
   }
-  const hold = () => {
-    own = open(
+  const becomeOwner = () => {
+    ownStream = open(
       {
         onFrame: (frame) => {
           if (hasOthers) channel?.postMessage({ kind: 'frame', frame })
@@ -67,32 +67,32 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
         },
         onOpen: () => {
           nextTryAtMs = null
-          sayHere()
+          announceOwner()
           events.onOpen()
         },
         onFailed: (ms) => {
           nextTryAtMs = ms
-          sayHere()
+          announceOwner()
           events.onFailed(ms)
         },
       },
       position,
     )
-    sayHere()
+    announceOwner()
   }
-  const seek = () => {
-    wait(ANSWER_MS, hold)
+  const findOwner = () => {
+    wait(REPLY_TIMEOUT_MS, becomeOwner)
     channel?.postMessage({ kind: 'who' })
   }
   /**
    * Handles another tab's `here`. Of two owners, the lower ID wins. A different position means that frames were missed.
    */
-  const listen = (other: Extract<Message, { kind: 'here' }>) => {
-    if (own !== null) {
-      if (other.id > id) return sayHere()
-      position = own.position()
-      own.close()
-      own = null
+  const followOwner = (other: Extract<Message, { kind: 'here' }>) => {
+    if (ownStream !== null) {
+      if (other.id > id) return announceOwner()
+      position = ownStream.position()
+      ownStream.close()
+      ownStream = null
       listening = false
     }
     if (!listening && position !== other.position) events.onResync()
@@ -100,30 +100,30 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
     position = other.position
     if (other.nextTryAtMs === null) events.onOpen()
     else events.onFailed(other.nextTryAtMs)
-    wait(SILENCE_MS, seek)
+    wait(SILENCE_MS, findOwner)
   }
 
-  if (channel === null) hold()
+  if (channel === null) becomeOwner()
   else {
     channel.onmessage = ({ data }) => {
       hasOthers = true
-      if (data.kind === 'here') return listen(data)
-      if (own !== null) return data.kind === 'who' ? sayHere() : undefined
+      if (data.kind === 'here') return followOwner(data)
+      if (ownStream !== null) return data.kind === 'who' ? announceOwner() : undefined
       if (data.kind === 'frame') events.onFrame(data.frame)
       if (data.kind === 'resync') events.onResync()
       // A random delay lets one tab become the owner before the others search.
-      if (data.kind === 'gone') wait(Math.random() * ANSWER_MS, seek)
+      if (data.kind === 'gone') wait(Math.random() * REPLY_TIMEOUT_MS, findOwner)
     }
-    seek()
+    findOwner()
   }
   return {
-    position: () => own?.position() ?? position,
-    retryNow: () => own?.retryNow(),
+    position: () => ownStream?.position() ?? position,
+    retryNow: () => ownStream?.retryNow(),
     close: () => {
       clearTimeout(timer)
-      if (own !== null) channel?.postMessage({ kind: 'gone' })
-      own?.close()
-      own = null
+      if (ownStream !== null) channel?.postMessage({ kind: 'gone' })
+      ownStream?.close()
+      ownStream = null
       channel?.close()
     },
   }

@@ -2,8 +2,8 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { useSession } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
@@ -16,7 +16,7 @@ export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () =>
   const [note, setNote] = useState('')
   const save = useMutation({
     mutationFn: () =>
-      ask('acknowledgeAlert', { id: alert.id, body: { note, ...(by.trim() === '' ? {} : { by: by.trim() }) } }),
+      request('acknowledgeAlert', { id: alert.id, body: { note, ...(by.trim() === '' ? {} : { by: by.trim() }) } }),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ['alerts'] })
       onDone()
@@ -43,7 +43,7 @@ export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () =>
       </Button>
       {save.isError && (
         <p className="form-error" role="alert">
-          {problemSentence(save.error)}
+          {problemMessage(save.error)}
         </p>
       )}
     </form>

@@ -3,7 +3,7 @@
 import { useState } from 'react'
 import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 import { causeHref, incidentHref, ruleHref, silenceHref } from '@/lib/contract/plain'
@@ -14,8 +14,8 @@ import { notifiedWords } from './prepareAlerts'
 export function AlertActions({ alert, wholeRule = false }: { alert: Alert; wholeRule?: boolean }) {
   const { nowMs } = useRange()
   const [noting, setNoting] = useState(false)
-  const maySilence = useRefusal('createSilence') === null
-  const mayAcknowledge = useRefusal('acknowledgeAlert') === null
+  const maySilence = useDenialReason('createSilence') === null
+  const mayAcknowledge = useDenialReason('acknowledgeAlert') === null
   const { cluster } = alert
   const cause = causeHref(cluster, alert)
   const isOver = alert.endsAt !== null

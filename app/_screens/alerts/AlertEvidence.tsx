@@ -1,7 +1,7 @@
 'use client'
 
 import { useMembers } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import type { Alert, AlertRule } from '@/lib/contract'
 import { GrowthPanel } from '../GrowthPanel'
 import { MaintenancePanel } from '../members/MaintenancePanel'
@@ -13,7 +13,7 @@ const FALLBACK_WINDOW_MS = 3_600_000
 
 /** Shows the evidence for the rule's topic. Key writes do not explain an election, so they are not shown for one. */
 export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule | undefined }) {
-  const maySeeMembers = useRefusal('members') === null
+  const maySeeMembers = useDenialReason('members') === null
   const topic = rule?.topic ?? (alert.leaderChangeTerm === null ? 'keys' : 'leadership')
   if (topic === 'keys') return <ChangedBefore alert={alert} />
   if (!maySeeMembers) return null

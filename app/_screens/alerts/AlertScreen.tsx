@@ -1,10 +1,10 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { formatMetric } from '@/app/_client/format'
 import { useAlertEvents, useAlertRules, useCluster } from '@/app/_client/queries'
-import { useOwnRange, useRange } from '@/app/_client/range'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -27,7 +27,7 @@ import './alerts.css'
 export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   const query = useQuery({
     queryKey: ['alerts', cluster, 'alert', id],
-    queryFn: ({ signal }) => ask('alert', { id }, signal),
+    queryFn: ({ signal }) => request('alert', { id }, signal),
   })
   const alert = query.data
   if (alert !== undefined) return <Shown alert={alert} />
@@ -42,7 +42,7 @@ export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
 function Shown({ alert }: { alert: Alert }) {
   const { nowMs } = useRange()
   const minuteMs = Math.ceil(nowMs / 60_000) * 60_000
-  useOwnRange({ kind: 'absolute', ...chartSpan(alert, minuteMs) })
+  useScreenDefaultRange({ kind: 'absolute', ...chartSpan(alert, minuteMs) })
   const endMs = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
   const lasted = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isOver = alert.endsAt !== null

@@ -3,10 +3,10 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Tracks } from '@/app/_charts/Tracks'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers, useSeries } from '@/app/_client/queries'
-import { useOwnRange, useRange } from '@/app/_client/range'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
@@ -37,9 +37,9 @@ export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: 
       const filter = { cluster, prefix: prefix ?? '' }
       // The applications endpoint takes a time range, so look up the recorded time of the revision first.
       const stored = { epoch: Number(epoch), fromRevision: revision, toRevision: revision, limit: 1 }
-      const atMs = Date.parse((await ask('changes', { ...filter, ...stored }, signal)).items[0]?.at ?? '')
+      const atMs = Date.parse((await request('changes', { ...filter, ...stored }, signal)).items[0]?.at ?? '')
       if (Number.isNaN(atMs)) return null
-      const { items } = await ask(
+      const { items } = await request(
         'applications',
         { ...filter, from: String(atMs - AROUND_MS), to: String(atMs + 1000) },
         signal,
@@ -52,7 +52,7 @@ export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: 
     },
   })
   const atMs = query.data ? Date.parse(query.data.change.at) : null
-  useOwnRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })
+  useScreenDefaultRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })
   if (query.data) return <TakeoverPage cluster={cluster} {...query.data} />
   return (
     <div className="panel">

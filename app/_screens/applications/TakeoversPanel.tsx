@@ -1,6 +1,6 @@
 'use client'
 
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { LinkButton } from '@/app/_ui/Button'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -18,7 +18,7 @@ export function TakeoversPanel({
   takeovers: readonly Takeover[]
   limit: number
 }) {
-  const mayAlert = useRefusal('createAlertRule') === null
+  const mayAlert = useDenialReason('createAlertRule') === null
   if (takeovers.length === 0) return null
   return (
     <Panel

@@ -1,15 +1,15 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 
 /** The applications of a cluster in the page's range. */
 export function useApplications(cluster: string, enabled = true) {
   const { params } = useRange()
-  const isPermitted = useRefusal('applications') === null
+  const isPermitted = useDenialReason('applications') === null
   return useQuery({
     queryKey: ['changes', cluster, 'applications', params],
-    queryFn: ({ signal }) => ask('applications', { cluster, ...params }, signal),
+    queryFn: ({ signal }) => request('applications', { cluster, ...params }, signal),
     enabled: enabled && isPermitted,
     placeholderData: keepPreviousData,
     // Poll, because the current holder's term gets longer even when nothing is written.

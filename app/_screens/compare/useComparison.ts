@@ -2,9 +2,9 @@
 
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { useEffect } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
@@ -54,11 +54,11 @@ export function useComparison(cluster: string, given: Compared & { readonly nois
 function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, other }: Compared) {
   const live = from === 'now' || to === 'now'
   return useInfiniteQuery({
-    ...keepAnswer({
+    ...keepAcrossRanges({
       queryKey: [live ? 'changes' : 'moment', cluster, 'compare', prefix, { namespace, app, from, to, other }],
     }),
     queryFn: ({ pageParam, signal }) =>
-      ask(
+      request(
         'compare',
         { cluster, with: other, prefix, namespace, app, from, to, limit: PAGE_ITEMS, cursor: pageParam ?? undefined },
         signal,
@@ -102,7 +102,7 @@ export function useFirstMoments(cluster: string): FirstMoments | null {
       const ms = Math.round(span.fromMs)
       const at = new Date(ms).toISOString()
       try {
-        await ask('compare', { cluster, from: at, to: at, limit: 1 }, signal)
+        await request('compare', { cluster, from: at, to: at, limit: 1 }, signal)
         return at
       } catch (error) {
         if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') throw error

@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
-import { useLedger } from '@/app/_client/queries'
+import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
@@ -61,7 +61,7 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
 
 function LedgerValues({ cluster, name, actions }: { cluster: string; name: Counted; actions: FilterActions }) {
   const { params } = useRange()
-  const ledger = useLedger(cluster, { by: name, limit: 500, ...params })
+  const ledger = useTopWriters(cluster, { by: name, limit: 500, ...params })
   const values = (ledger.data ?? [])
     .filter((row) => row.label !== '')
     .sort((a, b) => b.changes - a.changes)

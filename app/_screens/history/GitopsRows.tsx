@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
@@ -17,7 +17,7 @@ export function GitopsRows({
   const params = { revision: change.revision, epoch: change.epoch, key: change.key ?? undefined }
   const { data } = useQuery({
     queryKey: ['changes', cluster, 'gitops', params],
-    queryFn: ({ signal }) => ask('gitops', { cluster, ...params }, signal),
+    queryFn: ({ signal }) => request('gitops', { cluster, ...params }, signal),
     meta: { everyMs: 15_000 },
   })
   if (data?.source == null) return null

@@ -3,7 +3,7 @@
 import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
 import { useChanges, useCluster } from '@/app/_client/queries'
-import { useOwnRange, useRange } from '@/app/_client/range'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { type Range, widerRange } from '@/app/_client/urlState'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
@@ -27,7 +27,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   const known = useCluster(cluster).data
   const actions = useHistoryFilters()
   const { filters } = actions
-  useOwnRange(useWideEnough(cluster, filters))
+  useScreenDefaultRange(useWideEnough(cluster, filters))
   const { from, to } = range.params
   const params = useMemo(() => ({ ...requestParams(filters), from, to }), [filters, from, to])
   const log = useChangeLog(cluster, params)

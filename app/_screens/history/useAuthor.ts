@@ -1,5 +1,5 @@
 import { skipToken, useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import type { Change } from '@/lib/contract'
 
 /** Fetches the request that made a change. A null `change` disables the query. */
@@ -9,7 +9,7 @@ export function useAuthor(cluster: string, change: Pick<Change, 'revision' | 'ep
     queryFn:
       change === null
         ? skipToken
-        : ({ signal }) => ask('author', { cluster, revision: change.revision, epoch: change.epoch }, signal),
+        : ({ signal }) => request('author', { cluster, revision: change.revision, epoch: change.epoch }, signal),
     // An audit event can arrive 30 seconds after its change.
     meta: { everyMs: 10_000 },
   })

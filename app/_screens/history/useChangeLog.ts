@@ -1,6 +1,6 @@
 'use client'
 
-import { ask, type Query } from '@/app/_client/api'
+import { type Query, request } from '@/app/_client/api'
 import { type Log, useLog } from './useLog'
 
 const HEAD = 100
@@ -10,7 +10,7 @@ const OLDER = 1000
 export function useChangeLog(cluster: string, params: Query<'changes'>): Log {
   return useLog(
     ['changes', cluster, 'log', params],
-    (page, signal) => ask('changes', { cluster, ...params, ...page, order: 'desc' }, signal),
+    (page, signal) => request('changes', { cluster, ...params, ...page, order: 'desc' }, signal),
     { head: HEAD, older: OLDER },
   )
 }

@@ -2,7 +2,7 @@
 
 import { type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useRef, useState } from 'react'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { type ChangeLog, joinHead, joinOlder } from './mergePages'
 
 export interface PageRequest {
@@ -29,7 +29,7 @@ export function useLog(
 ): Log {
   const client = useQueryClient()
   const query = useQuery({
-    ...keepAnswer({ queryKey }),
+    ...keepAcrossRanges({ queryKey }),
     queryFn: async ({ signal }): Promise<ChangeLog> => {
       const head = await readPage({ limit: sizes.head }, signal)
       return joinHead(client.getQueryData<ChangeLog>(queryKey), head)

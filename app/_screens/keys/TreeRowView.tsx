@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { formatShare, plural } from '@/app/_client/format'
-import { leaseHex, type Shown } from '@/app/_client/keyName'
+import { type EscapedText, leaseHex } from '@/app/_client/keyName'
 import { Bytes, Count, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import { ShareBar } from '@/app/_ui/QuotaBar'
@@ -76,7 +76,7 @@ function NodeCells({ row, indent }: { row: TreeRow & { kind: 'branch' | 'key' };
 }
 
 /** Flags a name that contains escapes, because the displayed text then differs from the key. */
-export function NameText({ name }: { name: Shown }) {
+export function NameText({ name }: { name: EscapedText }) {
   if (name.text === '') return <span className="dim">the prefix itself is a key</span>
   return (
     <>
@@ -97,7 +97,7 @@ function NoteCell({ row, indent }: { row: Exclude<TreeRow, { kind: 'branch' | 'k
       {row.kind === 'loading' && <span className="dim">Loading</span>}
       {row.kind === 'failed' && (
         <span>
-          {problemSentence(row.error)} <b className="link">Try again</b>
+          {problemMessage(row.error)} <b className="link">Try again</b>
         </span>
       )}
       {row.kind === 'more' && (

@@ -1,7 +1,7 @@
 'use client'
 
 import type { QueryClient } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import type { Change, KeyItem, KeyName } from '@/lib/contract'
 
 /** Queries of the keys screen. Queries for `now` are refetched on writes. Those for a past time stay cached. */
@@ -92,13 +92,13 @@ const paramsOf = (question: LevelQuestion, base: BranchName) => ({
 })
 
 async function firstPage(question: LevelQuestion, base: BranchName, signal: AbortSignal): Promise<Level> {
-  const { items, nextCursor, meant } = await ask('keys', paramsOf(question, base), signal)
+  const { items, nextCursor, meant } = await request('keys', paramsOf(question, base), signal)
   return { base: meant === undefined ? base : { prefix: meant }, items, nextCursor }
 }
 
 async function nextPage(question: LevelQuestion, level: Level, signal: AbortSignal): Promise<Level> {
   const cursor = level.nextCursor ?? ''
-  const page = await ask('keys', { ...paramsOf(question, level.base), cursor }, signal)
+  const page = await request('keys', { ...paramsOf(question, level.base), cursor }, signal)
   return { base: level.base, items: [...level.items, ...page.items], nextCursor: page.nextCursor }
 }
 
@@ -115,7 +115,7 @@ export async function changeBefore(
   { prefix, name }: Bound,
   signal?: AbortSignal,
 ): Promise<Change | null> {
-  const page = await ask('changes', { cluster, ...at, prefix, ...name, order: 'desc', limit: 1 }, signal)
+  const page = await request('changes', { cluster, ...at, prefix, ...name, order: 'desc', limit: 1 }, signal)
   return page.items[0] ?? null
 }
 
@@ -126,6 +126,6 @@ export async function changeFrom(
   { prefix, name }: Bound,
   signal?: AbortSignal,
 ): Promise<Change | null> {
-  const page = await ask('changes', { cluster, fromRevision, prefix, ...name, order: 'asc', limit: 1 }, signal)
+  const page = await request('changes', { cluster, fromRevision, prefix, ...name, order: 'asc', limit: 1 }, signal)
   return page.items[0] ?? null
 }

@@ -1,4 +1,4 @@
-import { bytesOfBase64, type Shown, showBytes, showName, showText } from '@/app/_client/keyName'
+import { bytesOfBase64, type EscapedText, showBytes, showName, showText } from '@/app/_client/keyName'
 import { compareValues, type Sort, type SortValue } from '@/app/_ui/table'
 import type { KeyItem, KeyName } from '@/lib/contract'
 import { type BranchName, branchId, type Level } from './keysQueries'
@@ -7,7 +7,7 @@ import { type BranchName, branchId, type Level } from './keysQueries'
 
 interface Node {
   readonly id: string
-  readonly label: Shown
+  readonly label: EscapedText
   readonly valueBytes: number
   /** The node's fraction of the value bytes in the loaded part of its level. */
   readonly share: number

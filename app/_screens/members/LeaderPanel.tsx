@@ -8,7 +8,7 @@ import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
 import { useMemberStates } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { LinkButton } from '@/app/_ui/Button'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
@@ -38,7 +38,7 @@ const termOf = (mark: ChartMark) => (mark.id.startsWith(MARK) ? mark.id.slice(MA
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   const { cluster, members, changes, selected, onSelect } = props
   const { params, span } = useRange()
-  const mayAlert = useRefusal('createAlertRule') === null
+  const mayAlert = useDenialReason('createAlertRule') === null
   const { marks } = useChartScope()
   const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
   const order = useMemo(() => members.map((member) => member.id), [members])

@@ -1,6 +1,6 @@
 'use client'
 
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Icon } from '@/app/_ui/Icon'
 import { screenHref } from '@/lib/contract/plain'
 import type { MetricPanel } from './metricPanels'
@@ -11,7 +11,7 @@ interface AlertLinkProps extends Pick<MetricPanel, 'title' | 'query' | 'warnsAt'
 
 /** Opens the rule editor with a chart's query, or with a template that suits the chart better. */
 export function AlertLink({ cluster, title, query, warnsAt, template }: AlertLinkProps) {
-  if (useRefusal('createAlertRule') !== null) return null
+  if (useDenialReason('createAlertRule') !== null) return null
   const params = template === undefined ? { ...query, name: title, threshold: warnsAt?.toString() } : { for: template }
   return (
     <a

@@ -2,7 +2,7 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { Below } from '@/app/_ui/Below'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
@@ -25,7 +25,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
   const { nowMs } = useRange()
   const factsOf = useClusterFacts()
-  const seesGrowth = useRefusal('growth') === null
+  const seesGrowth = useDenialReason('growth') === null
   const applications = useApplications(name).data?.items
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence, reasons } =

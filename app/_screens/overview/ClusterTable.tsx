@@ -5,8 +5,8 @@ import { historyGaps } from '@/app/_charts/prepareGaps'
 import { Spark } from '@/app/_charts/Spark'
 import { formatCount, formatNumber, formatSpan, plural, splitBytes } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
-import { sourceWords } from '@/app/_client/sourceWords'
+import { useDenialReason } from '@/app/_client/session'
+import { sourceLabel } from '@/app/_client/sourceWords'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { CoverageBar } from '@/app/_ui/CoverageBar'
 import { QuotaBar } from '@/app/_ui/QuotaBar'
@@ -67,7 +67,7 @@ export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
 function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts }) {
   const search = useSharedSearch()
   const { nowMs, outer } = useRange()
-  const mayVerify = useRefusal('verify') === null
+  const mayVerify = useDenialReason('verify') === null
   const health = clusterHealth(cluster, nowMs)
   const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
   const held = gaps.filter((gap) => gap.kind !== 'before')
@@ -79,7 +79,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
         <a className="cluster-name" href={screenHref(cluster.name, 'overview', {}, search)}>
           <b>{cluster.name}</b>
           <small>
-            {[sourceWords(cluster), cluster.demo ? 'demo' : '', ...labelCaptions(cluster.labels)]
+            {[sourceLabel(cluster), cluster.demo ? 'demo' : '', ...labelCaptions(cluster.labels)]
               .filter((part) => part !== '')
               .join(', ')}
           </small>

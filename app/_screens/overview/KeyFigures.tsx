@@ -1,7 +1,7 @@
 'use client'
 
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Application, Cluster } from '@/lib/contract'
@@ -20,7 +20,7 @@ export function KeyFigures({
 }) {
   const { nowMs } = useRange()
   const search = useSharedSearch()
-  const seesMembers = useRefusal('members') === null
+  const seesMembers = useDenialReason('members') === null
   return (
     <section className="key-figures" aria-label="Key figures">
       {prepareKeyFigures(cluster, facts, nowMs, applications)

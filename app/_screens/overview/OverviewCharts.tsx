@@ -9,7 +9,7 @@ import { Tracks } from '@/app/_charts/Tracks'
 import { goTo } from '@/app/_client/navigation'
 import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { type Span, urlStateParams } from '@/app/_client/urlState'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -37,7 +37,7 @@ export const OverviewCharts = memo(function OverviewCharts({
   cluster,
   hasMembers,
 }: OfCluster & { hasMembers: boolean }) {
-  const seesMembers = useRefusal('members') === null
+  const seesMembers = useDenialReason('members') === null
   const hasKubernetes = useHasKubernetes(cluster)
   return (
     <section className="panel overview-charts" aria-label="Charts">

@@ -2,7 +2,7 @@
 
 import { useClusters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { Below } from '@/app/_ui/Below'
@@ -30,8 +30,8 @@ export function OverviewScreen() {
   const labelled = withLabels(query.data ?? [], wanted)
   const worried = labelled.filter((cluster) => attentionReasons(cluster, factsOf(cluster.name), nowMs).length > 0)
   const clusters = need === '1' ? worried : labelled
-  const seesLeaders = useRefusal('leaderChanges') === null
-  const seesGrowth = useRefusal('growth') === null
+  const seesLeaders = useDenialReason('leaderChanges') === null
+  const seesGrowth = useDenialReason('growth') === null
   const state = queryState(query, { failed: 'The clusters could not be loaded' })
   if (state !== null) return <section className="panel">{state}</section>
   if (query.data?.length === 0) {

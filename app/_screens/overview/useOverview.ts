@@ -2,8 +2,8 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { ask } from '@/app/_client/api'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { request } from '@/app/_client/api'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { useRange } from '@/app/_client/range'
 
 const SPARK_POINTS = 90
@@ -15,9 +15,9 @@ export function useOverview() {
   const { outer, outerParams, isSettled } = useRange()
   const step = `${stepForSpan(outer.toMs - outer.fromMs, SPARK_POINTS)}ms`
   return useQuery({
-    ...keepAnswer({
+    ...keepAcrossRanges({
       queryKey: ['changes', '*', 'overview', { ...outerParams, stepMs: step }],
-      queryFn: ({ signal }: { signal: AbortSignal }) => ask('overview', { ...outerParams, step }, signal),
+      queryFn: ({ signal }: { signal: AbortSignal }) => request('overview', { ...outerParams, step }, signal),
       meta: { topics: ['leader', 'workloads'] as const, everyMs: COUNTING_MS },
     }),
     enabled: isSettled,

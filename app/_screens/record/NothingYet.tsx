@@ -1,7 +1,7 @@
 'use client'
 
 import { goTo } from '@/app/_client/navigation'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
@@ -9,7 +9,7 @@ import { screenHref } from '@/lib/contract/plain'
 
 /** Shown for a cluster without history. Gives the error, if any, and links to the connection test. */
 export function NothingYet({ cluster }: { cluster: Cluster }) {
-  const mayTry = useRefusal('checkConnection') === null && cluster.source === 'etcd'
+  const mayTry = useDenialReason('checkConnection') === null && cluster.source === 'etcd'
   return (
     <Panel title="What is recorded">
       <EmptyState

@@ -1,7 +1,7 @@
 'use client'
 
 import { useEffect, useRef, useState } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import type { VerifyResponse } from '@/lib/contract'
 
 type State =
@@ -54,7 +54,7 @@ export function useCheck(cluster: string): Check {
     const settle = (next: State) => {
       if (!own.signal.aborted) setState(next)
     }
-    ask('verify', { cluster, head, from }, own.signal).then(
+    request('verify', { cluster, head, from }, own.signal).then(
       (answer) => settle({ state: 'done', answer, head }),
       (error: unknown) => settle({ state: 'failed', error }),
     )

@@ -1,8 +1,8 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { request } from '@/app/_client/api'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Count } from '@/app/_ui/Figures'
@@ -16,9 +16,9 @@ export function FightsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
   const { data } = useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'fights', params],
-      queryFn: ({ signal }) => ask('fights', { cluster, ...params }, signal),
+      queryFn: ({ signal }) => request('fights', { cluster, ...params }, signal),
       meta: { everyMs: 30_000 },
     }),
   )

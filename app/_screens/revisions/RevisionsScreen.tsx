@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { useActivity, useCluster, useLedger } from '@/app/_client/queries'
+import { useActivity, useCluster, useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Below } from '@/app/_ui/Below'
 import { EmptyState } from '@/app/_ui/States'
@@ -24,7 +24,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
-  const keys = useLedger(cluster, { by: 'key', limit: 200, ...params })
+  const keys = useTopWriters(cluster, { by: 'key', limit: 200, ...params })
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
   const verdict = revisionsVerdict({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
   if (known.unknown) {

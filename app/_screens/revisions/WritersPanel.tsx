@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { exactBytes, formatShare } from '@/app/_client/format'
-import { useLedger } from '@/app/_client/queries'
+import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Bytes, Count } from '@/app/_ui/Figures'
@@ -20,7 +20,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   const choice = useActivityChoice()
   // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
-  const query = useLedger(cluster, { by, limit: 100, ...params })
+  const query = useTopWriters(cluster, { by, limit: 100, ...params })
   const columns = useMemo(() => columnsBy(by), [by])
   return (
     <Panel title="Who writes" note={`by ${by}, per day at the rate of this range`} flush>

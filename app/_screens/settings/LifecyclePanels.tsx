@@ -2,11 +2,11 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useEffect, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
 import { useAbout, useCluster } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
@@ -16,7 +16,7 @@ import { screenHref } from '@/lib/contract/plain'
 export function LifecyclePanels({ cluster: name }: { cluster: string }) {
   const state = useCluster(name).data?.state
   const configured = useAbout().data?.clusters
-  if (useRefusal('renameCluster') !== null || state === undefined || configured === undefined) return null
+  if (useDenialReason('renameCluster') !== null || state === undefined || configured === undefined) return null
   const isInUse = configured.some((one) => one.name === name) || (state !== 'stopped' && state !== 'archived')
   return (
     <div className="grid-12" key={name}>
@@ -43,7 +43,7 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
   const client = useQueryClient()
   const [typed, setTyped] = useState('')
   const rename = useMutation({
-    mutationFn: () => ask('renameCluster', { cluster: name, body: { name: typed } }),
+    mutationFn: () => request('renameCluster', { cluster: name, body: { name: typed } }),
     async onSuccess(answer) {
       lastRename = answer
       await client.invalidateQueries({ queryKey: ['state', '*'] })
@@ -72,7 +72,7 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
           name stop working.
           {!isArchived && ' Recording pauses until you change the name in the configuration too.'}
         </p>
-        <FormField label="New name" wrong={rename.isError ? problemSentence(rename.error) : null}>
+        <FormField label="New name" wrong={rename.isError ? problemMessage(rename.error) : null}>
           <input
             className="text-field"
             aria-invalid={rename.isError}
@@ -92,7 +92,7 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
 function ArchivePanel({ name, isInUse, isArchived }: { name: string; isInUse: boolean; isArchived: boolean }) {
   const client = useQueryClient()
   const archive = useMutation({
-    mutationFn: () => ask('archiveCluster', { cluster: name }),
+    mutationFn: () => request('archiveCluster', { cluster: name }),
     onSuccess: () => client.invalidateQueries({ queryKey: ['state', '*'] }),
   })
   return (
@@ -104,7 +104,7 @@ function ArchivePanel({ name, isInUse, isArchived }: { name: string; isInUse: bo
             ? ' This cluster is archived. To record it again, add it to the configuration.'
             : isInUse && ' To archive this cluster, remove it from the configuration.'}
         </p>
-        {archive.isError && <Wrong>{problemSentence(archive.error)}</Wrong>}
+        {archive.isError && <Wrong>{problemMessage(archive.error)}</Wrong>}
         {!isInUse && !isArchived && (
           <Button disabled={archive.isPending} onClick={() => archive.mutate()}>
             Archive
@@ -119,7 +119,7 @@ function DeletePanel({ name, isInUse }: { name: string; isInUse: boolean }) {
   const client = useQueryClient()
   const [typed, setTyped] = useState('')
   const remove = useMutation({
-    mutationFn: () => ask('deleteCluster', { cluster: name, confirm: typed }),
+    mutationFn: () => request('deleteCluster', { cluster: name, confirm: typed }),
     onSuccess() {
       goTo('/clusters')
       void client.invalidateQueries({ queryKey: ['state', '*'] })
@@ -136,7 +136,7 @@ function DeletePanel({ name, isInUse }: { name: string; isInUse: boolean }) {
         </p>
         {!isInUse && (
           <>
-            <FormField label={`Type ${name} to confirm`} wrong={remove.isError ? problemSentence(remove.error) : null}>
+            <FormField label={`Type ${name} to confirm`} wrong={remove.isError ? problemMessage(remove.error) : null}>
               <input
                 className="text-field"
                 autoComplete="off"

@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { useRetentionPreview } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { Bytes } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -16,7 +16,7 @@ import { SaveRetention } from './SaveRetention'
 /** Edits the retention period of each class, and previews how much space the draft would free. */
 export function RetentionPanel({ cluster, answer }: { cluster: string; answer: RetentionResponse }) {
   const [draft, setDraft] = useState<RetentionPolicy>(answer.policy)
-  const refusal = useRefusal('setRetention')
+  const refusal = useDenialReason('setRetention')
   const fixed = answer.source === 'file' || refusal !== null
   const changed = !samePolicy(draft, answer.policy)
   const preview = useRetentionPreview(cluster, changed ? draft : null)

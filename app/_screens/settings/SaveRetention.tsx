@@ -2,8 +2,8 @@
 
 import { type UseQueryResult, useMutation, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import type { RetentionPolicy, RetentionPreview } from '@/lib/contract'
 import { previewSentence } from './prepareRetention'
@@ -21,7 +21,7 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
   const client = useQueryClient()
   const [asked, setAsked] = useState<RetentionPolicy | null>(null)
   const save = useMutation({
-    mutationFn: () => ask('setRetention', { cluster, body: draft }),
+    mutationFn: () => request('setRetention', { cluster, body: draft }),
     onSuccess: (answer) => client.setQueryData(['retention', cluster], answer),
   })
   if (!changed) return <p className="mid">Change a retention period to preview how much space it frees.</p>
@@ -33,7 +33,7 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
       <p role="status">
         {told === undefined
           ? preview.isError
-            ? problemSentence(preview.error)
+            ? problemMessage(preview.error)
             : 'Estimating the space to free …'
           : `${previewSentence(told)}${told.note === null ? '' : ` ${told.note}`}`}
         {confirming && ' This cannot be undone.'}
@@ -56,7 +56,7 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
       </div>
       {save.isError && (
         <p className="form-error" role="alert">
-          {problemSentence(save.error)}
+          {problemMessage(save.error)}
         </p>
       )}
     </div>

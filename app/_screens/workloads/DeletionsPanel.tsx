@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { formatDuration } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -18,7 +18,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
   const shared = useSharedSearch()
   const { data } = useQuery({
     queryKey: ['changes', cluster, 'deletions'],
-    queryFn: async ({ signal }) => (await ask('deletions', { cluster }, signal)).items,
+    queryFn: async ({ signal }) => (await request('deletions', { cluster }, signal)).items,
     meta: { everyMs: 30_000 },
   })
   const hanging = (data ?? []).filter(({ since }) => nowMs - Date.parse(since) > HANGS_MS)

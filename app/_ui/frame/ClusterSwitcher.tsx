@@ -2,9 +2,9 @@
 
 import { plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
-import { useOfClusters } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
-import { sourceWords } from '@/app/_client/sourceWords'
+import { useClustersSelector } from '@/app/_client/queries'
+import { useDenialReason } from '@/app/_client/session'
+import { sourceLabel } from '@/app/_client/sourceWords'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
@@ -23,15 +23,15 @@ const shownOf = (clusters: readonly Cluster[]) =>
   clusters.map((one) => ({
     name: one.name,
     note: one.state === 'archived' ? 'archived' : one.version,
-    words: sourceWords(one),
+    words: sourceLabel(one),
   }))
 
 export function ClusterSwitcher({ cluster, place }: { cluster: string | null; place: Place | null }) {
   const search = useSharedSearch()
-  const data = useOfClusters(shownOf)
+  const data = useClustersSelector(shownOf)
   const clusters = data ?? []
   const chosen = clusters.find((one) => one.name === cluster)
-  const mayConnect = useRefusal('checkConnection') === null
+  const mayConnect = useDenialReason('checkConnection') === null
   const first = cluster ?? clusters[0]?.name
   const title = cluster ?? 'All clusters'
   const note = cluster === null ? (data === undefined ? ' ' : plural(data.length, 'cluster')) : (chosen?.words ?? ' ')

@@ -2,13 +2,13 @@
 
 import { useEffect, useState } from 'react'
 import { formatClock } from '@/app/_client/format'
-import { useContact } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { retryNow } from '@/app/_client/live/LiveProvider'
 import { StatusMark } from '../StatusMark'
 
 /** A banner for when the server does not respond. It shows the age of the data and the time until the next retry. */
 export function ContactNote() {
-  const { asOfMs, nextTryAtMs } = useContact()
+  const { asOfMs, nextTryAtMs } = useConnectivity()
   const leftS = useSecondsTo(asOfMs === null ? null : nextTryAtMs)
   if (asOfMs === null) return null
   return (

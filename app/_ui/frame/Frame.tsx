@@ -6,11 +6,11 @@ import { flushSync } from 'react-dom'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { CursorProvider } from '@/app/_charts/cursor'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
-import { useContact } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { followLinks } from '@/app/_client/navigation'
-import { useLeaderChanges, useOfClusters, useOnlyCluster } from '@/app/_client/queries'
+import { useClustersSelector, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
@@ -46,7 +46,7 @@ export function Frame() {
     const own = placeOf(found)
     return own && fitted(own, hasKubernetes)
   }, [found, hasKubernetes])
-  const { asOfMs } = useContact()
+  const { asOfMs } = useConnectivity()
   const [finding, setFinding] = useState(false)
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
@@ -107,7 +107,7 @@ function Content({ found, place }: { found: FoundScreen; place: Place | null }) 
   const { cluster, path } = found
   const { isSettled } = useRange()
   const zone = useTimeZone()
-  const isKnown = useOfClusters((clusters) => clusters.some(({ name }) => name === cluster))
+  const isKnown = useClustersSelector((clusters) => clusters.some(({ name }) => name === cluster))
   if (cluster !== null && isKnown === false) {
     return (
       <UnknownState title={`No cluster is named ${cluster}`}>Choose a cluster at the top of the sidebar.</UnknownState>
@@ -138,7 +138,7 @@ function Title({ cluster, place }: { cluster: string | null; place: Place | null
 function PageScope({ cluster, children }: { cluster: string | null; children: ReactNode }) {
   const { params, isSettled } = useRange()
   const zone = useTimeZone()
-  const enabled = useRefusal('leaderChanges') === null && isSettled && cluster !== null
+  const enabled = useDenialReason('leaderChanges') === null && isSettled && cluster !== null
   const changes = useLeaderChanges(cluster ?? '', params, { enabled }).data
   const marks = useMemo(() => leaderMarks(changes ?? []), [changes, zone])
   return (

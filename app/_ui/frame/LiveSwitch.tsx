@@ -1,7 +1,7 @@
 'use client'
 
 import { formatClock } from '@/app/_client/format'
-import { useContact } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { useStreamState } from '@/app/_client/live/LiveProvider'
 import { useRange } from '@/app/_client/range'
 import { useUrlState } from '@/app/_client/useUrlState'
@@ -12,7 +12,7 @@ export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
   const [{ pausedAtMs }, update] = useUrlState()
   const { following, state } = useRange()
   const stream = useStreamState()
-  const { asOfMs } = useContact()
+  const { asOfMs } = useConnectivity()
   const isStopped = pausedAtMs !== null || (hasRange && !following)
   const toggle = () => {
     if (!isStopped) return update({ pausedAtMs: Math.floor(Date.now() / 1000) * 1000 })

@@ -1,7 +1,7 @@
 'use client'
 
 import { useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
-import { useRefusal, useSession } from '@/app/_client/session'
+import { useDenialReason, useSession } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
@@ -22,12 +22,12 @@ export function PlaceTabs(props: PlaceTabsProps) {
 }
 
 function AlertTabs(props: PlaceTabsProps) {
-  const silences = useSilences({ enabled: useRefusal('silences') === null })
+  const silences = useSilences({ enabled: useDenialReason('silences') === null })
   const counts = {
     alerts: useFiringAlerts(props.cluster).data?.items.length,
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
-    'alerts/channels': useChannels({ enabled: useRefusal('channels') === null }).data?.length,
+    'alerts/channels': useChannels({ enabled: useDenialReason('channels') === null }).data?.length,
   }
   return <TabRow {...props} counts={counts} />
 }

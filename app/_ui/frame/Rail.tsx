@@ -1,8 +1,8 @@
 'use client'
 
-import { useContact } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/contact'
 import { goTo } from '@/app/_client/navigation'
-import { useOfClusters } from '@/app/_client/queries'
+import { useClustersSelector } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -20,7 +20,7 @@ import { ThemeToggle } from './ThemeToggle'
 /** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
 export function Rail({ cluster, place, onGo }: { cluster: string | null; place: Place | null; onGo?: () => void }) {
   const search = useSharedSearch()
-  const clusters = useOfClusters(namesOf)
+  const clusters = useClustersSelector(namesOf)
   const who = useSession().data?.user
   // Without a selected cluster, links go to the only cluster. If there are several, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
@@ -104,8 +104,8 @@ const away = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is n
 const asking = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
 
 function Recorder({ cluster }: { readonly cluster: string | null }) {
-  const { asOfMs } = useContact()
-  const found = useOfClusters((clusters) => recorderWords(clusters, cluster))
+  const { asOfMs } = useConnectivity()
+  const found = useClustersSelector((clusters) => recorderWords(clusters, cluster))
   const words = asOfMs !== null ? away : (found ?? asking)
   return (
     <div className="recorder" title={`${words.title}: ${words.detail}`}>

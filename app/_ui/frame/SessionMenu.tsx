@@ -1,8 +1,8 @@
 'use client'
 
 import { useMutation } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
-import { limitWords } from '@/app/_client/limitWords'
+import { request } from '@/app/_client/api'
+import { describeGrantScope } from '@/app/_client/limitWords'
 import { useSession } from '@/app/_client/session'
 import { withBasePath } from '@/lib/core/basePath'
 import { IconButton } from '../Button'
@@ -12,14 +12,14 @@ import { Menu, MenuItem, MenuLabel } from '../Menu'
 export function SessionMenu() {
   const user = useSession().data?.user
   const signOut = useMutation({
-    mutationFn: () => ask('signOut', {}),
+    mutationFn: () => request('signOut', {}),
     onSuccess: () => window.location.replace(withBasePath('/sign-in')),
   })
   if (user === undefined || user === null || user.name === null) return null
   return (
     <Menu label="You" align="start" trigger={<IconButton icon="user" label={`Signed in as ${user.name}`} />}>
       <MenuLabel>
-        {user.name}, {user.role} of {limitWords(user)}
+        {user.name}, {user.role} of {describeGrantScope(user)}
       </MenuLabel>
       {user.via === 'session' && user.hasPassword && (
         <MenuItem onSelect={() => window.location.assign(withBasePath('/sign-in/password'))}>Change password</MenuItem>

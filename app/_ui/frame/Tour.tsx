@@ -1,7 +1,7 @@
 'use client'
 
 import dynamic from 'next/dynamic'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
 
@@ -22,7 +22,7 @@ export function DemoBanner({ cluster }: { cluster: string }) {
       <span>
         <b>{cluster}</b> is a demo cluster with generated data and failures.
       </span>
-      {useRefusal('checkConnection') === null && (
+      {useDenialReason('checkConnection') === null && (
         <a href={screenHref(cluster, 'settings/connect')}>Connect your own cluster</a>
       )}
       <a href={screenHref(cluster, 'revisions', { tour: 'revision' })}>Take the tour</a>

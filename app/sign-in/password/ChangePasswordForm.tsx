@@ -2,8 +2,8 @@
 
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { withBasePath } from '@/lib/core/basePath'
@@ -12,7 +12,7 @@ export function ChangePasswordForm() {
   const [current, setCurrent] = useState('')
   const [password, setPassword] = useState('')
   const change = useMutation({
-    mutationFn: () => ask('changePassword', { body: { current, password } }),
+    mutationFn: () => request('changePassword', { body: { current, password } }),
     onSuccess: () => window.location.replace(withBasePath('/')),
   })
   const problem = change.error instanceof ApiProblem ? change.error : null
@@ -47,7 +47,7 @@ export function ChangePasswordForm() {
         />
       </FormField>
       {change.isError && wrong('current') === null && wrong('password') === null && (
-        <Wrong>{problemSentence(change.error)}</Wrong>
+        <Wrong>{problemMessage(change.error)}</Wrong>
       )}
       <Button tone="ink" type="submit" disabled={change.isPending || change.isSuccess}>
         Change password and end other sessions

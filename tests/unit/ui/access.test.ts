@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { limitWords } from '@/app/_client/limitWords'
+import { describeGrantScope } from '@/app/_client/limitWords'
 import { changedFields, gistOf, verbOf } from '@/app/_screens/settings/log/prepareLog'
 import { draftOfGrant, grantOfDraft } from '@/app/_screens/settings/people/grantDraft'
 import { placesOf } from '@/app/_ui/frame/places'
@@ -14,7 +14,7 @@ describe('grant form', () => {
   ])('parses and formats the cluster list %j', (clusters, names, words) => {
     const grant = grantOfDraft({ role: 'editor', clusters, namespaces: '' })
     expect(grant).toEqual({ role: 'editor', clusters: names, namespaces: null })
-    expect(limitWords(grant)).toBe(words)
+    expect(describeGrantScope(grant)).toBe(words)
     expect(grantOfDraft(draftOfGrant(grant))).toEqual(grant)
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 
 const asked = (by: string, from: string, topic = 'changes') => ({ queryKey: [topic, 'prod', 'activity', { by, from }] })
 
@@ -10,6 +10,6 @@ describe('placeholder data while a query loads', () => {
     ['shows nothing for other parameters', asked('namespace', '-15m'), undefined],
     ['shows nothing for another cluster', { queryKey: ['changes', 'test', 'activity', { by: 'manager' }] }, undefined],
   ])('%s', (_, next, expected) => {
-    expect(keepAnswer(next).placeholderData('old', asked('manager', '-15m'))).toBe(expected)
+    expect(keepAcrossRanges(next).placeholderData('old', asked('manager', '-15m'))).toBe(expected)
   })
 })

@@ -1,17 +1,17 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { openStream, type Source, type StreamEvents } from '@/app/_client/live/eventStream'
+import { type EventSourceLike, openStream, type StreamEvents } from '@/app/_client/live/eventStream'
 import { type Channel, shareStream } from '@/app/_client/live/sharedStream'
 
 beforeEach(() => void vi.useFakeTimers({ now: 1_000_000 }))
 afterEach(() => void vi.useRealTimers())
 
-type Listener = Parameters<Source['addEventListener']>[1]
+type Listener = Parameters<EventSourceLike['addEventListener']>[1]
 
 /** A fake EventSource server. The test controls the events of each connection attempt. */
 function fakeServer() {
   const tries: { url: string; isClosed: boolean; tell: (type: string, data?: string, lastEventId?: string) => void }[] =
     []
-  const connect = (url: string): Source => {
+  const connect = (url: string): EventSourceLike => {
     const listeners: [string, Listener][] = []
     const one = {
       url,

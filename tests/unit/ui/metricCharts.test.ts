@@ -3,7 +3,7 @@ import { prepareLines } from '@/app/_charts/prepareLines'
 import { readingOf } from '@/app/_charts/prepareSeries'
 import { timeScale } from '@/app/_charts/xScale'
 import { dateTimeField, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
-import { durationMs, usualRange, zoomedOut } from '@/app/_client/urlState'
+import { defaultRange, durationMs, zoomedOut } from '@/app/_client/urlState'
 import { newRuleFrom } from '@/app/_screens/alerts/rules/draft'
 import { median } from '@/app/_screens/members/prepareMemberSeries'
 import { withStart } from '@/app/_screens/members/prepareStates'
@@ -143,7 +143,7 @@ describe('time ranges and zones', () => {
   it('fills at least two thirds of an automatic range with data', () => {
     const cluster = { state: 'live', firstTime: iso(0), since: '', epochs: [{ startedAt: iso(DAY_MS) }] }
     for (let ageMs = 60_000; ageMs < DAY_MS; ageMs *= 1.07) {
-      const lengthMs = durationMs(usualRange(cluster, DAY_MS + ageMs, 'members').duration)
+      const lengthMs = durationMs(defaultRange(cluster, DAY_MS + ageMs, 'members').duration)
       expect(ageMs / lengthMs).toBeGreaterThanOrEqual(2 / 3)
       expect(lengthMs).toBeGreaterThanOrEqual(Math.min(ageMs, 6 * 3_600_000))
     }

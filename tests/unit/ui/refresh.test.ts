@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { type HeardFrame, mergeFrames, planRefresh, type WatchedQuery } from '@/app/_client/live/refresh'
+import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from '@/app/_client/live/refresh'
 import type { ChangedFrame } from '@/lib/contract'
 
-const frame = (topic: ChangedFrame['topic'], cluster: string, cursor = '1', order = 1): HeardFrame => ({
+const frame = (topic: ChangedFrame['topic'], cluster: string, cursor = '1', order = 1): ReceivedFrame => ({
   topic,
   cluster,
   cursor,
@@ -13,7 +13,7 @@ const query = (key: readonly unknown[], more: Partial<WatchedQuery> = {}): Watch
   topics: [],
   everyMs: 0,
   updatedAtMs: 0,
-  askedOrder: 0,
+  lastFetchOrder: 0,
   fetching: false,
   ...more,
 })
@@ -73,7 +73,7 @@ describe('throttled query', () => {
 
   it('skips queries that were requested after the event', () => {
     const changed = frame('changes', 'a', '1', 7)
-    const asked = { askedOrder: 8 }
+    const asked = { lastFetchOrder: 8 }
     const cheap = query(['changes', 'a', 'list'], asked)
     expect(planRefresh([changed], [{ ...heavy, ...asked }, cheap], 5400)).toEqual({
       now: [],
@@ -81,7 +81,7 @@ describe('throttled query', () => {
       waiting: [],
     })
     // This request started before the event arrived, so its response may not include the change.
-    expect(planRefresh([changed], [{ ...cheap, askedOrder: 6 }], 5400).now).toHaveLength(1)
+    expect(planRefresh([changed], [{ ...cheap, lastFetchOrder: 6 }], 5400).now).toHaveLength(1)
   })
 })
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import {
+  defaultRange,
   durationLabel,
   durationMs,
   isFollowing,
@@ -8,7 +9,6 @@ import {
   resolveSpans,
   type UrlState,
   urlStateParams,
-  usualRange,
   withParams,
 } from '@/app/_client/urlState'
 
@@ -123,6 +123,6 @@ describe('default time range', () => {
       { kind: 'absolute', fromMs: at('2026-03-01T09:54:00Z'), toMs: at('2026-03-01T12:06:00Z') },
     ],
   ])('covers %s', (_, cluster, range) => {
-    expect(usualRange(cluster, to)).toEqual(range)
+    expect(defaultRange(cluster, to)).toEqual(range)
   })
 })

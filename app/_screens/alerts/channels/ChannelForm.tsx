@@ -2,10 +2,10 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { FormField, FormGroup, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -45,8 +45,8 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const save = useMutation({
     mutationFn: () =>
       channel === null
-        ? ask('createChannel', { body: bodyOf(draft) })
-        : ask('changeChannel', { id: channel.id, body: bodyOf(draft) }),
+        ? request('createChannel', { body: bodyOf(draft) })
+        : request('changeChannel', { id: channel.id, body: bodyOf(draft) }),
     onSuccess: async (saved) => {
       await refresh()
       // Resets the draft, so that entered secrets do not stay in the page.
@@ -55,13 +55,13 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
     },
   })
   const remove = useMutation({
-    mutationFn: (id: string) => ask('deleteChannel', { id }),
+    mutationFn: (id: string) => request('deleteChannel', { id }),
     onSuccess: async () => {
       await refresh()
       onClose()
     },
   })
-  const refusal = useRefusal('changeChannel')
+  const refusal = useDenialReason('changeChannel')
   const readOnly = refusal !== null || (channel?.readOnly ?? false)
   const problem = save.error instanceof ApiProblem ? save.error : null
   const wrong = (field: string) => wrongAt(problem, field)
@@ -102,7 +102,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
-          {elsewhere !== null && <Wrong>{problemSentence(elsewhere)}</Wrong>}
+          {elsewhere !== null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
           <FormField label="Name" wrong={wrong('name')}>
             <input
               className="text-field"

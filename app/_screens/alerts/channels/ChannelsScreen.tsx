@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { useChannels } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -24,7 +24,7 @@ export function ChannelsScreen() {
   const { nowMs } = useRange()
   const query = useChannels()
   const [open, setOpen] = useUrlParam('channel')
-  const mayAdd = useRefusal('createChannel') === null
+  const mayAdd = useDenialReason('createChannel') === null
   const channels = query.data ?? none
   const columns = useMemo(() => channelColumns(nowMs).filter(({ id }) => mayAdd || id !== 'test'), [nowMs, mayAdd])
   const blocked = queryState(query, {

@@ -1,8 +1,8 @@
 'use client'
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { formatDuration } from '@/app/_client/format'
 import { Button } from '@/app/_ui/Button'
 import { Status } from '@/app/_ui/StatusMark'
@@ -11,7 +11,7 @@ import type { Channel } from '@/lib/contract'
 export function TestButton({ channel, compact = false }: { channel: Channel; compact?: boolean }) {
   const client = useQueryClient()
   const test = useMutation({
-    mutationFn: () => ask('testChannel', { id: channel.id }),
+    mutationFn: () => request('testChannel', { id: channel.id }),
     onSettled: () => client.invalidateQueries({ queryKey: ['alerts', '*', 'channels'] }),
   })
   const answer = test.data
@@ -19,7 +19,7 @@ export function TestButton({ channel, compact = false }: { channel: Channel; com
     answer !== undefined
       ? `${answer.detail} ${formatDuration(answer.tookMs)}`
       : test.isError
-        ? problemSentence(test.error)
+        ? problemMessage(test.error)
         : null
   const tone = answer?.ok === true ? ('ok' as const) : ('critical' as const)
   return (

@@ -2,7 +2,7 @@
 
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -23,7 +23,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const query = useInfiniteQuery({
     queryKey: ['alerts', cluster, 'event-pages', rule],
     queryFn: ({ pageParam, signal }) =>
-      ask('alertHistory', { cluster, rule: rule ?? undefined, limit: PAGE, cursor: pageParam }, signal),
+      request('alertHistory', { cluster, rule: rule ?? undefined, limit: PAGE, cursor: pageParam }, signal),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page) => page.nextCursor ?? undefined,
   })

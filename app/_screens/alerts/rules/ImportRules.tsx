@@ -2,8 +2,8 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useRef } from 'react'
-import { ask } from '@/app/_client/api'
-import { problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { type Imported, importWords } from './importWords'
 
@@ -47,7 +47,7 @@ export function ImportRules() {
       />
       {(data !== undefined || failure !== null) && (
         <div className="import-note" role="status">
-          <span>{failure !== null ? problemSentence(failure) : data && importWords(data.name, data.found)}</span>
+          <span>{failure !== null ? problemMessage(failure) : data && importWords(data.name, data.found)}</span>
           {data !== undefined && failure === null && (
             <Button tone="ink" disabled={save.isPending} onClick={() => save.mutate(data.yaml)}>
               Apply
@@ -61,4 +61,4 @@ export function ImportRules() {
 }
 
 const take = (yaml: string, isCheck: boolean): Promise<Imported> =>
-  ask('importAlertRules', { body: { yaml, check: isCheck } })
+  request('importAlertRules', { body: { yaml, check: isCheck } })

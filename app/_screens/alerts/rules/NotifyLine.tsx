@@ -1,7 +1,7 @@
 'use client'
 
 import { useChannels } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import type { AlertRuleInput } from '@/lib/contract'
 import { matchingChannels } from './matchingChannels'
@@ -15,8 +15,8 @@ interface NotifyLineProps {
 
 /** Shows which channels would receive the rule's alerts. Channels select alerts; a rule does not name channels. */
 export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
-  const mayAdd = useRefusal('createChannel') === null
-  const { data: channels } = useChannels({ enabled: useRefusal('channels') === null })
+  const mayAdd = useDenialReason('createChannel') === null
+  const { data: channels } = useChannels({ enabled: useDenialReason('channels') === null })
   if (channels === undefined) return null
   const matching = matchingChannels(draft, channels, cluster)
   return (

@@ -2,10 +2,10 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useDeferredValue, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
@@ -39,7 +39,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const [unit, setUnit] = useState(rule?.unit ?? (draft.measure.kind === 'metric' ? 'seconds' : 'count'))
   const change = (part: Partial<AlertRuleInput>) => setDraft((before) => ({ ...before, ...part }))
   const saving = useSaving(cluster, rule)
-  const refusal = useRefusal('changeAlertRule')
+  const refusal = useDenialReason('changeAlertRule')
   const readOnly = refusal !== null || (rule?.readOnly ?? false)
   const changed = rule === null || !isSame(draft, original)
   const problem = saving.error instanceof ApiProblem ? saving.error : null
@@ -70,7 +70,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
       >
         {saving.error !== null && !isPlaced && (
           <p className="rule-problem" role="alert">
-            {problemSentence(saving.error)}
+            {problemMessage(saving.error)}
           </p>
         )}
         <fieldset className="rule-sentence" disabled={readOnly}>
@@ -126,14 +126,16 @@ function useSaving(cluster: string, rule: AlertRule | null) {
   const refresh = () => client.invalidateQueries({ queryKey: ['alerts'] })
   const save = useMutation({
     mutationFn: (draft: AlertRuleInput) =>
-      rule === null ? ask('createAlertRule', { body: draft }) : ask('changeAlertRule', { id: rule.id, body: draft }),
+      rule === null
+        ? request('createAlertRule', { body: draft })
+        : request('changeAlertRule', { id: rule.id, body: draft }),
     onSuccess: async (saved) => {
       await refresh()
       if (rule === null) goTo(ruleHref(cluster, saved.id), { replace: true })
     },
   })
   const remove = useMutation({
-    mutationFn: () => ask('deleteAlertRule', { id: rule?.id ?? '' }),
+    mutationFn: () => request('deleteAlertRule', { id: rule?.id ?? '' }),
     onSuccess: async () => {
       await refresh()
       goTo(alertsHref(cluster, 'rules'), { replace: true })

@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { endpointHref } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -21,8 +21,8 @@ import '../alerts.css'
 export function RulesScreen({ cluster }: { cluster: string }) {
   const { query, rules } = useClusterRules(cluster)
   const [text, setText] = useUrlParam('q')
-  const mayAdd = useRefusal('createAlertRule') === null
-  const mayImport = useRefusal('importAlertRules') === null
+  const mayAdd = useDenialReason('createAlertRule') === null
+  const mayImport = useDenialReason('importAlertRules') === null
   const shown = useMemo(
     () => (rules ?? []).filter((rule) => holds(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
     [rules, text],

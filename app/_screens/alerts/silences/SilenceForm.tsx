@@ -2,9 +2,9 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
-import { useRefusal, useSession } from '@/app/_client/session'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { useDenialReason, useSession } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { FormField, FormGroup, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -30,7 +30,7 @@ const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt']
 
 export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   const client = useQueryClient()
-  const refusal = useRefusal('changeSilence')
+  const refusal = useDenialReason('changeSilence')
   const isKnown = useSession().data?.user?.name != null
   const [draft, setDraft] = useState<SilenceDraft>(() => (silence === null ? newSilence(labels) : draftOf(silence)))
   const [reach, setReach] = useState<Reach>('alert')
@@ -42,11 +42,11 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   const save = useMutation({
     mutationFn: () =>
       silence === null
-        ? ask('createSilence', { body: bodyOf(draft) })
-        : ask('changeSilence', { id: silence.id, body: bodyOf(draft) }),
+        ? request('createSilence', { body: bodyOf(draft) })
+        : request('changeSilence', { id: silence.id, body: bodyOf(draft) }),
     onSuccess: done,
   })
-  const end = useMutation({ mutationFn: (id: string) => ask('deleteSilence', { id }), onSuccess: done })
+  const end = useMutation({ mutationFn: (id: string) => request('deleteSilence', { id }), onSuccess: done })
   const problem = save.error instanceof ApiProblem ? save.error : null
   const wrong = (field: string) => wrongAt(problem, field)
   const elsewhere = [save.error, end.error].find(
@@ -82,7 +82,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
       <form id="silence-form" onSubmit={submit}>
         <fieldset className="form" disabled={refusal !== null}>
           <legend className="visually-hidden">The silence</legend>
-          {elsewhere !== undefined && elsewhere !== null && <Wrong>{problemSentence(elsewhere)}</Wrong>}
+          {elsewhere !== undefined && elsewhere !== null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
           {silence === null && matchersFor(labels, reach) !== null && (
             <FormGroup label="Silence">
               <Segmented

@@ -4,7 +4,7 @@ import { useMemo } from 'react'
 import { formatTimestamp, plural } from '@/app/_client/format'
 import { useSilences } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -27,7 +27,7 @@ export function SilencesScreen() {
   const [open, setOpen] = useUrlParam('silence')
   const [fresh, setFresh] = useUrlParam('new')
   const [shown, setShown] = useUrlParam('show')
-  const mayAdd = useRefusal('createSilence') === null
+  const mayAdd = useDenialReason('createSilence') === null
   const silences = query.data ?? none
   const over = shown === 'over'
   const rows = useMemo(() => silences.filter(({ state }) => (state === 'expired') === over), [silences, over])

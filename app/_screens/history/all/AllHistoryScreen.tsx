@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { goTo } from '@/app/_client/navigation'
 import { useClusters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -56,7 +56,7 @@ export function AllHistoryScreen() {
   )
   const log = useLog(
     ['changes', '*', 'log', params],
-    (page, signal) => ask('allChanges', { ...params, ...page }, signal),
+    (page, signal) => request('allChanges', { ...params, ...page }, signal),
     { head: HEAD, older: OLDER },
   )
   const items = log.query.data?.items

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useEffect } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import type { RemovedChanges } from '@/lib/contract'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
 import { type Log, useLog } from '../useLog'
@@ -21,7 +21,7 @@ export function useVersions(cluster: string, named: KeyName): Log {
   const key = keyParams(named)
   return useLog(
     ['changes', cluster, 'versions', key],
-    (page, signal) => ask('history', { cluster, ...key, ...page }, signal),
+    (page, signal) => request('history', { cluster, ...key, ...page }, signal),
     { head: HEAD, older: OLDER },
   )
 }
@@ -31,7 +31,7 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
   const key = keyParams(named)
   const query = useQuery({
     queryKey: ['state', cluster, 'removed', key],
-    queryFn: async ({ signal }) => (await ask('history', { cluster, ...key, limit: 1 }, signal)).removed,
+    queryFn: async ({ signal }) => (await request('history', { cluster, ...key, limit: 1 }, signal)).removed,
     meta: { everyMs: REMOVED_MS },
   })
   return query.data ?? nothingRemoved

@@ -2,7 +2,7 @@
 
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -35,7 +35,7 @@ export function NotablePanel({ cluster }: { cluster: string }) {
   const query = useInfiniteQuery({
     queryKey: ['metrics', cluster, 'requests', kind, params],
     queryFn: ({ pageParam, signal }) =>
-      ask('requests', { cluster, kind, ...params, limit: pageSize, cursor: pageParam }, signal),
+      request('requests', { cluster, kind, ...params, limit: pageSize, cursor: pageParam }, signal),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page) => page.nextCursor ?? undefined,
     meta: { everyMs: 15_000 },

@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
@@ -22,7 +22,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const query = useQuery({
     queryKey: ['metrics', cluster, 'clients', params],
-    queryFn: ({ signal }) => ask('clients', { cluster, ...params }, signal),
+    queryFn: ({ signal }) => request('clients', { cluster, ...params }, signal),
     meta: { everyMs: 15_000 },
   })
   const { data } = query

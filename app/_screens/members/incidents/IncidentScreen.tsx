@@ -5,7 +5,7 @@ import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLa
 import { useStableValue } from '@/app/_charts/useSame'
 import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers } from '@/app/_client/queries'
-import { useOwnRange, useRange } from '@/app/_client/range'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
@@ -53,7 +53,7 @@ export function IncidentScreen({ cluster, parts: [term = ''] }: ScreenProps) {
 /** Centers the time range on the change, unless the URL specifies a range. */
 function useRangeAround(change: LeaderChange | null) {
   const atMs = change === null ? null : Date.parse(change.at)
-  useOwnRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })
+  useScreenDefaultRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })
 }
 
 function Incident({ cluster, change }: { cluster: string; change: LeaderChange }) {

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { Fragment, useState } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
@@ -23,7 +23,7 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
   const [isAsked, setIsAsked] = useState(false)
   const query = useQuery({
     queryKey: ['etcd', cluster, 'users'],
-    queryFn: ({ signal }) => ask('etcdUsers', { cluster }, signal),
+    queryFn: ({ signal }) => request('etcdUsers', { cluster }, signal),
     enabled: isAsked,
   })
   return (

@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { leaseHex } from '@/app/_client/keyName'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -87,7 +87,7 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
   const shared = useSharedSearch()
   const query = useQuery({
     queryKey: ['etcd', cluster, 'leases'],
-    queryFn: ({ signal }) => ask('leases', { cluster }, signal),
+    queryFn: ({ signal }) => request('leases', { cluster }, signal),
     refetchInterval: askEveryMs,
   })
   const answer = query.data

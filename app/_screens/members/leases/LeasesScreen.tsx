@@ -3,7 +3,7 @@
 import { Fragment, useMemo } from 'react'
 import { Tracks } from '@/app/_charts/Tracks'
 import { useCluster } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { HolderLanes } from '@/app/_screens/applications/HolderLanes'
 import { byChurn, isLock, leadersSentence, leads, takeoversOf } from '@/app/_screens/applications/prepareApplications'
 import { TakeoversPanel } from '@/app/_screens/applications/TakeoversPanel'
@@ -21,7 +21,7 @@ import './leases.css'
 export function LeasesScreen({ cluster }: { cluster: string }) {
   const isEtcd = useCluster(cluster).data?.source === 'etcd'
   const query = useApplications(cluster)
-  const mayAskUsers = useRefusal('etcdUsers') === null
+  const mayAskUsers = useDenialReason('etcdUsers') === null
   const items = useMemo(() => byChurn(query.data?.items ?? []), [query.data])
   const [leaders, locks] = useMemo(() => [items.filter(leads), items.filter(isLock)], [items])
   const blocked = queryState(query, {

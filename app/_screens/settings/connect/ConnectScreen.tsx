@@ -2,10 +2,10 @@
 
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useClusters } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
@@ -33,10 +33,10 @@ const kubeconfigCommand = 'ETCDSCOPE_KUBECONFIG=~/.kube/config npm start'
 
 /** Tests a connection to etcd step by step, and says how to fix the step that failed. */
 export function ConnectScreen() {
-  const refusal = useRefusal('checkConnection')
+  const refusal = useDenialReason('checkConnection')
   const [draft, setDraft] = useState(empty)
   const check = useMutation({
-    mutationFn: (body: ConnectionInput) => ask('checkConnection', { body }),
+    mutationFn: (body: ConnectionInput) => request('checkConnection', { body }),
   })
   const watched = (useClusters().data ?? []).filter(({ source, state }) => source === 'etcd' && state !== 'archived')
   const problem = check.error instanceof ApiProblem ? check.error : null
@@ -60,7 +60,7 @@ export function ConnectScreen() {
       <div className="grid-12">
         <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
           <form className="form" onSubmit={submit}>
-            {isElsewhere && <Wrong>{problemSentence(check.error)}</Wrong>}
+            {isElsewhere && <Wrong>{problemMessage(check.error)}</Wrong>}
             {fields.map(({ name, label, hint }) => (
               <FormField key={name} label={label} hint={hint} wrong={wrongAt(problem, name)}>
                 <input

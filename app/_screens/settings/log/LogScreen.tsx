@@ -2,7 +2,7 @@
 
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { exactTimestamp, formatTimestamp, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -23,7 +23,7 @@ export function LogScreen() {
   const { nowMs } = useRange()
   const query = useInfiniteQuery({
     queryKey: ['access', 'log'],
-    queryFn: ({ pageParam, signal }) => ask('operatorLog', { limit: pageSize, cursor: pageParam }, signal),
+    queryFn: ({ pageParam, signal }) => request('operatorLog', { limit: pageSize, cursor: pageParam }, signal),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page) => page.nextCursor ?? undefined,
   })

@@ -2,7 +2,7 @@
 
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSession } from '@/app/_client/session'
@@ -28,11 +28,11 @@ export function PeopleScreen() {
   const signIn = useSession().data?.signIn
   const usersQuery = useQuery({
     queryKey: ['access', 'users'],
-    queryFn: async ({ signal }) => (await ask('users', {}, signal)).items,
+    queryFn: async ({ signal }) => (await request('users', {}, signal)).items,
   })
   const tokensQuery = useQuery({
     queryKey: ['access', 'tokens'],
-    queryFn: async ({ signal }) => (await ask('tokens', {}, signal)).items,
+    queryFn: async ({ signal }) => (await request('tokens', {}, signal)).items,
   })
   const [open, setOpen] = useUrlParam('user')
   const [fresh, setFresh] = useUrlParam('new')
@@ -118,7 +118,7 @@ function EndToken({ token }: { token: ApiToken }) {
   const client = useQueryClient()
   const [sure, setSure] = useState(false)
   const remove = useMutation({
-    mutationFn: () => ask('deleteToken', { id: token.id }),
+    mutationFn: () => request('deleteToken', { id: token.id }),
     onSettled: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
   return (

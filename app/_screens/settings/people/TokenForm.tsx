@@ -2,8 +2,8 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
@@ -20,7 +20,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
   const [lasts, setLasts] = useState('90d')
   const [grant, setGrant] = useState(newGrant)
   const create = useMutation({
-    mutationFn: () => ask('createToken', { body: { name, expiresAt: lasts, ...grantOfDraft(grant) } }),
+    mutationFn: () => request('createToken', { body: { name, expiresAt: lasts, ...grantOfDraft(grant) } }),
     onSuccess: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
   const problem = create.error instanceof ApiProblem ? create.error : null
@@ -52,7 +52,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
         <fieldset className="form" disabled={create.isSuccess}>
           <legend className="visually-hidden">The token</legend>
           {create.isError && !fields.some((field) => wrong(field) !== null) && (
-            <Wrong>{problemSentence(create.error)}</Wrong>
+            <Wrong>{problemMessage(create.error)}</Wrong>
           )}
           <FormField label="Description" wrong={wrong('name')}>
             <input

@@ -2,8 +2,8 @@
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { ask } from '@/app/_client/api'
-import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
+import { request } from '@/app/_client/api'
+import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { formatTimestamp, plural } from '@/app/_client/format'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
@@ -32,20 +32,20 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
   const body = () => ({ name, ...grantOfDraft(grant) })
   const save = useMutation({
     mutationFn: async () => {
-      if (user !== null) return ask('changeUser', { id: user.id, body: body() })
-      const created = await ask('createUser', { body: body() })
+      if (user !== null) return request('changeUser', { id: user.id, body: body() })
+      const created = await request('createUser', { body: body() })
       setLink(created.link)
       return created.user
     },
     onSuccess: refresh,
   })
   const invite = useMutation({
-    mutationFn: (id: string) => ask('createUserLink', { id }),
+    mutationFn: (id: string) => request('createUserLink', { id }),
     onSuccess: (answer) => setLink(answer.link),
   })
-  const end = useMutation({ mutationFn: (id: string) => ask('endUserSessions', { id }), onSuccess: refresh })
+  const end = useMutation({ mutationFn: (id: string) => request('endUserSessions', { id }), onSuccess: refresh })
   const remove = useMutation({
-    mutationFn: (id: string) => ask('deleteUser', { id }),
+    mutationFn: (id: string) => request('deleteUser', { id }),
     onSuccess: async () => {
       await refresh()
       onClose()
@@ -92,7 +92,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       <form id="user-form" onSubmit={submit}>
         <fieldset className="form" disabled={!isLocal || isCreated}>
           <legend className="visually-hidden">The user</legend>
-          {elsewhere != null && <Wrong>{problemSentence(elsewhere)}</Wrong>}
+          {elsewhere != null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
           {!isLocal && <p className="mid">The name and permissions come from the identity provider.</p>}
           <FormField label="Name" hint="or email address" wrong={wrong('name')}>
             <input

@@ -1,5 +1,5 @@
 import { formatTimestamp, plural } from '@/app/_client/format'
-import { limitWords } from '@/app/_client/limitWords'
+import { describeGrantScope } from '@/app/_client/limitWords'
 import type { Column } from '@/app/_ui/DataTable'
 import type { ApiToken, User } from '@/lib/contract'
 
@@ -23,8 +23,8 @@ function rightsColumns<T extends User | ApiToken>(): readonly Column<T>[] {
       id: 'limits',
       head: 'For',
       width: 'minmax(140px, 2fr)',
-      sort: (one) => limitWords(one),
-      cell: (one) => <span title={limitWords(one)}>{limitWords(one)}</span>,
+      sort: (one) => describeGrantScope(one),
+      cell: (one) => <span title={describeGrantScope(one)}>{describeGrantScope(one)}</span>,
     },
   ]
 }

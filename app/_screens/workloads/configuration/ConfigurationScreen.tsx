@@ -3,7 +3,7 @@
 import { useMemo } from 'react'
 import { goTo } from '@/app/_client/navigation'
 import { usePodConfig } from '@/app/_client/queries'
-import { useRefusal } from '@/app/_client/session'
+import { useDenialReason } from '@/app/_client/session'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -89,7 +89,7 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
   const query = usePodConfig(cluster, { stale: 'true' })
   const configs = useMemo(() => groupUses(query.data?.items ?? []), [query.data])
   const columns = useMemo(() => columnsOf(cluster), [cluster])
-  const mayRead = useRefusal('encryption') === null
+  const mayRead = useDenialReason('encryption') === null
   const words = query.data === undefined ? { sentence: 'Pods on old configuration' } : oldConfigWords(configs)
   return (
     <div className="stack">

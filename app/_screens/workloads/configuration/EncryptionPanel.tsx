@@ -1,8 +1,8 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { request } from '@/app/_client/api'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { EncryptionUse } from '@/lib/contract'
@@ -13,9 +13,9 @@ const named = 3
 /** Shows the key with which the API server encrypted each resource. Renders nothing if no resource is encrypted. */
 export function EncryptionPanel({ cluster }: { cluster: string }) {
   const { data } = useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'encryption'],
-      queryFn: ({ signal }) => ask('encryption', { cluster }, signal),
+      queryFn: ({ signal }) => request('encryption', { cluster }, signal),
       meta: { everyMs: 300_000 },
     }),
   )

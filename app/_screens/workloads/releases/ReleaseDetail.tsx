@@ -1,7 +1,7 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { ask } from '@/app/_client/api'
+import { request } from '@/app/_client/api'
 import { formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { Time } from '@/app/_ui/Figures'
@@ -44,7 +44,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
   const params = { namespace, name, version, revision: fromRevision }
   const query = useQuery({
     queryKey: ['changes', cluster, 'release', params],
-    queryFn: ({ signal }) => ask('release', { cluster, ...params }, signal),
+    queryFn: ({ signal }) => request('release', { cluster, ...params }, signal),
     meta: { everyMs: 2_000 },
   })
   const { data } = query

@@ -2,8 +2,8 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { ask } from '@/app/_client/api'
-import { keepAnswer } from '@/app/_client/keepAnswer'
+import { request } from '@/app/_client/api'
+import { keepAcrossRanges } from '@/app/_client/keepAnswer'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
@@ -64,9 +64,9 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
   const [selected, select] = useUrlParam('release')
   const [search, setSearch] = useUrlParam('q')
   const query = useQuery(
-    keepAnswer({
+    keepAcrossRanges({
       queryKey: ['changes', cluster, 'releases'],
-      queryFn: ({ signal }) => ask('releases', { cluster }, signal),
+      queryFn: ({ signal }) => request('releases', { cluster }, signal),
       meta: { everyMs: 5_000 },
     }),
   )

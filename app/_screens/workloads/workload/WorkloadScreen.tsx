@@ -3,7 +3,7 @@
 import type { ReactNode } from 'react'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
-import { useOwnRange, useRange } from '@/app/_client/range'
+import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { fittedDuration, type Range } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { useWorkload } from '@/app/_client/workloadQueries'
@@ -44,7 +44,7 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
   const which = { kind, namespace: namespace === '-' ? null : namespace, name }
   const { params } = useRange()
   const query = useWorkload(cluster, which, params)
-  useOwnRange(useSinceRollout(cluster, query.data))
+  useScreenDefaultRange(useSinceRollout(cluster, query.data))
   if (query.data === undefined) {
     return (
       <div className="stack workload">
