@@ -23,10 +23,10 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   const { params, nowMs } = useRange()
   const shared = useSharedSearch()
   // An active alert's range ends at the next full minute, which is not recorded yet, so "now" is used instead.
-  const to = Number(params.to) >= nowMs ? 'now' : asTime(params.to)
-  const query = useGrowth(cluster, { by: 'resource', limit: rows, from: asTime(params.from), to })
+  const to = Number(params.to) >= nowMs ? 'now' : toTimeParam(params.to)
+  const query = useGrowth(cluster, { by: 'resource', limit: rows, from: toTimeParam(params.from), to })
   const { data } = query
-  const most = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
+  const maxGrowth = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
   return (
     <Panel
       title={named ? `Database growth of ${cluster}` : 'Database growth'}
@@ -80,8 +80,8 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
                   <Bytes value={bytes} />
                 </td>
                 <td className="num growth-by">
-                  <ShareBar share={Math.max(0, grownBytes) / most} />
-                  <span title={`${grownBytes} B`}>{grownWords(grownBytes)}</span>
+                  <ShareBar share={Math.max(0, grownBytes) / maxGrowth} />
+                  <span title={`${grownBytes} B`}>{formatGrowth(grownBytes)}</span>
                 </td>
               </tr>
             ))}
@@ -93,6 +93,6 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
 }
 
 /** Converts epoch milliseconds to ISO 8601, because this endpoint would read a plain number as a revision. */
-const asTime = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
+const toTimeParam = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
 
-const grownWords = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)
+const formatGrowth = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)

@@ -7,9 +7,9 @@ import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
 import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'
 
-type Shown = ComponentType<ScreenProps>
+type ScreenComponent = ComponentType<ScreenProps>
 
-const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
+const loaders: Readonly<Record<ScreenPath, () => Promise<ScreenComponent>>> = {
   '': async () => (await import('./overview/OverviewScreen')).OverviewScreen,
   'all/history': async () => (await import('./history/all/AllHistoryScreen')).AllHistoryScreen,
   overview: async () => (await import('./overview/ClusterOverview')).ClusterOverview,
@@ -43,7 +43,7 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
   'settings/log': async () => (await import('./settings/log/LogScreen')).LogScreen,
 }
 /** Caches the loaded screens. Each screen is loaded when it is first opened. */
-const screens = new Map<ScreenPath, Shown>()
+const screens = new Map<ScreenPath, ScreenComponent>()
 
 async function load(path: ScreenPath): Promise<void> {
   if (!screens.has(path)) screens.set(path, await loaders[path]())
@@ -53,15 +53,15 @@ async function load(path: ScreenPath): Promise<void> {
 export const loadScreen = (path: ScreenPath): void => void load(path).catch(() => undefined)
 
 // Start loading the first screen while the layout is still hydrating.
-const opened = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
-if (opened !== null) loadScreen(opened.path)
+const initialScreen = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
+if (initialScreen !== null) loadScreen(initialScreen.path)
 // With one cluster, the landing page is its overview.
-if (opened?.path === '') loadScreen('overview')
+if (initialScreen?.path === '') loadScreen('overview')
 
-const noNews = () => () => undefined
+const subscribeToNothing = () => () => undefined
 
 /** Avoids Suspense, which delays loaded content by about 300 ms once it has shown a fallback. */
-function Loaded({ path, ...props }: ScreenProps & { readonly path: ScreenPath }) {
+function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenPath }) {
   const [, setLoaded] = useState<ScreenPath | null>(null)
   const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)
   useEffect(() => {
@@ -73,46 +73,46 @@ function Loaded({ path, ...props }: ScreenProps & { readonly path: ScreenPath })
   }, [path])
   if (failure !== null) throw failure.error
   // The server renders no screen. To match its HTML, an already loaded screen is shown only after hydration.
-  const Shown = useSyncExternalStore(
-    noNews,
+  const ScreenComponent = useSyncExternalStore(
+    subscribeToNothing,
     () => screens.get(path),
     () => undefined,
   )
-  return Shown === undefined ? <LoadingState /> : <Shown {...props} />
+  return ScreenComponent === undefined ? <LoadingState /> : <ScreenComponent {...props} />
 }
 
 /** Renders the screen that matches the URL. An error boundary keeps a failure from affecting the rest of the page. */
 export function Screen({ found }: { found: FoundScreen }) {
-  const address = [found.path, found.cluster, ...found.parts].join('/')
+  const screenKey = [found.path, found.cluster, ...found.parts].join('/')
   return (
-    <Boundary key={address}>
-      <Loaded path={found.path} cluster={found.cluster ?? ''} parts={found.parts} />
-    </Boundary>
+    <ErrorBoundary key={screenKey}>
+      <LazyScreen path={found.path} cluster={found.cluster ?? ''} parts={found.parts} />
+    </ErrorBoundary>
   )
 }
 
-class Boundary extends Component<{ readonly children: ReactNode }, { readonly error: unknown }> {
+class ErrorBoundary extends Component<{ readonly children: ReactNode }, { readonly error: unknown }> {
   override state = { error: null }
   static getDerivedStateFromError(error: unknown) {
     return { error }
   }
   override render() {
     const { error } = this.state
-    return error === null ? this.props.children : <Stopped error={error} />
+    return error === null ? this.props.children : <ScreenError error={error} />
   }
 }
 
 /** Shown when a screen throws while rendering or fails to load, for example while the server is unreachable. */
-function Stopped({ error }: { error: unknown }) {
-  const isAway = useConnectivity().asOfMs !== null
-  const again = () => window.location.reload()
+function ScreenError({ error }: { error: unknown }) {
+  const isServerUnreachable = useConnectivity().asOfMs !== null
+  const reload = () => window.location.reload()
   return (
     <section className="panel state" role="alert">
       <p>
-        <b>{isAway ? 'This page will open when etcdscope responds again' : 'This page failed'}</b>
+        <b>{isServerUnreachable ? 'This page will open when etcdscope responds again' : 'This page failed'}</b>
       </p>
-      {!isAway && <p className="mid">{problemMessage(error)}</p>}
-      <Button onClick={again}>Try again</Button>
+      {!isServerUnreachable && <p className="mid">{problemMessage(error)}</p>}
+      <Button onClick={reload}>Try again</Button>
     </section>
   )
 }

@@ -1,13 +1,13 @@
 import { withoutBasePath } from '@/lib/core/basePath'
 
 /** Maps full URL paths to the screens that cover all clusters. */
-const ofAllClusters = { '/': '', '/clusters': '', '/history': 'all/history' } as const
+const globalScreens = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
 /**
  * The paths of the other screens, relative to `/c/{cluster}/`. `*` matches one segment. This file imports no screen, so
  * that the server can check a path without loading one.
  */
-const ofOneCluster = [
+const clusterScreenPaths = [
   'overview',
   'metrics',
   'members',
@@ -37,7 +37,7 @@ const ofOneCluster = [
   'settings/people',
   'settings/log',
 ] as const
-export type ScreenPath = (typeof ofOneCluster)[number] | (typeof ofAllClusters)[keyof typeof ofAllClusters]
+export type ScreenPath = (typeof clusterScreenPaths)[number] | (typeof globalScreens)[keyof typeof globalScreens]
 
 export interface ScreenProps {
   /** Empty for a screen that covers all clusters. */
@@ -57,23 +57,24 @@ export interface FoundScreen {
 /** The screen for a path, with or without the base path. Null if there is none. */
 export function findScreen(requested: string): FoundScreen | null {
   const pathname = withoutBasePath(requested)
-  const [, ofAll] = Object.entries(ofAllClusters).find(([address]) => address === pathname) ?? []
-  if (ofAll !== undefined) return { path: ofAll, cluster: null, parts: [] }
-  const [, root, cluster, ...given] = pathname.split('/')
-  if (root !== 'c' || !cluster || given.length === 0) return null
-  for (const path of ofOneCluster) {
-    const wanted = path.split('/')
-    const fits =
-      wanted.length === given.length && wanted.every((part, i) => part === given[i] || (part === '*' && given[i]))
-    if (!fits) continue
-    const parts = given.filter((_, i) => wanted[i] === '*')
-    return { path, cluster: decoded(cluster), parts: parts.map(decoded) }
+  const [, globalPath] = Object.entries(globalScreens).find(([url]) => url === pathname) ?? []
+  if (globalPath !== undefined) return { path: globalPath, cluster: null, parts: [] }
+  const [, root, cluster, ...segments] = pathname.split('/')
+  if (root !== 'c' || !cluster || segments.length === 0) return null
+  for (const path of clusterScreenPaths) {
+    const pattern = path.split('/')
+    const matches =
+      pattern.length === segments.length &&
+      pattern.every((part, i) => part === segments[i] || (part === '*' && segments[i]))
+    if (!matches) continue
+    const parts = segments.filter((_, i) => pattern[i] === '*')
+    return { path, cluster: decodeSegment(cluster), parts: parts.map(decodeSegment) }
   }
   return null
 }
 
 /** A hand-written URL may contain an invalid escape. Such a segment is used as it is. */
-function decoded(part: string): string {
+function decodeSegment(part: string): string {
   try {
     return decodeURIComponent(part)
   } catch {

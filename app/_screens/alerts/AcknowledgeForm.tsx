@@ -11,7 +11,7 @@ import type { Alert } from '@/lib/contract'
 /** Acknowledging an alert stops repeat notifications and shows other users that it is being handled. */
 export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () => void }) {
   const client = useQueryClient()
-  const isKnown = useSession().data?.user?.name != null
+  const isSignedIn = useSession().data?.user?.name != null
   const [by, setBy] = useState('')
   const [note, setNote] = useState('')
   const save = useMutation({
@@ -28,7 +28,7 @@ export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () =>
   }
   return (
     <form className="alert-note" onSubmit={submit}>
-      {!isKnown && (
+      {!isSignedIn && (
         <label className="field">
           <span className="visually-hidden">Your name</span>
           <input placeholder="Your name" maxLength={120} value={by} onChange={(event) => setBy(event.target.value)} />

@@ -8,27 +8,27 @@ import { Button, LinkButton } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 import { causeHref, incidentHref, ruleHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
-import { notifiedWords } from './prepareAlerts'
+import { notifiedText } from './prepareAlerts'
 
 /** An alert's actions and delivery status. With `wholeRule`, a silence covers every alert of its rule. */
 export function AlertActions({ alert, wholeRule = false }: { alert: Alert; wholeRule?: boolean }) {
   const { nowMs } = useRange()
-  const [noting, setNoting] = useState(false)
+  const [isAcknowledging, setIsAcknowledging] = useState(false)
   const maySilence = useDenialReason('createSilence') === null
   const mayAcknowledge = useDenialReason('acknowledgeAlert') === null
   const { cluster } = alert
   const cause = causeHref(cluster, alert)
-  const isOver = alert.endsAt !== null
+  const isResolved = alert.endsAt !== null
   const labels = { alertname: alert.rule, cluster, ...(wholeRule ? {} : alert.labels) }
   return (
     <>
       <div className="alert-links">
-        {mayAcknowledge && !isOver && alert.acknowledged === null && !wholeRule && (
-          <Button icon="check" aria-expanded={noting} onClick={() => setNoting(!noting)}>
+        {mayAcknowledge && !isResolved && alert.acknowledged === null && !wholeRule && (
+          <Button icon="check" aria-expanded={isAcknowledging} onClick={() => setIsAcknowledging(!isAcknowledging)}>
             Acknowledge
           </Button>
         )}
-        {maySilence && !isOver && <LinkButton href={silenceHref(cluster, labels)}>Silence</LinkButton>}
+        {maySilence && !isResolved && <LinkButton href={silenceHref(cluster, labels)}>Silence</LinkButton>}
         {alert.leaderChangeTerm !== null && (
           <LinkButton href={incidentHref(cluster, alert.leaderChangeTerm)}>Latest incident</LinkButton>
         )}
@@ -39,19 +39,21 @@ export function AlertActions({ alert, wholeRule = false }: { alert: Alert; whole
             Runbook
           </a>
         )}
-        <span className="dim">{stateWords(alert, nowMs)}</span>
+        <span className="dim">{deliveryStatusText(alert, nowMs)}</span>
       </div>
-      {noting && alert.acknowledged === null && <AcknowledgeForm alert={alert} onDone={() => setNoting(false)} />}
+      {isAcknowledging && alert.acknowledged === null && (
+        <AcknowledgeForm alert={alert} onDone={() => setIsAcknowledging(false)} />
+      )}
     </>
   )
 }
 
-function stateWords(alert: Alert, nowMs: number): string {
+function deliveryStatusText(alert: Alert, nowMs: number): string {
   if (alert.acknowledged !== null) {
     const { at, by, note } = alert.acknowledged
     return `acknowledged by ${by} ${formatTimestamp(Date.parse(at), nowMs)}${note === '' ? '' : `: ${note}`}`
   }
   if (alert.silencedBy !== null) return 'silenced'
   if (alert.supersededBy !== null) return 'a more severe alert of the same rule is firing'
-  return notifiedWords(alert)
+  return notifiedText(alert)
 }

@@ -8,17 +8,17 @@ import { useBacktest } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
 import type { Alert } from '@/lib/contract'
-import { alertSeries, chartQuestion, chartSpan } from './prepareAlertChart'
+import { alertSeries, chartRequest, chartSpan } from './prepareAlertChart'
 
 /** Charts the rule's measured value around an alert, with the threshold and the firing period. */
 export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: number }) {
   const { nowMs } = useRange()
   const minute = Math.floor(nowMs / 60_000)
   const span = useMemo(() => chartSpan(alert, (minute + 1) * 60_000), [alert.activeAt, alert.endsAt, minute])
-  const query = useBacktest(chartQuestion(alert, span))
+  const query = useBacktest(chartRequest(alert, span))
   const series = useMemo(() => alertSeries(alert, query.data), [alert.id, query.data])
   const severity = alert.severity === 'critical' ? 'critical' : 'warn'
-  const words = `${alert.comparison} ${formatMetric(alert.threshold, alert.unit)}`
+  const condition = `${alert.comparison} ${formatMetric(alert.threshold, alert.unit)}`
   return (
     <ChartScope cluster={alert.cluster} span={span}>
       <div className="alert-chart">
@@ -28,7 +28,7 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
           unit={alert.unit}
           series={series}
           heightPx={heightPx}
-          thresholds={[{ value: alert.threshold, label: `fires ${words}`, severity }]}
+          thresholds={[{ value: alert.threshold, label: `fires ${condition}`, severity }]}
           bands={[
             {
               fromMs: Date.parse(alert.startsAt),

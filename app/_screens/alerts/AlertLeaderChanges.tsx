@@ -12,7 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
-import { causeWords } from '../members/Causes'
+import { causeTitle } from '../members/Causes'
 
 const SHOWN = 8
 
@@ -49,7 +49,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
                   <b>
                     <a className="link" href={incidentHref(alert.cluster, change.term)}>
                       {change.fromName ?? 'unknown'} → {change.toName}:{' '}
-                      {causeWords(change.causes[0]?.kind ?? 'unknown')}
+                      {causeTitle(change.causes[0]?.kind ?? 'unknown')}
                     </a>
                   </b>
                   <Time value={change.at} as="moment" nowMs={nowMs} />

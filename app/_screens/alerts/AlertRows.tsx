@@ -5,7 +5,7 @@ import { useRange } from '@/app/_client/range'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
-import { openWords } from './prepareAlerts'
+import { alertDurationText } from './prepareAlerts'
 import './alerts.css'
 
 interface AlertRowsProps {
@@ -27,7 +27,7 @@ export function AlertRows({ alerts, toneOf, noteOf }: AlertRowsProps) {
             <small>{noteOf(alert)}</small>
           </div>
           <time dateTime={alert.startsAt}>
-            {openWords(alert, nowMs)}
+            {alertDurationText(alert, nowMs)}
             <br />
             {formatTimestamp(Date.parse(alert.startsAt), nowMs)}
           </time>

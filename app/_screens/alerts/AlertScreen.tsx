@@ -19,7 +19,7 @@ import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { AlertEvidence } from './AlertEvidence'
 import { chartSpan } from './prepareAlertChart'
-import { subjectWords, summaryWords } from './prepareAlerts'
+import { alertLabelsText, alertSummaryText } from './prepareAlerts'
 import { RunbookPanel } from './RunbookPanel'
 import './alerts.css'
 
@@ -30,7 +30,7 @@ export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
     queryFn: ({ signal }) => request('alert', { id }, signal),
   })
   const alert = query.data
-  if (alert !== undefined) return <Shown alert={alert} />
+  if (alert !== undefined) return <AlertDetails alert={alert} />
   return (
     <div className="stack">
       <Verdict sentence="Alert" />
@@ -39,14 +39,14 @@ export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   )
 }
 
-function Shown({ alert }: { alert: Alert }) {
+function AlertDetails({ alert }: { alert: Alert }) {
   const { nowMs } = useRange()
   const minuteMs = Math.ceil(nowMs / 60_000) * 60_000
   useScreenDefaultRange({ kind: 'absolute', ...chartSpan(alert, minuteMs) })
   const endMs = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
-  const lasted = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
-  const isOver = alert.endsAt !== null
-  const subject = subjectWords(alert.labels)
+  const duration = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
+  const isResolved = alert.endsAt !== null
+  const subject = alertLabelsText(alert.labels)
   const rules = useAlertRules(null)
   const rule = rules.data?.find(({ id }) => id === alert.ruleId)
   const runbook = rule?.runbook ?? null
@@ -57,9 +57,9 @@ function Shown({ alert }: { alert: Alert }) {
   return (
     <div className="stack">
       <Verdict
-        tone={isOver ? 'ok' : severityTone[alert.severity]}
-        sentence={summaryWords(alert)}
-        reasons={`${alert.rule}: ${alert.state} ${isOver ? 'after' : 'for'} ${lasted}`}
+        tone={isResolved ? 'ok' : severityTone[alert.severity]}
+        sentence={alertSummaryText(alert)}
+        reasons={`${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}
       />
       <div className="panel alert-status">
         <CurrentHealth name={alert.cluster} nowMs={nowMs} />
@@ -97,8 +97,8 @@ function Shown({ alert }: { alert: Alert }) {
                   </dd>
                 </>
               )}
-              {isOver && <dt>Resolved</dt>}
-              {isOver && (
+              {isResolved && <dt>Resolved</dt>}
+              {isResolved && (
                 <dd>
                   <Time value={alert.endsAt} as="second" />
                 </dd>
@@ -109,7 +109,7 @@ function Shown({ alert }: { alert: Alert }) {
               ])}
             </dl>
           </Panel>
-          <Steps alert={alert} />
+          <Timeline alert={alert} />
         </div>
       </div>
     </div>
@@ -126,7 +126,7 @@ function CurrentHealth({ name, nowMs }: { name: string; nowMs: number }) {
   )
 }
 
-const stepWords = {
+const eventLabels = {
   pending: 'Pending',
   firing: 'Firing',
   resolved: 'Resolved',
@@ -134,7 +134,7 @@ const stepWords = {
   acknowledged: 'Acknowledged',
 } as const
 
-function Steps({ alert }: { alert: Alert }) {
+function Timeline({ alert }: { alert: Alert }) {
   const query = useAlertEvents({ alert: alert.id, cluster: alert.cluster, limit: 50 })
   return (
     <Panel title="Timeline" note={query.data?.nextCursor ? 'the newest 50 events' : undefined} flush>
@@ -144,7 +144,7 @@ function Steps({ alert }: { alert: Alert }) {
             <li key={id}>
               <span />
               <div>
-                {stepWords[kind]}
+                {eventLabels[kind]}
                 {by !== null && ` by ${by}`}
                 {note !== null && note !== '' && <small>{note}</small>}
               </div>

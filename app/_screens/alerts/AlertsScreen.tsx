@@ -6,7 +6,7 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Verdict } from '@/app/_ui/Verdict'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
-import { inOrder, prepareVerdict } from './prepareAlerts'
+import { alertsSummary, sortAlerts } from './prepareAlerts'
 import { ResolvedPanel } from './ResolvedPanel'
 import './alerts.css'
 
@@ -17,8 +17,8 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const pending = useAlerts({ state: 'pending', cluster })
   const silences = useSilences()
   const channels = useChannels()
-  const alerts = inOrder(firing.data?.items ?? [])
-  const verdict = prepareVerdict({
+  const alerts = sortAlerts(firing.data?.items ?? [])
+  const summary = alertsSummary({
     cluster,
     firing: alerts,
     pending: pending.data?.items.length ?? 0,
@@ -28,7 +28,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   })
   return (
     <div className="stack">
-      <Verdict {...(firing.data === undefined ? { sentence: 'Alerts' } : verdict)} />
+      <Verdict {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
         {/* The resolved panel waits for the pending alerts above it, to avoid a layout shift. */}

@@ -11,7 +11,7 @@ import { ChangeLine } from '../history/ChangeLine'
 import { configurationOf, withoutDerived } from '../overview/latelyChanged'
 
 const beforeMs = 30 * 60_000
-const shown = 6
+const maxRows = 6
 
 /** Lists the configuration changes shortly before the alert became active, in its namespace if it has one. */
 export function ChangedBefore({ alert }: { alert: Alert }) {
@@ -27,7 +27,7 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
     resource: withoutDerived,
     limit: 200,
   })
-  const changes = configurationOf(query.data?.items ?? [], shown)
+  const changes = configurationOf(query.data?.items ?? [], maxRows)
   const range = `${new Date(fromMs).toISOString()}..${new Date(toMs).toISOString()}`
   return (
     <Panel

@@ -14,7 +14,7 @@ import { severityTone, unsuppressed } from '@/lib/words/severity'
 import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
-import { openWords, summaryWords } from './prepareAlerts'
+import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
 /** Each chart needs a backtest request, so further groups are listed without a chart. */
 const CHARTS_LIMIT = 6
@@ -33,8 +33,8 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
     isEmpty: alerts.length === 0,
     empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
-  const loud = unsuppressed(alerts)
-  const groups = [...groupAlerts(loud), ...groupAlerts(alerts.filter((alert) => !loud.includes(alert)))]
+  const active = unsuppressed(alerts)
+  const groups = [...groupAlerts(active), ...groupAlerts(alerts.filter((alert) => !active.includes(alert)))]
   return (
     <Panel title="Firing" flush>
       {blocked ?? (
@@ -51,10 +51,10 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
 function FiringGroup({ group, withChart }: { group: AlertGroup; withChart: boolean }) {
   const { nowMs } = useRange()
   const { newest, alerts } = group
-  const isQuiet = unsuppressed(alerts).length === 0
+  const isSuppressed = unsuppressed(alerts).length === 0
   const [only] = alerts.length === 1 ? alerts : []
   return (
-    <li data-quiet={isQuiet}>
+    <li data-quiet={isSuppressed}>
       <StatusMark tone={severityTone[group.severity]} />
       <div>
         <div className="alert-head">
@@ -65,7 +65,7 @@ function FiringGroup({ group, withChart }: { group: AlertGroup; withChart: boole
           <span className="visually-hidden">{group.severity}</span>
           <time dateTime={group.since}>{formatRoundedDuration(nowMs - Date.parse(group.since))}</time>
         </div>
-        {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{summaryWords(only)}</p>}
+        {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{alertSummaryText(only)}</p>}
         {withChart && <AlertChart alert={newest} />}
         <AlertActions alert={newest} wholeRule={only === undefined} />
       </div>
@@ -86,8 +86,8 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
     <ul className="alert-places">
       {shown.map((alert) => (
         <li key={alert.id}>
-          <AlertLink alert={alert}>{summaryWords(alert)}</AlertLink>
-          <time dateTime={alert.startsAt}>{openWords(alert, nowMs)}</time>
+          <AlertLink alert={alert}>{alertSummaryText(alert)}</AlertLink>
+          <time dateTime={alert.startsAt}>{alertDurationText(alert, nowMs)}</time>
         </li>
       ))}
       {alerts.length > ROWS_SHOWN && (

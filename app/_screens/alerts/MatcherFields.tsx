@@ -13,11 +13,11 @@ export interface MatcherFieldsProps {
   readonly matchers: readonly LabelMatcher[]
   readonly onChange: (matchers: LabelMatcher[]) => void
   /** The path of the field that the server rejected, such as `matchers.0.value`. */
-  readonly wrong: string | null
+  readonly invalidField: string | null
 }
 
 /** Edits a list of label matchers, one per row. */
-export function MatcherFields({ matchers, onChange, wrong }: MatcherFieldsProps) {
+export function MatcherFields({ matchers, onChange, invalidField }: MatcherFieldsProps) {
   const set = (index: number, part: Partial<LabelMatcher>) =>
     onChange(matchers.map((one, at) => (at === index ? { ...one, ...part } : one)))
   return (
@@ -27,7 +27,7 @@ export function MatcherFields({ matchers, onChange, wrong }: MatcherFieldsProps)
           <input
             className="text-field mono"
             aria-label="Label"
-            aria-invalid={wrong === `matchers.${index}.name`}
+            aria-invalid={invalidField === `matchers.${index}.name`}
             placeholder="label"
             list="alert-label-names"
             value={matcher.name}
@@ -37,7 +37,7 @@ export function MatcherFields({ matchers, onChange, wrong }: MatcherFieldsProps)
           <input
             className="text-field mono"
             aria-label="Value"
-            aria-invalid={wrong === `matchers.${index}.value`}
+            aria-invalid={invalidField === `matchers.${index}.value`}
             placeholder="value"
             value={matcher.value}
             onChange={(event) => set(index, { value: event.target.value })}

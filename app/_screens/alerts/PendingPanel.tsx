@@ -5,7 +5,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
-import { openWords } from './prepareAlerts'
+import { alertDurationText } from './prepareAlerts'
 
 /** Lists the alerts whose pending period has not ended yet. Renders nothing if there are none. */
 export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
@@ -23,7 +23,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
                 {alert.severity}: {alert.summary}
               </small>
             </div>
-            <time dateTime={alert.activeAt}>{openWords(alert, nowMs)}</time>
+            <time dateTime={alert.activeAt}>{alertDurationText(alert, nowMs)}</time>
           </li>
         ))}
       </ul>

@@ -6,7 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { alertsHref } from '@/lib/contract/plain'
 import { AlertRows } from './AlertRows'
-import { summaryWords } from './prepareAlerts'
+import { alertSummaryText } from './prepareAlerts'
 
 const SHOWN = 8
 
@@ -29,7 +29,7 @@ export function ResolvedPanel({ cluster }: { cluster: string }) {
         </a>
       }
     >
-      {blocked ?? <AlertRows alerts={alerts} toneOf={() => 'ok'} noteOf={summaryWords} />}
+      {blocked ?? <AlertRows alerts={alerts} toneOf={() => 'ok'} noteOf={alertSummaryText} />}
     </Panel>
   )
 }

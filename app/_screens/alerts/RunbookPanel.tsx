@@ -34,4 +34,4 @@ function Steps({ steps }: { steps: readonly string[] }) {
 }
 
 const withCode = (text: string) =>
-  text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))
+  text.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))

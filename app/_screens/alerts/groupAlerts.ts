@@ -1,6 +1,6 @@
 import type { Alert, Severity } from '@/lib/contract'
 import { highestSeverity, severitiesDescending } from '@/lib/words/severity'
-import { subjectWords, summaryWords } from './prepareAlerts'
+import { alertLabelsText, alertSummaryText } from './prepareAlerts'
 
 /** The alerts of one rule on one cluster, which usually have a common cause. */
 export interface AlertGroup {
@@ -16,10 +16,10 @@ export interface AlertGroup {
   /** Sorted by severity, then newest first. */
   readonly alerts: readonly Alert[]
   /** The summary of a single alert, or a list of the affected objects: "checkout, search and 3 more". */
-  readonly words: string
+  readonly description: string
 }
 
-const NAMED = 3
+const MAX_NAMED_SUBJECTS = 3
 
 export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
   const byRule = new Map<string, Alert[]>()
@@ -29,10 +29,10 @@ export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
   }
   const rank = ({ severity }: { readonly severity: Severity }) => severitiesDescending.indexOf(severity)
   const groups = [...byRule].flatMap(([id, found]): AlertGroup[] => {
-    const own = found.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.startsAt) - Date.parse(a.startsAt))
-    const [newest] = own
+    const sorted = found.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.startsAt) - Date.parse(a.startsAt))
+    const [newest] = sorted
     if (newest === undefined) return []
-    const since = own.map(({ startsAt }) => startsAt).sort()[0] ?? newest.startsAt
+    const since = sorted.map(({ startsAt }) => startsAt).sort()[0] ?? newest.startsAt
     const { rule, ruleId, cluster } = newest
     return [
       {
@@ -40,23 +40,23 @@ export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
         rule,
         ruleId,
         cluster,
-        severity: highestSeverity(own) ?? newest.severity,
+        severity: highestSeverity(sorted) ?? newest.severity,
         since,
         newest,
-        alerts: own,
-        words: wordsOf(own),
+        alerts: sorted,
+        description: groupDescription(sorted),
       },
     ]
   })
   return groups.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.since) - Date.parse(a.since))
 }
 
-function wordsOf(alerts: readonly Alert[]): string {
+function groupDescription(alerts: readonly Alert[]): string {
   const [only] = alerts
   if (only === undefined) return ''
-  if (alerts.length === 1) return summaryWords(only)
-  const subjects = [...new Set(alerts.map(({ labels }) => labels.name ?? labels.member ?? subjectWords(labels)))]
-  const named = subjects.filter((subject) => subject !== '').slice(0, NAMED)
+  if (alerts.length === 1) return alertSummaryText(only)
+  const subjects = [...new Set(alerts.map(({ labels }) => labels.name ?? labels.member ?? alertLabelsText(labels)))]
+  const named = subjects.filter((subject) => subject !== '').slice(0, MAX_NAMED_SUBJECTS)
   const rest = alerts.length - named.length
   return rest > 0 && named.length > 0
     ? `${named.join(', ')} and ${rest} more`

@@ -4,10 +4,10 @@ import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
 
 /** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
 
-const LEAST_MS = 30 * 60_000
-const MOST_MS = 7 * 86_400_000
+const MIN_SPAN_MS = 30 * 60_000
+const MAX_SPAN_MS = 7 * 86_400_000
 /** The share of the chart that precedes the alert. */
-const BEFORE = 0.6
+const LEAD_IN_SHARE = 0.6
 const POINTS = 120
 
 /** The range is aligned to full minutes, so that a live page reuses the same query for a minute. */
@@ -15,11 +15,11 @@ export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: numb
   const fromMs = Date.parse(alert.activeAt)
   const endMs = alert.endsAt === null ? nowMs : Math.min(nowMs, Date.parse(alert.endsAt) + 5 * 60_000)
   const toMs = Math.ceil(endMs / 60_000) * 60_000
-  const length = Math.min(MOST_MS, Math.max(LEAST_MS, (toMs - fromMs) / (1 - BEFORE)))
+  const length = Math.min(MAX_SPAN_MS, Math.max(MIN_SPAN_MS, (toMs - fromMs) / (1 - LEAD_IN_SHARE)))
   return { fromMs: toMs - Math.ceil(length / 60_000) * 60_000, toMs }
 }
 
-export function chartQuestion(alert: Alert, span: Span): BacktestInput {
+export function chartRequest(alert: Alert, span: Span): BacktestInput {
   return {
     rule: alert.rule,
     cluster: alert.cluster,
@@ -31,11 +31,11 @@ export function chartQuestion(alert: Alert, span: Span): BacktestInput {
 }
 
 /** Selects the backtest series whose labels match the alert. */
-export function alertSeries(alert: Alert, answer: BacktestResponse | undefined): readonly ChartSeries[] {
-  const own = (answer?.series ?? []).filter(({ labels }) =>
+export function alertSeries(alert: Alert, response: BacktestResponse | undefined): readonly ChartSeries[] {
+  const matching = (response?.series ?? []).filter(({ labels }) =>
     Object.entries(labels).every(([name, value]) => alert.labels[name] === value),
   )
-  return own.slice(0, 8).map(({ labels, points }, index) => ({
+  return matching.slice(0, 8).map(({ labels, points }, index) => ({
     id: JSON.stringify(labels),
     name: labels.member ?? labels.name ?? (Object.values(labels).join(' ') || 'cluster'),
     points,

@@ -8,53 +8,53 @@ import { highestSeverity, severitiesDescending, severityTone, unsuppressed } fro
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 }
 
 /** Sorts by severity, then newest first. Silenced and inhibited alerts come last. */
-export function inOrder(alerts: readonly Alert[]): readonly Alert[] {
-  const quiet = (one: Alert) => (one.silencedBy === null && one.supersededBy === null ? 0 : 1)
+export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
+  const suppressedRank = (one: Alert) => (one.silencedBy === null && one.supersededBy === null ? 0 : 1)
   return [...alerts].sort(
     (a, b) =>
-      quiet(a) - quiet(b) ||
+      suppressedRank(a) - suppressedRank(b) ||
       rank[a.severity] - rank[b.severity] ||
       Date.parse(b.startsAt) - Date.parse(a.startsAt) ||
       a.id.localeCompare(b.id),
   )
 }
 
-export interface AlertsVerdict {
+export interface AlertsSummary {
   readonly tone: StatusTone
   readonly sentence: string
   readonly reasons: string
 }
 
-export function prepareVerdict(input: {
+export function alertsSummary(input: {
   readonly cluster: string
   readonly firing: readonly Alert[]
   readonly pending: number
   readonly silences: readonly Silence[]
   readonly channels: readonly Channel[] | undefined
   readonly nowMs: number
-}): AlertsVerdict {
+}): AlertsSummary {
   const { cluster, firing, pending, nowMs } = input
-  const loud = unsuppressed(firing)
-  const notes = [...severityNotes(loud, nowMs), ...quietNotes(firing, input.silences, nowMs)]
+  const active = unsuppressed(firing)
+  const notes = [...severityNotes(active, nowMs), ...silenceNotes(firing, input.silences, nowMs)]
   if (pending > 0) notes.push(`${pending} pending`)
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
     notes.push('No notification channel is enabled')
   const failing = (input.channels ?? []).filter(({ enabled, health }) => enabled && health.state === 'failing')
   if (failing.length > 0) notes.push(`${failing.map(({ name }) => name).join(', ')} cannot be reached`)
-  const worst = highestSeverity(loud)
+  const worst = highestSeverity(active)
   return {
     tone: worst === null ? 'ok' : severityTone[worst],
     sentence:
-      loud.length === 0
+      active.length === 0
         ? `No alerts are firing on ${cluster}`
-        : `${plural(loud.length, 'alert')} ${loud.length === 1 ? 'fires' : 'fire'} on ${cluster}`,
+        : `${plural(active.length, 'alert')} ${active.length === 1 ? 'fires' : 'fire'} on ${cluster}`,
     reasons: notes.map((note) => `${note}. `).join(''),
   }
 }
 
-function severityNotes(loud: readonly Alert[], nowMs: number): string[] {
+function severityNotes(active: readonly Alert[], nowMs: number): string[] {
   const parts = severitiesDescending.flatMap((severity) => {
-    const own = loud.filter((one) => one.severity === severity)
+    const own = active.filter((one) => one.severity === severity)
     if (own.length === 0) return []
     const since = Math.min(...own.map(({ startsAt }) => Date.parse(startsAt)))
     return [
@@ -64,18 +64,18 @@ function severityNotes(loud: readonly Alert[], nowMs: number): string[] {
   return parts.length === 0 ? [] : [parts.join(', ')]
 }
 
-function quietNotes(firing: readonly Alert[], silences: readonly Silence[], nowMs: number): string[] {
-  const held = firing.filter((one) => one.silencedBy !== null)
-  if (held.length === 0) return []
+function silenceNotes(firing: readonly Alert[], silences: readonly Silence[], nowMs: number): string[] {
+  const silenced = firing.filter((one) => one.silencedBy !== null)
+  if (silenced.length === 0) return []
   const ends = silences
-    .filter(({ id }) => held.some((one) => one.silencedBy === id))
+    .filter(({ id }) => silenced.some((one) => one.silencedBy === id))
     .map(({ endsAt }) => Date.parse(endsAt))
   const until = ends.length === 0 ? '' : ` until ${formatTimestamp(Math.min(...ends), nowMs)}`
-  return [`${held.length} silenced${until}`]
+  return [`${silenced.length} silenced${until}`]
 }
 
 /** Describes the delivery status: "sent to #etcd-oncall 13:21:19", "queued for pager" or "not sent". */
-export function notifiedWords(alert: Alert): string {
+export function notifiedText(alert: Alert): string {
   const sent = alert.notified.filter(({ state }) => state === 'sent')
   const newest = sent.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]
   const failed = alert.notified.filter(({ state }) => state === 'failed').map(({ channel }) => channel)
@@ -90,26 +90,26 @@ export function notifiedWords(alert: Alert): string {
 }
 
 /** Formats how long the alert has been firing, or how long it fired. */
-export function openWords(alert: Pick<Alert, 'startsAt' | 'endsAt'>, nowMs: number): string {
+export function alertDurationText(alert: Pick<Alert, 'startsAt' | 'endsAt'>, nowMs: number): string {
   const end = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
   return formatRoundedDuration(Math.max(0, Math.round((end - Date.parse(alert.startsAt)) / 1000) * 1000))
 }
 
 /** Returns the alert's summary without the cluster prefix, because the screen already shows the cluster. */
-export function summaryWords({ summary, cluster, labels }: Pick<Alert, 'summary' | 'cluster' | 'labels'>): string {
-  const said = summary.startsWith(`${cluster}: `) ? summary.slice(cluster.length + 2) : summary
-  if (said === '') return subjectWords(labels)
+export function alertSummaryText({ summary, cluster, labels }: Pick<Alert, 'summary' | 'cluster' | 'labels'>): string {
+  const text = summary.startsWith(`${cluster}: `) ? summary.slice(cluster.length + 2) : summary
+  if (text === '') return alertLabelsText(labels)
   // Names such as m1 or kube-scheduler keep their case.
-  const [firstWord = ''] = said.split(/[ :]/)
+  const [firstWord = ''] = text.split(/[ :]/)
   const isName = /[^a-z]/.test(firstWord) || firstWord === 'etcd' || Object.values(labels).includes(firstWord)
-  return isName ? said : said.charAt(0).toUpperCase() + said.slice(1)
+  return isName ? text : text.charAt(0).toUpperCase() + text.slice(1)
 }
 
 /** Formats the labels that are not displayed elsewhere: "etcd-1, namespace shop". */
-export function subjectWords(labels: Readonly<Record<string, string>>): string {
-  const said = new Set(['alertname', 'cluster', 'severity', 'member_id'])
+export function alertLabelsText(labels: Readonly<Record<string, string>>): string {
+  const shownElsewhere = new Set(['alertname', 'cluster', 'severity', 'member_id'])
   return Object.entries(labels)
-    .filter(([name]) => !said.has(name))
+    .filter(([name]) => !shownElsewhere.has(name))
     .map(([name, value]) => (name === 'member' || name === 'name' ? value : `${name} ${value}`))
     .join(', ')
 }

@@ -16,7 +16,7 @@ import { useApplications } from './useApplications'
 import './applications.css'
 
 const tones = { met: 'ok', unmet: 'warn', paused: 'info', unknown: 'unknown' } as const
-const SHOWN = 30
+const MAX_APPLICATIONS = 30
 
 /**
  * Shows the desired and actual state of applications outside Kubernetes. Set `isAlone` if the screen has no other
@@ -26,7 +26,9 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
   const query = useApplications(cluster)
   const all = query.data?.items.filter(hasState) ?? []
   const isUnmet = ({ checks }: Application) => Number(checks.some(({ state }) => state === 'unmet'))
-  const items = all.toSorted((a, b) => isUnmet(b) - isUnmet(a) || b.checks.length - a.checks.length).slice(0, SHOWN)
+  const items = all
+    .toSorted((a, b) => isUnmet(b) - isUnmet(a) || b.checks.length - a.checks.length)
+    .slice(0, MAX_APPLICATIONS)
   const { tone, value, detail } = convergence(all, useCluster(cluster).data?.state === 'live')
   return (
     <>
@@ -39,9 +41,9 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
       {items.map((item) => (
         <ApplicationPanel key={item.prefix} cluster={cluster} application={item} />
       ))}
-      {(all.length > SHOWN || query.data?.truncated) && (
+      {(all.length > MAX_APPLICATIONS || query.data?.truncated) && (
         <p className="dim">
-          {all.length > SHOWN
+          {all.length > MAX_APPLICATIONS
             ? 'There are more applications than this page lists.'
             : 'This range has too many applications and locks to read them all. Locks are left out first.'}
         </p>

@@ -18,10 +18,10 @@ import { Verdict } from '@/app/_ui/Verdict'
 import type { HolderChange } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { memberMetrics } from '../members/memberMetrics'
-import { inOrder } from '../members/memberNames'
+import { sortMembers } from '../members/memberNames'
 import { MetricChart } from '../metrics/MetricChart'
 import { HolderLanes } from './HolderLanes'
-import { classifications, type Takeover, withoutLeader } from './prepareApplications'
+import { classifications, formatLeaderlessTime, type Takeover } from './prepareApplications'
 import { etcdFindings, windowBefore } from './prepareEtcdBefore'
 import { useApplications } from './useApplications'
 import './applications.css'
@@ -36,8 +36,8 @@ export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: 
     queryFn: async ({ signal }): Promise<Takeover | null> => {
       const filter = { cluster, prefix: prefix ?? '' }
       // The applications endpoint takes a time range, so look up the recorded time of the revision first.
-      const stored = { epoch: Number(epoch), fromRevision: revision, toRevision: revision, limit: 1 }
-      const atMs = Date.parse((await request('changes', { ...filter, ...stored }, signal)).items[0]?.at ?? '')
+      const revisionFilter = { epoch: Number(epoch), fromRevision: revision, toRevision: revision, limit: 1 }
+      const atMs = Date.parse((await request('changes', { ...filter, ...revisionFilter }, signal)).items[0]?.at ?? '')
       if (Number.isNaN(atMs)) return null
       const { items } = await request(
         'applications',
@@ -71,7 +71,7 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
   const all = useApplications(cluster).data?.items
   const shown = useMemo(() => all?.filter((item) => item.prefix === prefix) ?? [], [all, prefix])
   const members = useMembers(cluster).data
-  const named = useMemo(() => inOrder(members ?? []).map(({ id, name }) => ({ id, name })), [members])
+  const named = useMemo(() => sortMembers(members ?? []).map(({ id, name }) => ({ id, name })), [members])
   const { title, tone } = classifications[change.classification]
   const range = [span.fromMs, span.toMs].map((ms) => new Date(ms).toISOString()).join('..')
   return (
@@ -93,7 +93,7 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
             {change.estimated ? (
               <UnknownState title="Unknown">The change was not seen live, so its time is not known.</UnknownState>
             ) : (
-              <EtcdBefore cluster={cluster} change={change} />
+              <EtcdFindings cluster={cluster} change={change} />
             )}
           </Panel>
           <Panel title="Summary">
@@ -103,7 +103,7 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
                 {application.title} <code>{prefix}</code>
               </dd>
               <dt>Without a leader</dt>
-              <dd>{withoutLeader(change)}</dd>
+              <dd>{formatLeaderlessTime(change)}</dd>
               <dt>Revision</dt>
               <dd>
                 <Revision value={change.revision} />
@@ -131,12 +131,12 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
   )
 }
 
-function EtcdBefore({ cluster, change }: { cluster: string; change: HolderChange }) {
+function EtcdFindings({ cluster, change }: { cluster: string; change: HolderChange }) {
   const { fromMs, toMs } = windowBefore(change)
-  const within = { from: String(fromMs), to: String(toMs) }
-  const elections = useLeaderChanges(cluster, within)
-  const fsync = useSeries(cluster, { metric: memberMetrics.fsync, agg: 'p99', stepMs: 5_000, ...within })
-  const commit = useSeries(cluster, { metric: memberMetrics.commit, agg: 'p99', stepMs: 5_000, ...within })
+  const windowParams = { from: String(fromMs), to: String(toMs) }
+  const elections = useLeaderChanges(cluster, windowParams)
+  const fsync = useSeries(cluster, { metric: memberMetrics.fsync, agg: 'p99', stepMs: 5_000, ...windowParams })
+  const commit = useSeries(cluster, { metric: memberMetrics.commit, agg: 'p99', stepMs: 5_000, ...windowParams })
   const failed = [elections, fsync, commit].find(({ isError }) => isError)
   if (failed !== undefined) return queryState(failed, { failed: 'The state of etcd could not be loaded' })
   if (!elections.data || !fsync.data || !commit.data) return <LoadingState />

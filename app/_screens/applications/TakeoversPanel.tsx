@@ -6,7 +6,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Status } from '@/app/_ui/StatusMark'
 import { screenHref, takeoverHref } from '@/lib/contract/plain'
-import { classifications, type Takeover, withoutLeader } from './prepareApplications'
+import { classifications, formatLeaderlessTime, type Takeover } from './prepareApplications'
 import './applications.css'
 
 export function TakeoversPanel({
@@ -71,7 +71,7 @@ export function TakeoversPanel({
                     {classifications[change.classification].title}
                   </Status>
                 </td>
-                <td className="mid">{withoutLeader(change)}</td>
+                <td className="mid">{formatLeaderlessTime(change)}</td>
               </tr>
             ))}
           </tbody>

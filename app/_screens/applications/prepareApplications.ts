@@ -11,11 +11,11 @@ export const classifications: Readonly<Record<HolderChange['classification'], { 
   unknown: { title: 'Leader change', tone: 'info' },
 }
 
-export const leads = ({ leadership }: Application) => leadership !== null && leadership.kind !== 'lock'
+export const hasLeaderElection = ({ leadership }: Application) => leadership !== null && leadership.kind !== 'lock'
 export const isLock = ({ leadership }: Application) => leadership?.kind === 'lock'
 
 /** Sorts by number of holder changes, most first. Kubernetes Leases come last in a tie. */
-export function byChurn(items: readonly Application[]): Application[] {
+export function sortByChurn(items: readonly Application[]): Application[] {
   const churn = ({ leadership }: Application) => leadership?.changes.filter(({ from }) => from !== null).length ?? 0
   const isLease = ({ leadership }: Application) => Number(leadership?.kind === 'lease')
   return items.toSorted((a, b) => churn(b) - churn(a) || isLease(a) - isLease(b) || a.name.localeCompare(b.name, 'en'))
@@ -42,7 +42,7 @@ export interface Takeover {
 /** Lists the leader changes of all applications, newest first. */
 export function takeoversOf(items: readonly Application[]): Takeover[] {
   return items
-    .filter(leads)
+    .filter(hasLeaderElection)
     .flatMap((application) => (application.leadership?.changes ?? []).map((change) => ({ application, change })))
     .filter(({ change }) => change.classification !== 'first')
     .sort(
@@ -52,14 +52,14 @@ export function takeoversOf(items: readonly Application[]): Takeover[] {
 }
 
 /** In a failover the key outlives the leader, so the time without the key is only a lower bound. */
-export function withoutLeader({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
+export function formatLeaderlessTime({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
   if (unavailableAtMostMs !== null)
     return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`
   return leaderlessMs === null ? 'unknown' : `at least ${formatDuration(leaderlessMs)}`
 }
 
-export function leadersSentence(items: readonly Application[]): string {
-  if (!items.some(leads)) return 'No application leaders were found'
+export function leadersHeadline(items: readonly Application[]): string {
+  if (!items.some(hasLeaderElection)) return 'No application leaders were found'
   const count = takeoversOf(items).length
   return count === 0
     ? 'No application changed its leader in this range'

@@ -10,7 +10,7 @@ import { ChangeSummary, ObjectName } from '../history/ChangeParts'
 import { FieldList } from '../history/FieldList'
 import { objectTitle } from '../history/objectWords'
 
-interface BetweenPanelProps {
+interface ClusterDiffPanelProps {
   readonly cluster: string
   readonly other: string
   readonly item: CompareItem
@@ -19,10 +19,10 @@ interface BetweenPanelProps {
 }
 
 /** Compares one key between two clusters field by field, and links to the key in each cluster. */
-export function BetweenPanel({ cluster, other, item, between, onClose }: BetweenPanelProps) {
+export function ClusterDiffPanel({ cluster, other, item, between, onClose }: ClusterDiffPanelProps) {
   const diff = useDiff(cluster, { ...keyParams(item), with: other, ...between })
-  const answer = diff.isPlaceholderData ? undefined : diff.data
-  const ends = [
+  const result = diff.isPlaceholderData ? undefined : diff.data
+  const sides = [
     { name: cluster, revision: item.fromRevision },
     { name: other, revision: item.toRevision },
   ]
@@ -32,7 +32,7 @@ export function BetweenPanel({ cluster, other, item, between, onClose }: Between
         <ChangeSummary change={item} />
       </p>
       <dl className="kv">
-        {ends.map(({ name, revision }) => (
+        {sides.map(({ name, revision }) => (
           <div key={name} className="contents">
             <dt>{name}</dt>
             <dd>
@@ -47,10 +47,10 @@ export function BetweenPanel({ cluster, other, item, between, onClose }: Between
           </div>
         ))}
       </dl>
-      {answer === undefined ? (
+      {result === undefined ? (
         queryState(diff, { failed: 'The clusters could not be compared' })
       ) : (
-        <FieldList answer={answer} moreHref={objectHref(cluster, item, {})} />
+        <FieldList diff={result} moreHref={objectHref(cluster, item, {})} />
       )}
     </SidePanel>
   )

@@ -10,17 +10,17 @@ import { ToggleChip } from '@/app/_ui/Chip'
 import { Icon } from '@/app/_ui/Icon'
 import { Menu, MenuItem } from '@/app/_ui/Menu'
 import { screenHref } from '@/lib/contract/plain'
-import { MomentControl } from '../keys/MomentControl'
+import { PointInTimeControl } from '../keys/MomentControl'
 import { PrefixField } from '../keys/PrefixField'
-import type { ShownMoment } from '../keys/useMoment'
+import type { SelectedPoint } from '../keys/useMoment'
 
-interface CompareEndsProps {
+interface CompareControlsProps {
   readonly cluster: string
   /** The cluster that `to` refers to. */
   readonly other: string
   readonly onOther: (cluster: string) => void
-  readonly from: ShownMoment
-  readonly to: ShownMoment
+  readonly from: SelectedPoint
+  readonly to: SelectedPoint
   readonly prefix: string
   readonly onPrefix: (prefix: string, entry?: 'push' | 'replace') => void
   readonly noise: boolean
@@ -33,25 +33,25 @@ interface CompareEndsProps {
 }
 
 /** Controls for the two points in time and for the filters. Each side can step through the changes under the prefix. */
-export function CompareEnds(props: CompareEndsProps) {
+export function CompareControls(props: CompareControlsProps) {
   const { cluster, other, from, to, prefix } = props
   const clusters = useClusters().data ?? []
   return (
     <div className="compare-ends">
-      <End label="From">
-        <MomentControl cluster={cluster} shown={from} prefix={prefix} leadsBack={false} />
-      </End>
+      <Side label="From">
+        <PointInTimeControl cluster={cluster} shown={from} prefix={prefix} showBackToNow={false} />
+      </Side>
       <IconButton
         icon="arrow"
         label="Swap the two sides"
         onClick={() => {
-          const turned = { from: to.at, to: from.at }
-          if (other === cluster) return writeParams(turned, 'push')
+          const swapped = { from: to.at, to: from.at }
+          if (other === cluster) return writeParams(swapped, 'push')
           const search = window.location.search
-          goTo(screenHref(other, 'compare', { ...turned, with: cluster }, search))
+          goTo(screenHref(other, 'compare', { ...swapped, with: cluster }, search))
         }}
       />
-      <End label="To">
+      <Side label="To">
         {clusters.length > 1 && (
           <Menu
             label="Cluster to compare with"
@@ -70,8 +70,8 @@ export function CompareEnds(props: CompareEndsProps) {
             ))}
           </Menu>
         )}
-        <MomentControl cluster={other} shown={to} prefix={prefix} />
-      </End>
+        <PointInTimeControl cluster={other} shown={to} prefix={prefix} />
+      </Side>
       <span className="compare-what">
         <ToggleChip on={props.noise} onChange={props.onNoise}>
           Show noise{props.hidden === 0 ? '' : `, ${formatCount(props.hidden)}`}
@@ -83,7 +83,7 @@ export function CompareEnds(props: CompareEndsProps) {
   )
 }
 
-function End({ label, children }: { label: string; children: ReactNode }) {
+function Side({ label, children }: { label: string; children: ReactNode }) {
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
     <div className="compare-end" role="group" aria-label={label}>

@@ -5,14 +5,14 @@ import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
 import { isKubernetesObject } from '@/lib/core/resourceLabel'
-import { momentAt, momentLabel } from '../keys/prepareMoment'
-import { useMoment } from '../keys/useMoment'
-import { CompareEnds } from './CompareEnds'
+import { pointInTimeLabel, pointInTimeParam } from '../keys/prepareMoment'
+import { useSelectedPoint } from '../keys/useMoment'
+import { CompareControls } from './CompareEnds'
 import { CompareScope } from './CompareScope'
-import { CompareVerdict } from './CompareVerdict'
+import { CompareHeadline } from './CompareVerdict'
 import { DifferencesPanel } from './DifferencesPanel'
 import { RollBack } from './RollBack'
-import { useComparison, useFirstMoments } from './useComparison'
+import { useComparison, useDefaultCompareTimes } from './useComparison'
 import '../history/history.css'
 import '../keys/keys.css'
 import './compare.css'
@@ -20,28 +20,28 @@ import './compare.css'
 /** Lists the keys under a prefix that differ between two points in time. Each row links to its diff. */
 export function CompareScreen({ cluster }: { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
-  const known = useCluster(cluster)
-  const first = useFirstMoments(cluster)
-  const hasFrom = useUrlParam('from')[0] !== null || first !== null
+  const clusterQuery = useCluster(cluster)
+  const defaults = useDefaultCompareTimes(cluster)
+  const hasFrom = useUrlParam('from')[0] !== null || defaults !== null
   const [prefix, setPrefix] = useUrlParam('prefix')
   const [namespace, setNamespace] = useUrlParam('namespace')
   const [app, setApp] = useUrlParam('app')
   const [noise, setNoise] = useUrlParam('noise')
-  const from = useMoment(cluster, 'from', first?.from)
-  const [given] = useUrlParam('with')
-  const other = given === null || given === cluster ? null : given
-  const to = useMoment(other ?? cluster, 'to', first?.to)
+  const from = useSelectedPoint(cluster, 'from', defaults?.from)
+  const [withParam] = useUrlParam('with')
+  const other = withParam === null || withParam === cluster ? null : withParam
+  const to = useSelectedPoint(other ?? cluster, 'to', defaults?.to)
   const comparison = useComparison(cluster, {
     prefix: prefix ?? '',
     namespace: namespace ?? undefined,
     app: namespace === null ? undefined : (app ?? undefined),
-    from: hasFrom ? momentAt(from.moment) : '',
-    to: momentAt(to.moment),
+    from: hasFrom ? pointInTimeParam(from.point) : '',
+    to: pointInTimeParam(to.point),
     other: other ?? undefined,
     noise: noise === '1',
   })
   const onNoise = (on: boolean) => setNoise(on ? '1' : null)
-  if (known.unknown) {
+  if (clusterQuery.unknown) {
     return (
       <EmptyState title={`No cluster named ${cluster} is watched`}>
         Choose a cluster at the top of the sidebar.
@@ -50,12 +50,12 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   }
   return (
     <div className="stack history">
-      <CompareVerdict cluster={cluster} other={other} comparison={comparison} />
+      <CompareHeadline cluster={cluster} other={other} comparison={comparison} />
       {!hasFrom ? (
         <LoadingState />
       ) : (
         <>
-          <CompareEnds
+          <CompareControls
             cluster={cluster}
             other={other ?? cluster}
             onOther={(name) =>
@@ -91,10 +91,10 @@ export function CompareScreen({ cluster }: { cluster: string }) {
                 isPlain={
                   namespace === null && !comparison.items.some(isKubernetesObject) && !prefix?.startsWith('/registry')
                 }
-                when={momentLabel(from.moment, Date.now()).toLowerCase()}
+                when={pointInTimeLabel(from.point, Date.now()).toLowerCase()}
               />
             )}
-          </CompareEnds>
+          </CompareControls>
           <DifferencesPanel
             cluster={cluster}
             other={other}

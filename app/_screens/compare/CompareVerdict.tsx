@@ -4,10 +4,10 @@ import { ApiProblem } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Verdict } from '@/app/_ui/Verdict'
-import { clusterWords, countsSentence } from './prepareCompare'
+import { clusterOpLabels, formatCounts } from './prepareCompare'
 import type { Comparison } from './useComparison'
 
-interface CompareVerdictProps {
+interface CompareHeadlineProps {
   readonly cluster: string
   /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
@@ -15,7 +15,7 @@ interface CompareVerdictProps {
 }
 
 /** Shows how many keys differ, and the exact revisions that were compared. */
-export function CompareVerdict({ cluster, other, comparison: { query, shown, more } }: CompareVerdictProps) {
+export function CompareHeadline({ cluster, other, comparison: { query, shown, more } }: CompareHeadlineProps) {
   const first = query.data?.pages[0]
   const isEmpty = useHasNoKeys(cluster)
   if (query.isError && !isEmpty) {
@@ -31,7 +31,7 @@ export function CompareVerdict({ cluster, other, comparison: { query, shown, mor
   if (first === undefined) return <Verdict sentence="Compare" />
   return (
     <Verdict
-      sentence={countsSentence(shown, more, other === null ? undefined : clusterWords(cluster, other))}
+      sentence={formatCounts(shown, more, other === null ? undefined : clusterOpLabels(cluster, other))}
       reasons={
         <>
           from {other !== null && `${cluster}, `}

@@ -11,10 +11,10 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { EmptyState, FailedState, LoadingState, StaleNote } from '@/app/_ui/States'
-import { momentLabel, nearestMoment } from '../keys/prepareMoment'
-import type { ShownMoment } from '../keys/useMoment'
-import { ThinnedNote } from '../ThinnedNote'
-import { BetweenPanel } from './BetweenPanel'
+import { nearestRecordedPoint, pointInTimeLabel } from '../keys/prepareMoment'
+import type { SelectedPoint } from '../keys/useMoment'
+import { PrunedNote } from '../ThinnedNote'
+import { ClusterDiffPanel } from './BetweenPanel'
 import { compareColumns } from './compareColumns'
 import { itemHref, itemId } from './prepareCompare'
 import type { Comparison } from './useComparison'
@@ -24,8 +24,8 @@ interface DifferencesPanelProps {
   /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
   readonly comparison: Comparison
-  readonly from: ShownMoment
-  readonly to: ShownMoment
+  readonly from: SelectedPoint
+  readonly to: SelectedPoint
   readonly prefix: string
   readonly onNoise: (on: boolean) => void
 }
@@ -36,16 +36,16 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
   const [chosen, setChosen] = useUrlParam('key')
   const { query, items, shown, more } = comparison
   const shared = useSharedSearch()
-  const newest = useCluster(cluster).data?.epoch ?? 1
+  const newestEpoch = useCluster(cluster).data?.epoch ?? 1
   const first = query.data?.pages[0]
-  const epochs = { from: first?.from.epoch ?? newest, to: first?.to.epoch ?? newest, newest }
+  const epochs = { from: first?.from.epoch ?? newestEpoch, to: first?.to.epoch ?? newestEpoch, newest: newestEpoch }
   const hidden = items.length - shown.length
   const item = other === null ? undefined : shown.find((one) => itemId(one) === chosen)
   return (
     <WithSide
       side={
         other !== null && item !== undefined && first !== undefined ? (
-          <BetweenPanel
+          <ClusterDiffPanel
             cluster={cluster}
             other={other}
             item={item}
@@ -65,7 +65,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
           ? {}
           : { foot: <Foot cluster={cluster} comparison={comparison} hidden={hidden} /> })}
       >
-        <Problem {...props} />
+        <CompareError {...props} />
         {!query.isError && first === undefined && <LoadingState />}
         {!query.isError && first !== undefined && shown.length > 0 && (
           <DataTable
@@ -105,7 +105,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
 }
 
 /** Explains why the comparison failed. If a time is not recorded, offers the nearest recorded time. */
-function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelProps) {
+function CompareError({ cluster, comparison: { query }, from, to }: DifferencesPanelProps) {
   const { epoch = null } = useCluster(cluster).data ?? {}
   const isEmpty = useHasNoKeys(cluster)
   const { error } = query
@@ -116,16 +116,16 @@ function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelP
       <FailedState title="The two times could not be compared" error={error} onRetry={() => void query.refetch()} />
     )
   }
-  const [end, word] = error.parameter === 'to' ? [to, 'To'] : [from, 'From']
-  const nearest = nearestMoment(end.moment, error.nearest, epoch)
+  const [end, label] = error.parameter === 'to' ? [to, 'To'] : [from, 'From']
+  const nearest = nearestRecordedPoint(end.point, error.nearest, epoch)
   return (
     <EmptyState
-      title={`${word} is not recorded`}
+      title={`${label} is not recorded`}
       {...(nearest === null
         ? {}
         : {
             action: {
-              label: `Use the nearest recorded time: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Use the nearest recorded time: ${pointInTimeLabel(nearest, Date.now()).toLowerCase()}`,
               onAct: () => end.set(nearest),
             },
           })}
@@ -150,7 +150,7 @@ function Foot({
         {more ? `${plural(items.length, 'difference')} loaded, scroll for more` : 'All differences'}
         {hidden > 0 && `, ${formatCount(hidden)} heartbeat and status hidden`}
       </span>
-      <ThinnedNote cluster={cluster} />
+      <PrunedNote cluster={cluster} />
       {more && (
         <Button disabled={query.isFetching} onClick={() => void query.fetchNextPage()}>
           Load more

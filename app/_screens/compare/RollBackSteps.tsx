@@ -15,7 +15,7 @@ import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import '../history/object/object.css'
 
-const LEFT_OUT_SHOWN = 20
+const MAX_OMISSIONS_SHOWN = 20
 
 type Scope = { readonly prefix?: string; readonly namespace?: string; readonly app?: string | undefined }
 
@@ -63,7 +63,14 @@ function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBac
       <FailedState title="The current value is unknown" error={query.error} onRetry={() => void query.refetch()} />
     ) : (
       <div className="diff-body">
-        <DiffTable rows={rows} language={data.language} split={false} foldUnimportant alone={false} cut={false} />
+        <DiffTable
+          rows={rows}
+          language={data.language}
+          split={false}
+          foldUnimportant
+          isOnlyVersion={false}
+          isTruncated={false}
+        />
       </div>
     )
   if (!isObject) {
@@ -117,7 +124,7 @@ function TransactionSteps({ cluster, what, at, epoch, file, children }: Transact
       command={`${isScript ? 'sh' : 'etcdctl txn <'} ${shellQuote(name)}`}
     >
       {children}
-      <pre>{[...notes.slice(0, -1).slice(0, LEFT_OUT_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
+      <pre>{[...notes.slice(0, -1).slice(0, MAX_OMISSIONS_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
       <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
     </Steps>
   )

@@ -3,7 +3,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import type { CompareItem } from '@/lib/contract'
 import { ChangeSummary, ObjectName, OpMark } from '../history/ChangeParts'
-import { objectTitle, typeWord } from '../history/objectWords'
+import { objectTitle, significanceLabel } from '../history/objectWords'
 
 export const compareColumns: readonly Column<CompareItem>[] = [
   {
@@ -38,7 +38,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     width: '92px',
     cell: (item) => (
       <span className="significance" data-significance={item.significance}>
-        {typeWord(item)}
+        {significanceLabel(item)}
       </span>
     ),
     sort: (item) => item.significance,

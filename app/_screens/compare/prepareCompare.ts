@@ -4,24 +4,24 @@ import { objectHref } from '@/lib/contract/plain'
 
 /** Pure functions that build the text and the row links of the compare screen. */
 
-const ofMoments = { create: 'created', update: 'changed', delete: 'deleted' } as const
+const defaultOpLabels = { create: 'created', update: 'changed', delete: 'deleted' } as const
 
 /** Labels for the three kinds of difference when two clusters are compared. */
-export const clusterWords = (from: string, to: string) => ({
+export const clusterOpLabels = (from: string, to: string) => ({
   create: `only in ${to}`,
   update: 'different',
   delete: `only in ${from}`,
 })
 
 /** Formats "14 created, 3 changed, 2 deleted", omitting zero counts. `more` means that not all pages are loaded. */
-export function countsSentence(
+export function formatCounts(
   items: readonly CompareItem[],
   more: boolean,
-  words: Readonly<Record<'create' | 'update' | 'delete', string>> = ofMoments,
+  labels: Readonly<Record<'create' | 'update' | 'delete', string>> = defaultOpLabels,
 ): string {
   const parts = (['create', 'update', 'delete'] as const).flatMap((op) => {
     const count = items.filter((item) => item.op === op).length
-    return count === 0 ? [] : [`${formatCount(count)} ${words[op]}`]
+    return count === 0 ? [] : [`${formatCount(count)} ${labels[op]}`]
   })
   if (parts.length === 0) return more ? 'No difference so far' : 'No difference'
   return `${more ? 'At least ' : ''}${parts.join(', ')}`

@@ -9,15 +9,15 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import type { Cluster, CompareItem } from '@/lib/contract'
-import { momentAt, nearestMoment } from '../keys/prepareMoment'
+import { nearestRecordedPoint, pointInTimeParam } from '../keys/prepareMoment'
 import { isNoise } from './prepareCompare'
 
 const PAGE_ITEMS = 500
 /** Pages load automatically until this many rows are visible, up to MAX_AUTO_PAGES. After that, the user loads more. */
-const ROWS_WANTED = 60
-const MOST_PAGES_UNASKED = 20
-const SETTLED_MS = 30_000
-const HEAVY_MS = 2000
+const MIN_ROWS = 60
+const MAX_AUTO_PAGES = 20
+const HISTORICAL_STALE_MS = 30_000
+const REFRESH_INTERVAL_MS = 2000
 
 export interface Comparison {
   readonly query: ReturnType<typeof useCompareQuery>
@@ -28,7 +28,7 @@ export interface Comparison {
 }
 
 /** The parameters of a comparison, in the form that the API takes. */
-export interface Compared {
+export interface CompareParams {
   readonly prefix: string
   readonly namespace: string | undefined
   readonly app: string | undefined
@@ -38,20 +38,21 @@ export interface Compared {
   readonly other?: string | undefined
 }
 
-export function useComparison(cluster: string, given: Compared & { readonly noise: boolean }): Comparison {
-  const query = useCompareQuery(cluster, given)
+export function useComparison(cluster: string, options: CompareParams & { readonly noise: boolean }): Comparison {
+  const query = useCompareQuery(cluster, options)
   const items = query.data?.pages.flatMap((page) => page.items) ?? []
-  const shown = given.noise ? items : items.filter((item) => !isNoise(item))
+  const shown = options.noise ? items : items.filter((item) => !isNoise(item))
   const { hasNextPage, isFetching, fetchNextPage } = query
   const pages = query.data?.pages.length ?? 0
-  const wants = shown.length < ROWS_WANTED && hasNextPage && !isFetching && !query.isError && pages < MOST_PAGES_UNASKED
+  const shouldLoadMore =
+    shown.length < MIN_ROWS && hasNextPage && !isFetching && !query.isError && pages < MAX_AUTO_PAGES
   useEffect(() => {
-    if (wants) void fetchNextPage()
-  }, [wants, fetchNextPage])
+    if (shouldLoadMore) void fetchNextPage()
+  }, [shouldLoadMore, fetchNextPage])
   return { query, items, shown, more: hasNextPage }
 }
 
-function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, other }: Compared) {
+function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, other }: CompareParams) {
   const live = from === 'now' || to === 'now'
   return useInfiniteQuery({
     ...keepAcrossRanges({
@@ -66,8 +67,8 @@ function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, ot
     initialPageParam: null as string | null,
     getNextPageParam: (page) => page.nextCursor,
     enabled: from !== '',
-    staleTime: live ? 0 : SETTLED_MS,
-    meta: { everyMs: HEAVY_MS },
+    staleTime: live ? 0 : HISTORICAL_STALE_MS,
+    meta: { everyMs: REFRESH_INTERVAL_MS },
   })
 }
 
@@ -75,12 +76,12 @@ function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, ot
  * Returns the start of a history that has one epoch and no gaps, where any later time can be compared. Otherwise
  * returns null, and the server must be queried.
  */
-function unbrokenSince(cluster: Cluster | undefined): number | null {
+function continuousSince(cluster: Cluster | undefined): number | null {
   if (cluster === undefined || cluster.firstTime === null) return null
   return cluster.epochs.length === 1 && cluster.gaps.length === 0 ? Date.parse(cluster.firstTime) : null
 }
 
-interface FirstMoments {
+interface DefaultCompareTimes {
   readonly from: string
   readonly to: string
 }
@@ -90,12 +91,12 @@ interface FirstMoments {
  * Also returns them, because the URL updates asynchronously. Returns null until they are known and once the URL has
  * them.
  */
-export function useFirstMoments(cluster: string): FirstMoments | null {
+export function useDefaultCompareTimes(cluster: string): DefaultCompareTimes | null {
   const [from] = useUrlParam('from')
   const { span, following } = useRange()
-  const known = useCluster(cluster)
-  const epoch = known.data?.epoch ?? null
-  const unbroken = unbrokenSince(known.data)
+  const clusterQuery = useCluster(cluster)
+  const epoch = clusterQuery.data?.epoch ?? null
+  const continuousSinceMs = continuousSince(clusterQuery.data)
   const start = useQuery({
     queryKey: ['moment', cluster, 'start of the range'],
     queryFn: async ({ signal }) => {
@@ -106,14 +107,17 @@ export function useFirstMoments(cluster: string): FirstMoments | null {
         return at
       } catch (error) {
         if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') throw error
-        const nearest = nearestMoment({ kind: 'time', ms }, error.nearest, epoch)
-        return nearest === null ? at : momentAt(nearest)
+        const nearest = nearestRecordedPoint({ kind: 'time', ms }, error.nearest, epoch)
+        return nearest === null ? at : pointInTimeParam(nearest)
       }
     },
-    enabled: from === null && !known.isPending && unbroken === null,
+    enabled: from === null && !clusterQuery.isPending && continuousSinceMs === null,
     gcTime: 0,
   })
-  const found = unbroken === null ? start.data : new Date(Math.max(unbroken, Math.round(span.fromMs))).toISOString()
+  const found =
+    continuousSinceMs === null
+      ? start.data
+      : new Date(Math.max(continuousSinceMs, Math.round(span.fromMs))).toISOString()
   const to = following ? 'now' : new Date(Math.round(span.toMs)).toISOString()
   useEffect(() => {
     if (from !== null || found === undefined) return

@@ -7,16 +7,16 @@ import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import {
-  closedValues,
+  enumFilterValues,
   type FilterName,
-  filterWords,
+  filterLabels,
   type ListFilter,
   listFilters,
   type TextFilter,
 } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
 
-const offered: readonly FilterName[] = [
+const offeredFilters: readonly FilterName[] = [
   'resource',
   'namespace',
   'name',
@@ -27,11 +27,11 @@ const offered: readonly FilterName[] = [
   'prefix',
   'key',
 ]
-const ofKubernetes: readonly FilterName[] = ['namespace', 'manager', 'user']
+const kubernetesFilters: readonly FilterName[] = ['namespace', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
 /** The top writers query counts the values of these filters over the whole time range. */
-type Counted = 'resource' | 'namespace' | 'manager'
-const isCounted = (name: ListFilter): name is Counted => name !== 'op' && name !== 'significance'
+type CountedFilter = 'resource' | 'namespace' | 'manager'
+const isCounted = (name: ListFilter): name is CountedFilter => name !== 'op' && name !== 'significance'
 
 /**
  * Adds a filter to the change log and suggests values from the time range. A null `cluster` means all clusters, for
@@ -45,28 +45,28 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
       return cluster === null ? (
         <TextValue name={name} actions={actions} onDone={done} />
       ) : (
-        <LedgerValues cluster={cluster} name={name} actions={actions} />
+        <CountedValues cluster={cluster} name={name} actions={actions} />
       )
     }
-    return <Values name={name} actions={actions} values={closedValues[name].map((value) => ({ value }))} />
+    return <Values name={name} actions={actions} values={enumFilterValues[name].map((value) => ({ value }))} />
   }
   return (
     <FilterMenu
-      dimensions={offered
-        .filter((name) => hasKubernetes || !ofKubernetes.includes(name))
-        .map((name) => ({ id: name, words: filterWords[name], body: (done) => body(name, done) }))}
+      dimensions={offeredFilters
+        .filter((name) => hasKubernetes || !kubernetesFilters.includes(name))
+        .map((name) => ({ id: name, words: filterLabels[name], body: (done) => body(name, done) }))}
     />
   )
 }
 
-function LedgerValues({ cluster, name, actions }: { cluster: string; name: Counted; actions: FilterActions }) {
+function CountedValues({ cluster, name, actions }: { cluster: string; name: CountedFilter; actions: FilterActions }) {
   const { params } = useRange()
-  const ledger = useTopWriters(cluster, { by: name, limit: 500, ...params })
-  const values = (ledger.data ?? [])
+  const counts = useTopWriters(cluster, { by: name, limit: 500, ...params })
+  const values = (counts.data ?? [])
     .filter((row) => row.label !== '')
     .sort((a, b) => b.changes - a.changes)
     .map((row) => ({ value: row.label, note: formatCount(row.changes) }))
-  return <Values name={name} actions={actions} values={values} loading={ledger.isPending} />
+  return <Values name={name} actions={actions} values={values} loading={counts.isPending} />
 }
 
 interface ValuesProps {
@@ -79,7 +79,7 @@ interface ValuesProps {
 function Values({ name, actions, values, loading = false }: ValuesProps) {
   return (
     <FilterValues
-      words={filterWords[name]}
+      words={filterLabels[name]}
       chosen={actions.filters.lists[name]}
       onChange={(chosen) => actions.setList(name, chosen)}
       values={values}
@@ -88,7 +88,7 @@ function Values({ name, actions, values, loading = false }: ValuesProps) {
   )
 }
 
-const placeholders: Readonly<Record<TextFilter | Counted, string>> = {
+const placeholders: Readonly<Record<TextFilter | CountedFilter, string>> = {
   resource: 'deployments, configmaps',
   namespace: 'shop, payments',
   manager: 'kubectl, argocd-controller',
@@ -104,7 +104,7 @@ function TextValue({
   actions,
   onDone,
 }: {
-  name: TextFilter | Counted
+  name: TextFilter | CountedFilter
   actions: FilterActions
   onDone: () => void
 }) {
@@ -124,7 +124,7 @@ function TextValue({
       }}
     >
       <label>
-        <span className="menu-label">{filterWords[name]}</span>
+        <span className="menu-label">{filterLabels[name]}</span>
         <input
           // biome-ignore lint/a11y/noAutofocus: the user has just opened this field
           autoFocus

@@ -4,7 +4,7 @@ import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
 
-const done = { create: 'created', update: 'changed', delete: 'deleted' } as const
+const opLabels = { create: 'created', update: 'changed', delete: 'deleted' } as const
 
 /** Renders "deployments web changed by alice with kubectl", with a link to that version. */
 export function ChangeLine({ cluster, change }: { cluster: string; change: Change }) {
@@ -15,7 +15,7 @@ export function ChangeLine({ cluster, change }: { cluster: string; change: Chang
       <a className="change-link" href={objectHref(cluster, change, { to: change.revision })}>
         {change.name ?? change.key ?? change.keyBase64}
       </a>{' '}
-      {done[change.op]}
+      {opLabels[change.op]}
       {writer !== null && ` by ${writer}`}
     </span>
   )

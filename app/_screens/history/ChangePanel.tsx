@@ -15,11 +15,11 @@ import type { Change } from '@/lib/contract'
 import { keyParams, objectHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { AuthorRows } from './AuthorRows'
-import { ChangeSummary, ChangeTime, Manager, managerUnknown, OpMark } from './ChangeParts'
-import { type ChangeId, changeIdText, isNamed, parseChangeId } from './changeId'
+import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from './ChangeParts'
+import { type ChangeId, formatChangeId, matchesChangeId, parseChangeId } from './changeId'
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
-import { objectTitle, objectWords, typeWord } from './objectWords'
+import { objectNameParts, objectTitle, significanceLabel } from './objectWords'
 
 interface ChangePanelProps {
   readonly cluster: string
@@ -34,19 +34,24 @@ interface ChangePanelProps {
 /** Shows the details of one change: the previous version, the changed fields and the author. */
 export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: ChangePanelProps) {
   const id = parseChangeId(at)
-  const here = id === null ? undefined : known.find((change) => isNamed(change, id, newestEpoch))
-  const far = useChanges(cluster, farParams(id, newestEpoch), { enabled: id !== null && here === undefined })
-  const change = here ?? (id === null ? undefined : far.data?.items.find((one) => isNamed(one, id, newestEpoch)))
+  const loaded = id === null ? undefined : known.find((change) => matchesChangeId(change, id, newestEpoch))
+  const fetched = useChanges(cluster, revisionParams(id, newestEpoch), { enabled: id !== null && loaded === undefined })
+  const change =
+    loaded ?? (id === null ? undefined : fetched.data?.items.find((one) => matchesChangeId(one, id, newestEpoch)))
   if (change !== undefined)
-    return <Selected cluster={cluster} change={change} newestEpoch={newestEpoch} onClose={onClose} />
+    return <ChangeDetails cluster={cluster} change={change} newestEpoch={newestEpoch} onClose={onClose} />
   return (
     <SidePanel label="Selected change" title={`Revision ${id?.revision ?? at}`} onClose={onClose}>
-      {id === null || far.data !== undefined ? (
+      {id === null || fetched.data !== undefined ? (
         <UnknownState title={`No change at ${id === null ? at : `revision ${id.revision}`}`}>
           It is not in this cluster’s history.
         </UnknownState>
-      ) : far.isError ? (
-        <FailedState title="The change could not be loaded" error={far.error} onRetry={() => void far.refetch()} />
+      ) : fetched.isError ? (
+        <FailedState
+          title="The change could not be loaded"
+          error={fetched.error}
+          onRetry={() => void fetched.refetch()}
+        />
       ) : (
         <LoadingState />
       )}
@@ -55,19 +60,19 @@ export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: Change
 }
 
 /** Requests all changes of the revision, because one transaction can write many keys. */
-function farParams(id: ChangeId | null, newestEpoch: number) {
+function revisionParams(id: ChangeId | null, newestEpoch: number) {
   const revision = id?.revision ?? '0'
   return { fromRevision: revision, toRevision: revision, epoch: id?.epoch ?? newestEpoch, limit: 1000 }
 }
 
-interface SelectedProps {
+interface ChangeDetailsProps {
   readonly cluster: string
   readonly change: Change
   readonly newestEpoch: number
   readonly onClose: () => void
 }
 
-function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
+function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsProps) {
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   const before = String(BigInt(change.revision) - 1n)
@@ -77,15 +82,15 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
     to: change.revision,
     epoch: change.epoch,
   })
-  const answer = diff.isPlaceholderData ? undefined : diff.data
-  const { kind, name, where } = objectWords(change)
-  const from = answer?.from.revision ?? null
+  const result = diff.isPlaceholderData ? undefined : diff.data
+  const { kind, name, where } = objectNameParts(change)
+  const from = result?.from.revision ?? null
   const openDiff = objectHref(
     cluster,
     change,
     {
-      from: from === null ? undefined : changeIdText({ ...change, revision: from, ordinal: 0 }, newestEpoch),
-      to: changeIdText({ ...change, ordinal: 0 }, newestEpoch),
+      from: from === null ? undefined : formatChangeId({ ...change, revision: from, ordinal: 0 }, newestEpoch),
+      to: formatChangeId({ ...change, ordinal: 0 }, newestEpoch),
     },
     shared,
   )
@@ -135,7 +140,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         <dt>Manager</dt>
         <dd>
           {change.manager === null ? (
-            <span className="dim">{managerUnknown(change)}</span>
+            <span className="dim">{unknownManagerReason(change)}</span>
           ) : (
             <Manager change={change} />
           )}
@@ -143,7 +148,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         <AuthorRows cluster={cluster} change={change} />
         {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         <dt>Significance</dt>
-        <dd>{typeWord(change)}</dd>
+        <dd>{significanceLabel(change)}</dd>
         {change.op !== 'delete' && (
           <>
             <dt>Size</dt>
@@ -155,21 +160,21 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         )}
         <dt>Before</dt>
         <dd>
-          {answer === undefined ? (
+          {result === undefined ? (
             <span className="dim">{diff.isError ? 'not recorded' : ''}</span>
-          ) : answer.from.exists ? (
+          ) : result.from.exists ? (
             <>
-              <Revision value={answer.from.revision} />, <Time value={answer.from.at} nowMs={nowMs} />
+              <Revision value={result.from.revision} />, <Time value={result.from.at} nowMs={nowMs} />
             </>
           ) : (
             <span className="dim">the key did not exist</span>
           )}
         </dd>
       </dl>
-      {answer !== undefined ? (
-        <FieldList answer={answer} moreHref={openDiff} />
+      {result !== undefined ? (
+        <FieldList diff={result} moreHref={openDiff} />
       ) : diff.isError ? (
-        notComparable(diff.error, () => void diff.refetch())
+        renderDiffError(diff.error, () => void diff.refetch())
       ) : (
         <LoadingState />
       )}
@@ -178,7 +183,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
 }
 
 /** The previous version may fall in a gap. That is shown as missing history, not as a failure. */
-function notComparable(error: unknown, onRetry: () => void) {
+function renderDiffError(error: unknown, onRetry: () => void) {
   if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
     return <UnknownState title="The previous version is not recorded">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />

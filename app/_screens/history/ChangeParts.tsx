@@ -4,7 +4,7 @@ import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
-import { objectWords } from './objectWords'
+import { objectNameParts } from './objectWords'
 
 /** Labels and icons that are shared by every list of changes. */
 
@@ -31,7 +31,7 @@ export function ObjectName({
 }: {
   change: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>
 }) {
-  const { kind, name, where } = objectWords(change)
+  const { kind, name, where } = objectNameParts(change)
   return (
     <span className="object-name" title={change.key ?? name}>
       {kind !== null && <span className="dim">{kind} </span>}
@@ -44,9 +44,9 @@ export function ObjectName({
 /** Marks a time that was not observed as an estimate. */
 export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
   if (change.atSource === 'observed') return <Time value={change.at} as={as} />
-  const words = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`
+  const tooltip = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`
   return (
-    <span className="bound-time" title={words}>
+    <span className="bound-time" title={tooltip}>
       <span role="img" aria-label="about">
         ≈
       </span>
@@ -62,7 +62,7 @@ export function ChangeSummary({ change }: { change: Pick<Change, 'summary'> & { 
 export function Manager({ change }: { change: Change }) {
   if (change.manager !== null) return <span title={change.manager}>{change.manager}</span>
   return (
-    <span className="dim" title={managerUnknown(change)}>
+    <span className="dim" title={unknownManagerReason(change)}>
       unknown
     </span>
   )
@@ -81,7 +81,7 @@ export function Writer({ change }: { change: Change }) {
   return <span title={`${writerOf(change)}. ${certaintyText[by.certainty]}`}>{authorOf(by)}</span>
 }
 
-export function managerUnknown(change: Change): string {
+export function unknownManagerReason(change: Change): string {
   if (change.op === 'delete') return 'etcd does not store who deleted a key'
   return !isKubernetesObject(change) ? 'etcd does not store who wrote a key' : 'The object has no field manager'
 }

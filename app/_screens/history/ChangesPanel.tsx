@@ -15,15 +15,15 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
-import { ThinnedNote } from '../ThinnedNote'
+import { PrunedNote } from '../ThinnedNote'
 import { changeColumns } from './changeColumns'
-import { isNamed, parseChangeId } from './changeId'
+import { matchesChangeId, parseChangeId } from './changeId'
 import { EmptyLog } from './EmptyLog'
 import { hidesNoise } from './historyFilters'
-import { type Census, inPlainWords, totalWords } from './prepareCensus'
+import { type ChangeHistogram, formatTotal, withPlainKeyLabels } from './prepareCensus'
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
-import type { CensusAnswer } from './useCensus'
+import type { HistogramResult } from './useCensus'
 import type { FilterActions } from './useHistoryFilters'
 import type { Log } from './useLog'
 
@@ -31,35 +31,39 @@ interface ChangesPanelProps {
   readonly cluster: string
   readonly actions: FilterActions
   readonly log: Log
-  readonly census: CensusAnswer
+  readonly histogram: HistogramResult
   readonly selected: string | null
   readonly newestEpoch: number
   readonly onOpen: (change: Change) => void
 }
 
 /** Without an audit log only the field manager is known. With one, the more useful author column replaces it. */
-const withoutWho = changeColumns.filter(({ id }) => id !== 'by')
-const ofPlainKeys = withoutWho.filter(({ id }) => id !== 'manager')
-const withWho = changeColumns.map((column) => (column.id === 'manager' ? { ...column, optional: true } : column))
+const columnsWithoutAuthor = changeColumns.filter(({ id }) => id !== 'by')
+const plainKeyColumns = columnsWithoutAuthor.filter(({ id }) => id !== 'manager')
+const columnsWithAuthor = changeColumns.map((column) =>
+  column.id === 'manager' ? { ...column, optional: true } : column,
+)
 
 /** Shows a histogram of the changes, followed by the list of changes with leader changes and gaps between them. */
 export function ChangesPanel(props: ChangesPanelProps) {
   const { cluster, actions, log, selected, newestEpoch, onOpen } = props
   const hasKubernetes = useHasKubernetes(cluster)
-  const { census, hiddenNoise, stepMs } = props.census
+  const { histogram, hiddenNoise, stepMs } = props.histogram
   const { query, readOlder, olderFailed } = log
   const search = useSharedSearch()
   const rows = useLogRows(cluster, log)
   const id = parseChangeId(selected)
   const selectedKey =
-    id === null ? null : (rows.find((row) => row.kind === 'change' && isNamed(row.change, id, newestEpoch))?.id ?? null)
+    id === null
+      ? null
+      : (rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))?.id ?? null)
   const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
   const changes = query.data?.items.length ?? 0
-  const isWhoKnown = query.data?.items.some(({ by }) => by !== undefined) === true
+  const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
   return (
     <Panel
       className="history-log"
-      title={census === null ? 'Changes' : totalWords(census)}
+      title={histogram === null ? 'Changes' : formatTotal(histogram)}
       note={query.isError && query.data !== undefined ? <StaleNote>Outdated: the refresh failed</StaleNote> : undefined}
       flush
       foot={
@@ -68,20 +72,20 @@ export function ChangesPanel(props: ChangesPanelProps) {
             cluster={cluster}
             read={changes}
             onRetry={olderFailed ? readOlder : null}
-            census={census}
+            histogram={histogram}
             hidden={hidesNoise(actions.filters) ? hiddenNoise : null}
             onShow={() => actions.setNoise(true)}
           />
         )
       }
     >
-      <CensusChart cluster={cluster} census={census} stepMs={stepMs} membersHref={membersHref} />
+      <HistogramChart cluster={cluster} histogram={histogram} stepMs={stepMs} membersHref={membersHref} />
       {queryState(query, { failed: 'The change log could not be loaded' }) ?? (
         <DataTable
           id="changes"
           label="Changes, newest first"
           rows={rows}
-          columns={isWhoKnown ? withWho : hasKubernetes ? withoutWho : ofPlainKeys}
+          columns={hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns}
           rowKey={(row) => row.id}
           selectedKey={selectedKey}
           onOpen={(row) => {
@@ -108,40 +112,40 @@ function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
   const last = items?.[items.length - 1]
   // Drop rows once the range has moved past them. Until then, keep `fromMs` constant so that clock ticks reuse the
   // memo.
-  const passed = last !== undefined && Date.parse(last.at) < span.fromMs
-  const fromMs = passed ? span.fromMs : 0
+  const isLastOutOfRange = last !== undefined && Date.parse(last.at) < span.fromMs
+  const fromMs = isLastOutOfRange ? span.fromMs : 0
   const more = query.data !== undefined && query.data.nextCursor !== null
   // Gaps that extend beyond the range are clipped again on every clock tick, so memoize on their values.
-  const edges = JSON.stringify(gaps)
+  const gapsJson = JSON.stringify(gaps)
   return useMemo(() => {
-    const cut: readonly ChartGap[] = JSON.parse(edges)
-    return prepareRows({ changes: items ?? [], more, leaders: leaders ?? [], gaps: cut, fromMs })
-  }, [items, more, leaders, edges, fromMs])
+    const clippedGaps: readonly ChartGap[] = JSON.parse(gapsJson)
+    return prepareRows({ changes: items ?? [], more, leaders: leaders ?? [], gaps: clippedGaps, fromMs })
+  }, [items, more, leaders, gapsJson, fromMs])
 }
 
-interface CensusChartProps {
+interface HistogramChartProps {
   readonly cluster: string
-  readonly census: Census | null
+  readonly histogram: ChangeHistogram | null
   readonly stepMs: number
   readonly membersHref: (term: string) => string
 }
 
 const CHART_PX = 52
-const noSeries: Census['series'] = []
+const noSeries: ChangeHistogram['series'] = []
 
-function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps) {
+function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramChartProps) {
   const { gaps, marks } = useChartScope()
   const { span } = useRange()
   const shown = useMemo(() => {
-    if (census === null || census.complete) return gaps
-    const reason = `Not counted: more than ${formatCount(census.total)} changes match`
-    const uncounted: ChartGap = { fromMs: span.fromMs, toMs: census.fromMs, reason }
-    return [uncounted, ...gaps.filter((gap) => gap.toMs > census.fromMs)]
-  }, [census, gaps, span.fromMs])
+    if (histogram === null || histogram.complete) return gaps
+    const reason = `Not counted: more than ${formatCount(histogram.total)} changes match`
+    const uncounted: ChartGap = { fromMs: span.fromMs, toMs: histogram.fromMs, reason }
+    return [uncounted, ...gaps.filter((gap) => gap.toMs > histogram.fromMs)]
+  }, [histogram, gaps, span.fromMs])
   const hasKubernetes = useHasKubernetes(cluster)
   const series = useMemo(
-    () => (census === null ? noSeries : hasKubernetes ? census.series : inPlainWords(census.series)),
-    [census, hasKubernetes],
+    () => (histogram === null ? noSeries : hasKubernetes ? histogram.series : withPlainKeyLabels(histogram.series)),
+    [histogram, hasKubernetes],
   )
   return (
     <div className="history-chart">
@@ -166,7 +170,7 @@ function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps)
 interface FootProps {
   readonly cluster: string
   readonly read: number
-  readonly census: Census | null
+  readonly histogram: ChangeHistogram | null
   /** Set when loading the next older page has failed. */
   readonly onRetry: (() => void) | null
   /** The number of hidden noise writes, or null if noise is shown. */
@@ -174,13 +178,13 @@ interface FootProps {
   readonly onShow: () => void
 }
 
-function Foot({ cluster, read, census, onRetry, hidden, onShow }: FootProps) {
+function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) {
   return (
     <>
-      {census !== null && read < census.total && (
+      {histogram !== null && read < histogram.total && (
         <span>
-          {formatCount(read)} of {formatCount(census.total)}
-          {census.complete ? '' : '+'} read,{' '}
+          {formatCount(read)} of {formatCount(histogram.total)}
+          {histogram.complete ? '' : '+'} read,{' '}
           {onRetry === null ? (
             'scroll for older changes'
           ) : (
@@ -203,8 +207,10 @@ function Foot({ cluster, read, census, onRetry, hidden, onShow }: FootProps) {
           )}
         </span>
       )}
-      {hidden === null && census !== null && read >= census.total && <span>All changes in this range are loaded</span>}
-      <ThinnedNote cluster={cluster} />
+      {hidden === null && histogram !== null && read >= histogram.total && (
+        <span>All changes in this range are loaded</span>
+      )}
+      <PrunedNote cluster={cluster} />
     </>
   )
 }

@@ -18,15 +18,15 @@ interface EmptyLogProps {
 export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
   const { filters } = actions
   const { nowMs } = useRange()
-  const nearest = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
-  const narrowed = activeFilters(filters).length > 0 || filters.q !== ''
-  const newestMs = nearest === undefined ? null : Date.parse(nearest.at)
+  const latestMatch = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const isFiltered = activeFilters(filters).length > 0 || filters.q !== ''
+  const newestMs = latestMatch === undefined ? null : Date.parse(latestMatch.at)
   return (
     <div className="state">
       <p>
-        <b>{narrowed ? 'No change in this range matches' : 'No change in this range'}</b>
+        <b>{isFiltered ? 'No change in this range matches' : 'No change in this range'}</b>
       </p>
-      {newestMs !== null && nearest !== undefined && (
+      {newestMs !== null && latestMatch !== undefined && (
         <p className="mid">
           The latest match is from{' '}
           <a className="link" href={aroundHref(newestMs)}>
@@ -35,7 +35,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
           .
         </p>
       )}
-      {nearest === undefined && narrowed && <p className="mid">No recorded change matches.</p>}
+      {latestMatch === undefined && isFiltered && <p className="mid">No recorded change matches.</p>}
       {hidesNoise(filters) && hidden !== null && hidden > 0 && (
         <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
       )}
@@ -43,10 +43,10 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
         {hidesNoise(filters) && hidden !== null && hidden > 0 && (
           <Button onClick={() => actions.setNoise(true)}>Show noise</Button>
         )}
-        {nearest !== undefined && (filters.texts.key !== '' || filters.texts.keyBase64 !== '') && (
-          <LinkButton href={objectHref(cluster, nearest, {})}>All versions of this key</LinkButton>
+        {latestMatch !== undefined && (filters.texts.key !== '' || filters.texts.keyBase64 !== '') && (
+          <LinkButton href={objectHref(cluster, latestMatch, {})}>All versions of this key</LinkButton>
         )}
-        {narrowed && <Button onClick={actions.clear}>Clear all filters</Button>}
+        {isFiltered && <Button onClick={actions.clear}>Clear all filters</Button>}
       </p>
     </div>
   )

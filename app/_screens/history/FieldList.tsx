@@ -5,20 +5,20 @@ import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
 import { parseUnified } from './object/prepareLines'
 import { prepareEntries } from './prepareEntries'
-import { prepareFields, redactedWords } from './prepareFields'
+import { prepareFields, redactedSizes } from './prepareFields'
 import { RedactedEntries } from './RedactedEntries'
-import { Words } from './Words'
-import { lineWords, type WordPart } from './wordDiff'
+import { HighlightedWords } from './Words'
+import { lineWordDiff, type WordPart } from './wordDiff'
 
-const MOST_LINES = 30
-const MOST_LINE_CHARS = 600
+const MAX_LINES = 30
+const MAX_LINE_CHARS = 600
 
 /** Lists the changed fields with their old and new values. For a value without fields, lists the changed lines. */
-export function FieldList({ answer, moreHref }: { answer: DiffResponse; moreHref: string }) {
-  if (answer.language === 'redacted') return <Redacted answer={answer} />
-  if (!answer.from.exists || !answer.to.exists) return <Life answer={answer} />
-  if (answer.changes.length > 0) return <Fields changes={answer.changes} moreHref={moreHref} />
-  return <Lines answer={answer} moreHref={moreHref} />
+export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
+  if (diff.language === 'redacted') return <Redacted diff={diff} />
+  if (!diff.from.exists || !diff.to.exists) return <WholeValue diff={diff} />
+  if (diff.changes.length > 0) return <Fields changes={diff.changes} moreHref={moreHref} />
+  return <Lines diff={diff} moreHref={moreHref} />
 }
 
 function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreHref: string }) {
@@ -56,38 +56,38 @@ function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreH
 const Removed = ({ parts }: { parts: readonly WordPart[] }) => (
   <del>
     <span className="visually-hidden">was </span>
-    <Words parts={parts} />
+    <HighlightedWords parts={parts} />
   </del>
 )
 const Added = ({ parts }: { parts: readonly WordPart[] }) => (
   <ins>
     <span className="visually-hidden">is </span>
-    <Words parts={parts} />
+    <HighlightedWords parts={parts} />
   </ins>
 )
 
 /** Shows the changed lines of plain text, or of JSON that has no fields. */
-function Lines({ answer, moreHref }: { answer: DiffResponse; moreHref: string }) {
-  const pairs = useMemo(() => changedPairs(answer), [answer])
+function Lines({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
+  const pairs = useMemo(() => changedPairs(diff), [diff])
   if (pairs.length === 0) return <h3>The value is the same as before</h3>
   return (
     <section aria-label="Lines changed">
-      <h3>{answer.language === 'hex' ? 'Bytes changed' : 'Lines changed'}</h3>
+      <h3>{diff.language === 'hex' ? 'Bytes changed' : 'Lines changed'}</h3>
       <div className="field-diff">
-        {pairs.slice(0, MOST_LINES).map(({ before, after }, index) => {
-          const words = before === null || after === null ? null : lineWords(before, after)
+        {pairs.slice(0, MAX_LINES).map(({ before, after }, index) => {
+          const words = before === null || after === null ? null : lineWordDiff(before, after)
           return (
             <div key={index}>
-              {before !== null && <Removed parts={words?.before ?? alone(before)} />}
-              {after !== null && <Added parts={words?.after ?? alone(after)} />}
+              {before !== null && <Removed parts={words?.before ?? unpairedLine(before)} />}
+              {after !== null && <Added parts={words?.after ?? unpairedLine(after)} />}
             </div>
           )
         })}
       </div>
-      {pairs.length > MOST_LINES && (
+      {pairs.length > MAX_LINES && (
         <p className="field-more">
           <a className="link" href={moreHref}>
-            {plural(pairs.length - MOST_LINES, 'more line')} in the diff
+            {plural(pairs.length - MAX_LINES, 'more line')} in the diff
           </a>
         </p>
       )}
@@ -95,27 +95,27 @@ function Lines({ answer, moreHref }: { answer: DiffResponse; moreHref: string })
   )
 }
 
-function changedPairs(answer: DiffResponse): readonly { before: string | null; after: string | null }[] {
-  return parseUnified(answer).flatMap(({ left, right }) => {
+function changedPairs(diff: DiffResponse): readonly { before: string | null; after: string | null }[] {
+  return parseUnified(diff).flatMap(({ left, right }) => {
     if (left !== null && right !== null && !left.changed) return []
     return [{ before: left?.text ?? null, after: right?.text ?? null }]
   })
 }
 
-function alone(text: string): readonly WordPart[] {
-  return [{ text: text.length > MOST_LINE_CHARS ? `${text.slice(0, MOST_LINE_CHARS)} …` : text, changed: false }]
+function unpairedLine(text: string): readonly WordPart[] {
+  return [{ text: text.length > MAX_LINE_CHARS ? `${text.slice(0, MAX_LINE_CHARS)} …` : text, changed: false }]
 }
 
-const MOST_SHOWN_CHARS = 4000
+const MAX_VALUE_CHARS = 4000
 
 /** Shows the whole value of a key that was created or deleted. */
-function Life({ answer }: { answer: DiffResponse }) {
-  const created = answer.to.exists
-  const text = created ? answer.after : answer.before
-  const shown = text.slice(0, MOST_SHOWN_CHARS)
+function WholeValue({ diff }: { diff: DiffResponse }) {
+  const created = diff.to.exists
+  const text = created ? diff.after : diff.before
+  const shown = text.slice(0, MAX_VALUE_CHARS)
   return (
     <section aria-label={created ? 'Value' : 'Previous value'}>
-      <h3>{created ? 'Created with' : answer.from.exists ? 'Value before deletion' : 'Deleted'}</h3>
+      <h3>{created ? 'Created with' : diff.from.exists ? 'Value before deletion' : 'Deleted'}</h3>
       {shown !== '' && (
         <div className="field-diff">
           <div>
@@ -137,9 +137,9 @@ function Life({ answer }: { answer: DiffResponse }) {
 }
 
 /** Shows the length of a secret value and whether it changed. */
-function Redacted({ answer }: { answer: DiffResponse }) {
-  const { before, after, changed } = redactedWords(answer)
-  const entries = prepareEntries(answer)
+function Redacted({ diff }: { diff: DiffResponse }) {
+  const { before, after, changed } = redactedSizes(diff)
+  const entries = prepareEntries(diff)
   return (
     <section aria-label="Redacted value">
       <h3>Value</h3>

@@ -10,7 +10,7 @@ import { Menu, MenuItem } from '@/app/_ui/Menu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { compareHref, objectHref, presetNames, presets } from '@/lib/contract/plain'
 import { AddFilter } from './AddFilter'
-import { activeFilters, hidesNoise, listFilters, looksForSomething, namedKey } from './historyFilters'
+import { activeFilters, filteredKey, hidesNoise, isSearching, listFilters } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
 
 /** The search field, the active filters and the toggle for noise (heartbeats and status writes). */
@@ -30,9 +30,9 @@ export function FilterBar({
   const { filters } = actions
   const active = activeFilters(filters)
   const shared = useSharedSearch()
-  const named = namedKey(filters)
+  const named = filteredKey(filters)
   // A search or a significance filter overrides the noise toggle.
-  const ruled = looksForSomething(filters) || filters.lists.significance.length > 0
+  const isNoiseOverridden = isSearching(filters) || filters.lists.significance.length > 0
   return (
     <Chips>
       <SearchField
@@ -78,8 +78,8 @@ export function FilterBar({
         </button>
       )}
       <span className="history-noise">
-        {ruled ? (
-          <span className="dim">{noiseWords(hidesNoise(filters), filters.lists.significance)}</span>
+        {isNoiseOverridden ? (
+          <span className="dim">{noiseNote(hidesNoise(filters), filters.lists.significance)}</span>
         ) : (
           <ToggleChip on={filters.noise} onChange={actions.setNoise}>
             Show noise{hiddenNoise === null ? '' : `, ${formatCount(hiddenNoise)}`}
@@ -90,7 +90,7 @@ export function FilterBar({
   )
 }
 
-function noiseWords(hides: boolean, significances: readonly string[]): string {
+function noiseNote(hides: boolean, significances: readonly string[]): string {
   if (hides || significances.length > 0) return ''
   return 'Search includes status and heartbeat writes'
 }

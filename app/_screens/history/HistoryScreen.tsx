@@ -9,11 +9,11 @@ import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
 import { ChangesPanel } from './ChangesPanel'
-import { changeIdText } from './changeId'
+import { formatChangeId } from './changeId'
 import { ExportMenu } from './ExportMenu'
 import { FilterBar } from './FilterBar'
-import { type HistoryFilters, looksForSomething, requestParams } from './historyFilters'
-import { useCensus } from './useCensus'
+import { type HistoryFilters, isSearching, requestParams } from './historyFilters'
+import { useHistogram } from './useCensus'
 import { useChangeLog } from './useChangeLog'
 import { useHistoryFilters } from './useHistoryFilters'
 import './history.css'
@@ -24,20 +24,20 @@ const ChangePanel = dynamic(async () => (await import('./ChangePanel')).ChangePa
 /** Shows the change log of one cluster, with the selected change in a side panel. */
 export function HistoryScreen({ cluster }: { cluster: string }) {
   const range = useRange()
-  const known = useCluster(cluster).data
+  const clusterInfo = useCluster(cluster).data
   const actions = useHistoryFilters()
   const { filters } = actions
-  useScreenDefaultRange(useWideEnough(cluster, filters))
+  useScreenDefaultRange(useWidenedRange(cluster, filters))
   const { from, to } = range.params
   const params = useMemo(() => ({ ...requestParams(filters), from, to }), [filters, from, to])
   const log = useChangeLog(cluster, params)
-  const census = useCensus(cluster, filters, params, log.query.data)
+  const histogram = useHistogram(cluster, filters, params, log.query.data)
   const [at, setAt] = useUrlParam('at')
-  const newestEpoch = known?.epoch ?? 1
+  const newestEpoch = clusterInfo?.epoch ?? 1
   return (
     <div className="stack history">
-      <RecordingNotes cluster={known} />
-      <FilterBar cluster={cluster} actions={actions} hiddenNoise={census.hiddenNoise}>
+      <RecordingNotes cluster={clusterInfo} />
+      <FilterBar cluster={cluster} actions={actions} hiddenNoise={histogram.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
       <WithSide
@@ -57,10 +57,10 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
           cluster={cluster}
           actions={actions}
           log={log}
-          census={census}
+          histogram={histogram}
           selected={at}
           newestEpoch={newestEpoch}
-          onOpen={(change) => setAt(changeIdText(change, newestEpoch), at === null ? 'push' : 'replace')}
+          onOpen={(change) => setAt(formatChangeId(change, newestEpoch), at === null ? 'push' : 'replace')}
         />
       </WithSide>
     </div>
@@ -71,12 +71,12 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
  * Returns a range that covers all history for a search, and otherwise one that includes the latest matching change.
  * Returns null if the default range is sufficient.
  */
-function useWideEnough(cluster: string, filters: HistoryFilters): Range | null {
+function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
-  const known = useCluster(cluster).data
+  const clusterInfo = useCluster(cluster).data
   const newest = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
-  if (known === undefined || known.firstTime === null || known.state === 'archived') return null
-  const isSearch = looksForSomething(filters)
-  const from = isSearch ? known.firstTime : newest?.at
+  if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
+  const isSearch = isSearching(filters)
+  const from = isSearch ? clusterInfo.firstTime : newest?.at
   return from === undefined ? null : widerRange(nowMs - Date.parse(from))
 }

@@ -4,20 +4,20 @@ import { Bytes, Revision } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { authorOf } from '@/lib/words/author'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from './ChangeParts'
-import { objectTitle, typeWord } from './objectWords'
+import { objectTitle, significanceLabel } from './objectWords'
 import type { LogRow } from './prepareRows'
 
 /** Defines a column that has cells only for changes. Leader changes and gaps span the whole row. */
 function column(
-  given: Omit<Column<LogRow>, 'cell' | 'text'> & {
+  definition: Omit<Column<LogRow>, 'cell' | 'text'> & {
     readonly cell: (change: Change) => React.ReactNode
     readonly text: (change: Change) => string
   },
 ): Column<LogRow> {
   return {
-    ...given,
-    cell: (row) => (row.kind === 'change' ? given.cell(row.change) : null),
-    text: (row) => (row.kind === 'change' ? given.text(row.change) : ''),
+    ...definition,
+    cell: (row) => (row.kind === 'change' ? definition.cell(row.change) : null),
+    text: (row) => (row.kind === 'change' ? definition.text(row.change) : ''),
   }
 }
 
@@ -75,7 +75,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     width: '84px',
     cell: (change) => (
       <span className="significance" data-significance={change.significance}>
-        {typeWord(change)}
+        {significanceLabel(change)}
       </span>
     ),
     text: (change) => change.significance,

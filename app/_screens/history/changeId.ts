@@ -22,12 +22,12 @@ export function parseChangeId(text: string | null): ChangeId | null {
   }
 }
 
-export function changeIdText(change: Pick<Change, 'epoch' | 'revision' | 'ordinal'>, newestEpoch: number): string {
+export function formatChangeId(change: Pick<Change, 'epoch' | 'revision' | 'ordinal'>, newestEpoch: number): string {
   const epoch = change.epoch === newestEpoch ? '' : `e${change.epoch}-`
   return `${epoch}${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`
 }
 
-export function isNamed(change: Change, id: ChangeId, newestEpoch: number): boolean {
+export function matchesChangeId(change: Change, id: ChangeId, newestEpoch: number): boolean {
   return change.revision === id.revision && change.ordinal === id.ordinal && change.epoch === (id.epoch ?? newestEpoch)
 }
 

@@ -18,18 +18,18 @@ export interface HistoryFilters {
 }
 
 /** The valid values of the enum filters. Other values in a URL are ignored. */
-export const closedValues = {
+export const enumFilterValues = {
   op: ['create', 'update', 'delete'],
   significance: ['spec', 'metadata', 'status', 'heartbeat', 'none'],
 } as const satisfies Partial<Record<ListFilter, readonly string[]>>
 
-const meaningful = ['spec', 'metadata'] as const
+const defaultSignificances = ['spec', 'metadata'] as const
 
 export function parseFilters(params: URLSearchParams): HistoryFilters {
   const list = (name: ListFilter) => {
     const items = splitList(params.get(name) ?? '')
     if (name !== 'op' && name !== 'significance') return items
-    const known: readonly string[] = closedValues[name]
+    const known: readonly string[] = enumFilterValues[name]
     return items.filter((item) => known.includes(item))
   }
   const text = (name: TextFilter) => params.get(name) ?? ''
@@ -66,14 +66,14 @@ export function joinList(items: readonly string[]): string | null {
 }
 
 /** Whether the user searches for text or a key. A search shows all matching changes, including noise. */
-export function looksForSomething({ q, texts }: HistoryFilters): boolean {
+export function isSearching({ q, texts }: HistoryFilters): boolean {
   return q !== '' || texts.prefix !== '' || texts.key !== '' || texts.keyBase64 !== ''
 }
 
 /** Returns the significances that the log shows, or null for all of them. */
 export function shownSignificances(filters: HistoryFilters): readonly string[] | null {
   if (filters.lists.significance.length > 0) return filters.lists.significance
-  return filters.noise || looksForSomething(filters) ? null : meaningful
+  return filters.noise || isSearching(filters) ? null : defaultSignificances
 }
 
 /** Whether heartbeats and status writes are hidden by default, as opposed to by a significance filter. */
@@ -82,11 +82,11 @@ export function hidesNoise(filters: HistoryFilters): boolean {
 }
 
 /** Whether no filter other than significance is set, so that the cluster-wide totals apply. */
-export function isWhole(filters: HistoryFilters): boolean {
+export function isClusterWide(filters: HistoryFilters): boolean {
   const { resource, namespace, manager, op } = filters.lists
   const lists = [resource, namespace, manager, op]
   return (
-    !looksForSomething(filters) &&
+    !isSearching(filters) &&
     filters.texts.name === '' &&
     filters.texts.user === '' &&
     lists.every((list) => list.length === 0)
@@ -94,7 +94,7 @@ export function isWhole(filters: HistoryFilters): boolean {
 }
 
 /** Returns the single key that the log is filtered to, or an empty object. */
-export function namedKey({ texts }: HistoryFilters): KeyName {
+export function filteredKey({ texts }: HistoryFilters): KeyName {
   if (texts.key !== '') return { key: texts.key }
   return texts.keyBase64 === '' ? {} : { keyBase64: texts.keyBase64 }
 }
@@ -102,21 +102,21 @@ export function namedKey({ texts }: HistoryFilters): KeyName {
 /** Converts the filters to API parameters. The API accepts a key or a prefix, so the key takes precedence. */
 export function requestParams(filters: HistoryFilters): Query<'changes'> {
   const { lists, texts, q } = filters
-  const asked = (text: string) => (text === '' ? undefined : text)
-  const some = <T extends string>(items: readonly T[]) => (items.length === 0 ? undefined : items)
-  const one = namedKey(filters)
+  const nonEmptyText = (text: string) => (text === '' ? undefined : text)
+  const nonEmptyList = <T extends string>(items: readonly T[]) => (items.length === 0 ? undefined : items)
+  const one = filteredKey(filters)
   const shown = shownSignificances(filters)
   return {
     ...one,
-    prefix: one.key !== undefined || one.keyBase64 !== undefined ? undefined : asked(texts.prefix),
-    resource: some(lists.resource),
-    namespace: some(lists.namespace),
-    name: asked(texts.name),
-    manager: some(lists.manager),
-    user: asked(texts.user),
-    op: some(closedValues.op.filter((op) => lists.op.includes(op))),
-    significance: shown === null ? undefined : closedValues.significance.filter((one) => shown.includes(one)),
-    q: asked(q.trim()),
+    prefix: one.key !== undefined || one.keyBase64 !== undefined ? undefined : nonEmptyText(texts.prefix),
+    resource: nonEmptyList(lists.resource),
+    namespace: nonEmptyList(lists.namespace),
+    name: nonEmptyText(texts.name),
+    manager: nonEmptyList(lists.manager),
+    user: nonEmptyText(texts.user),
+    op: nonEmptyList(enumFilterValues.op.filter((op) => lists.op.includes(op))),
+    significance: shown === null ? undefined : enumFilterValues.significance.filter((one) => shown.includes(one)),
+    q: nonEmptyText(q.trim()),
   }
 }
 
@@ -126,7 +126,7 @@ export interface ActiveFilter {
   readonly value: string
 }
 
-export const filterWords: Readonly<Record<FilterName, string>> = {
+export const filterLabels: Readonly<Record<FilterName, string>> = {
   resource: 'resource',
   namespace: 'namespace',
   manager: 'manager',
@@ -145,7 +145,7 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
     ...listFilters.map((filter) => ({ filter, value: lists[filter].join(' or ') })),
     ...textFilters.map((filter) => ({ filter, value: texts[filter] })),
   ]
-  return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, words: filterWords[chip.filter] }))
+  return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, words: filterLabels[chip.filter] }))
 }
 
 /** The URL update that removes every filter. */

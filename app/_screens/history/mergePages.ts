@@ -20,21 +20,21 @@ interface Page {
 }
 
 /** A larger log is reset to its newest page, which bounds memory in a tab that stays open for days. */
-export const MOST_ITEMS = 150_000
+export const MAX_ITEMS = 150_000
 
 /** Merges a refetched newest page. If it does not overlap the loaded items, they are dropped to avoid a hole. */
-export function joinHead(known: ChangeLog | undefined, head: Page): ChangeLog {
+export function mergeNewestPage(loaded: ChangeLog | undefined, head: Page): ChangeLog {
   const last = head.items[head.items.length - 1]
-  if (known === undefined || last === undefined || head.nextCursor === null) return head
-  const overlap = known.items.findIndex((item) => rowIdOf(item) === rowIdOf(last))
-  if (overlap === -1 || known.items.length > MOST_ITEMS) return head
-  const byId = new Map(known.items.slice(0, overlap + 1).map((item) => [rowIdOf(item), item]))
-  const items = [...head.items.map((item) => byId.get(rowIdOf(item)) ?? item), ...known.items.slice(overlap + 1)]
-  return { items, nextCursor: known.nextCursor }
+  if (loaded === undefined || last === undefined || head.nextCursor === null) return head
+  const overlap = loaded.items.findIndex((item) => rowIdOf(item) === rowIdOf(last))
+  if (overlap === -1 || loaded.items.length > MAX_ITEMS) return head
+  const byId = new Map(loaded.items.slice(0, overlap + 1).map((item) => [rowIdOf(item), item]))
+  const items = [...head.items.map((item) => byId.get(rowIdOf(item)) ?? item), ...loaded.items.slice(overlap + 1)]
+  return { items, nextCursor: loaded.nextCursor }
 }
 
 /** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
-export function joinOlder(known: ChangeLog, after: string, page: Page): ChangeLog {
-  if (known.nextCursor !== after) return known
-  return { items: [...known.items, ...page.items], nextCursor: page.nextCursor }
+export function appendOlderPage(loaded: ChangeLog, after: string, page: Page): ChangeLog {
+  if (loaded.nextCursor !== after) return loaded
+  return { items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
 }

@@ -51,7 +51,7 @@ const irregular: Readonly<Record<string, string>> = {
 }
 
 /** Converts `deployments` to `Deployment`. A custom resource without a discovered kind keeps its plural name. */
-export function kindWords(resource: string): string {
+export function kindLabelOfResource(resource: string): string {
   const known = irregular[resource]
   if (known !== undefined) return known
   if (resource.includes('.') || resource.includes('/')) return resource.split('.')[0] ?? resource
@@ -59,7 +59,7 @@ export function kindWords(resource: string): string {
   return singular.charAt(0).toUpperCase() + singular.slice(1)
 }
 
-export interface ObjectWords {
+export interface ObjectNameParts {
   /** Null for a plain key. */
   readonly kind: string | null
   readonly name: string
@@ -68,21 +68,21 @@ export interface ObjectWords {
 
 type Named = Pick<Change, 'resource' | 'kind' | 'namespace' | 'name' | 'key' | 'keyBase64'>
 
-export function objectWords(change: Named): ObjectWords {
+export function objectNameParts(change: Named): ObjectNameParts {
   if (change.resource === null || change.name === null)
     return { kind: null, name: showLine(keyText(change)), where: null }
   const where = change.namespace === null ? null : showLine(change.namespace)
-  return { kind: change.kind ?? showLine(kindWords(change.resource)), name: showLine(change.name), where }
+  return { kind: change.kind ?? showLine(kindLabelOfResource(change.resource)), name: showLine(change.name), where }
 }
 
 /** Formats a title such as "Deployment shop/checkout". */
 export function objectTitle(change: Named): string {
-  const { kind, name, where } = objectWords(change)
+  const { kind, name, where } = objectNameParts(change)
   return kind === null ? name : `${kind} ${where === null ? '' : `${where}/`}${name}`
 }
 
 const plainTypes: Partial<Record<Change['significance'], string>> = { spec: 'config', metadata: 'event' }
 
 /** Labels the significance of a change. Plain keys use "config" and "event" instead of "spec" and "metadata". */
-export const typeWord = (change: Pick<Change, 'resource' | 'name' | 'significance'>): string =>
+export const significanceLabel = (change: Pick<Change, 'resource' | 'name' | 'significance'>): string =>
   (isKubernetesObject(change) ? null : plainTypes[change.significance]) ?? change.significance

@@ -4,14 +4,14 @@ import type { Change, SeriesResponse } from '@/lib/contract'
 
 /** Counts the changes in a time range by category, in total and per time bucket. */
 
-export const sorts = ['spec', 'metadata', 'delete', 'status', 'heartbeat', 'none'] as const
-export type Sort = (typeof sorts)[number]
+export const changeCategories = ['spec', 'metadata', 'delete', 'status', 'heartbeat', 'none'] as const
+export type ChangeCategory = (typeof changeCategories)[number]
 
 /** Deletions are the most notable changes, so they have their own category regardless of significance. */
-export const sortOf = (change: Pick<Change, 'op' | 'significance'>): Sort =>
+export const categoryOf = (change: Pick<Change, 'op' | 'significance'>): ChangeCategory =>
   change.op === 'delete' ? 'delete' : change.significance
 
-export const sortColors: Readonly<Record<Sort, string>> = {
+export const categoryColors: Readonly<Record<ChangeCategory, string>> = {
   spec: 'var(--text-2)',
   metadata: 'var(--chart-other)',
   delete: 'var(--critical-mark)',
@@ -20,16 +20,23 @@ export const sortColors: Readonly<Record<Sort, string>> = {
   none: 'color-mix(in srgb, var(--chart-other) 18%, var(--panel))',
 }
 
-export interface Census {
+export interface ChangeHistogram {
   readonly total: number
-  readonly counts: Readonly<Record<Sort, number>>
+  readonly counts: Readonly<Record<ChangeCategory, number>>
   readonly series: readonly ChartSeries[]
   /** False if only the newest changes, back to `fromMs`, were counted. */
   readonly complete: boolean
   readonly fromMs: number
 }
 
-const noCounts = (): Record<Sort, number> => ({ spec: 0, metadata: 0, delete: 0, status: 0, heartbeat: 0, none: 0 })
+const noCounts = (): Record<ChangeCategory, number> => ({
+  spec: 0,
+  metadata: 0,
+  delete: 0,
+  status: 0,
+  heartbeat: 0,
+  none: 0,
+})
 
 export interface Buckets {
   readonly stepMs: number
@@ -37,9 +44,13 @@ export interface Buckets {
 }
 
 /** Counts individual changes. Pass false for `complete` if there are older changes that are not loaded. */
-export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets, complete: boolean): Census {
+export function histogramOfChanges(
+  changes: readonly Change[],
+  { stepMs, fromMs }: Buckets,
+  complete: boolean,
+): ChangeHistogram {
   const counts = noCounts()
-  const buckets = new Map<number, Record<Sort, number>>()
+  const buckets = new Map<number, Record<ChangeCategory, number>>()
   let total = 0
   for (const change of changes) {
     const ms = Date.parse(change.at)
@@ -47,8 +58,8 @@ export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets
     const start = Math.floor(ms / stepMs) * stepMs
     const bucket = buckets.get(start) ?? noCounts()
     buckets.set(start, bucket)
-    bucket[sortOf(change)] += 1
-    counts[sortOf(change)] += 1
+    bucket[categoryOf(change)] += 1
+    counts[categoryOf(change)] += 1
     total += 1
   }
   const starts = [...buckets.keys()].sort((a, b) => a - b)
@@ -56,37 +67,41 @@ export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets
   return {
     total,
     counts,
-    series: seriesOf(counts, (sort) => starts.map((ms) => [ms, buckets.get(ms)?.[sort] ?? 0] as const)),
+    series: seriesOf(counts, (category) => starts.map((ms) => [ms, buckets.get(ms)?.[category] ?? 0] as const)),
     complete,
     fromMs: complete || last === undefined ? fromMs : Math.max(fromMs, Date.parse(last.at)),
   }
 }
 
 /** Uses the server's totals by significance. They are exact at any volume, but do not count deletions separately. */
-export function censusOfActivity(answer: SeriesResponse, shown: readonly string[] | null, fromMs: number): Census {
+export function histogramOfActivity(
+  activity: SeriesResponse,
+  shown: readonly string[] | null,
+  fromMs: number,
+): ChangeHistogram {
   const counts = noCounts()
-  const points = new Map<Sort, readonly (readonly [number, number | null])[]>()
-  for (const one of answer.series) {
-    const sort = sorts.find((known) => known === one.labels.significance)
-    if (sort === undefined || (shown !== null && !shown.includes(sort))) continue
-    points.set(sort, one.points)
-    counts[sort] = sumOf(one.points)
+  const points = new Map<ChangeCategory, readonly (readonly [number, number | null])[]>()
+  for (const one of activity.series) {
+    const category = changeCategories.find((known) => known === one.labels.significance)
+    if (category === undefined || (shown !== null && !shown.includes(category))) continue
+    points.set(category, one.points)
+    counts[category] = sumOf(one.points)
   }
-  const total = sorts.reduce((sum, sort) => sum + counts[sort], 0)
-  return { total, counts, series: seriesOf(counts, (sort) => points.get(sort) ?? []), complete: true, fromMs }
+  const total = changeCategories.reduce((sum, category) => sum + counts[category], 0)
+  return { total, counts, series: seriesOf(counts, (category) => points.get(category) ?? []), complete: true, fromMs }
 }
 
 function seriesOf(
-  counts: Readonly<Record<Sort, number>>,
-  pointsOf: (sort: Sort) => ChartSeries['points'],
+  counts: Readonly<Record<ChangeCategory, number>>,
+  pointsOf: (category: ChangeCategory) => ChartSeries['points'],
 ): readonly ChartSeries[] {
-  return sorts
-    .filter((sort) => counts[sort] > 0)
-    .map((sort) => ({
-      id: sort,
-      name: countWords(sort, counts[sort]),
-      color: sortColors[sort],
-      points: pointsOf(sort),
+  return changeCategories
+    .filter((category) => counts[category] > 0)
+    .map((category) => ({
+      id: category,
+      name: formatCategoryCount(category, counts[category]),
+      color: categoryColors[category],
+      points: pointsOf(category),
     }))
 }
 
@@ -96,19 +111,19 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
 /** Counts the writes that the default view hides. */
-export function hiddenNoise(answer: SeriesResponse | undefined): number | null {
-  if (answer === undefined) return null
-  return answer.series
+export function countHiddenNoise(activity: SeriesResponse | undefined): number | null {
+  if (activity === undefined) return null
+  return activity.series
     .filter(({ labels }) => noise.has(labels.significance ?? ''))
     .reduce((sum, { points }) => sum + sumOf(points), 0)
 }
 
 /** Formats "38 changes" or "1,000+ changes". */
-export function totalWords({ total, complete }: Pick<Census, 'total' | 'complete'>): string {
+export function formatTotal({ total, complete }: Pick<ChangeHistogram, 'total' | 'complete'>): string {
   return `${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
 }
 
-const sortWords: Readonly<Record<Sort, string>> = {
+const categoryLabels: Readonly<Record<ChangeCategory, string>> = {
   spec: 'spec',
   metadata: 'metadata',
   delete: 'deletes',
@@ -117,10 +132,10 @@ const sortWords: Readonly<Record<Sort, string>> = {
   none: 'no change',
 }
 
-export function countWords(sort: Sort, count: number): string {
-  return `${formatCount(count)} ${sort === 'delete' && count === 1 ? 'delete' : sortWords[sort]}`
+export function formatCategoryCount(category: ChangeCategory, count: number): string {
+  return `${formatCount(count)} ${category === 'delete' && count === 1 ? 'delete' : categoryLabels[category]}`
 }
 
 /** Renames the series to the labels that plain keys use. */
-export const inPlainWords = (series: readonly ChartSeries[]): ChartSeries[] =>
+export const withPlainKeyLabels = (series: readonly ChartSeries[]): ChartSeries[] =>
   series.map((one) => ({ ...one, name: one.name.replace('spec', 'config').replace('metadata', 'event') }))

@@ -10,8 +10,8 @@ export interface EntryChange {
 }
 
 /** Returns null if either side has no recorded entries. Older history has only a fingerprint of the whole value. */
-export function prepareEntries(answer: Pick<DiffResponse, 'before' | 'after'>): readonly EntryChange[] | null {
-  const [old, now] = [entriesOf(answer.before), entriesOf(answer.after)]
+export function prepareEntries(diff: Pick<DiffResponse, 'before' | 'after'>): readonly EntryChange[] | null {
+  const [old, now] = [entriesOf(diff.before), entriesOf(diff.after)]
   if (old === null || now === null || old.size + now.size === 0) return null
   return [...new Set([...old.keys(), ...now.keys()])].sort().map((name) => {
     const [before, after] = [old.get(name) ?? null, now.get(name) ?? null]

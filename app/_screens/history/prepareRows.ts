@@ -20,37 +20,40 @@ export interface PrepareRowsInput {
   readonly fromMs: number
 }
 
-interface Between {
+interface TimedRow {
   readonly ms: number
   readonly row: LogRow
 }
 
 /** Caches rows, because changes are immutable and each new one would otherwise rebuild up to 100,000 rows. */
-const known = new WeakMap<Change, Between>()
-function rowOf(change: Change): Between {
-  const row = known.get(change) ?? { ms: Date.parse(change.at), row: { kind: 'change', id: rowIdOf(change), change } }
-  known.set(change, row)
+const rowCache = new WeakMap<Change, TimedRow>()
+function rowOf(change: Change): TimedRow {
+  const row = rowCache.get(change) ?? {
+    ms: Date.parse(change.at),
+    row: { kind: 'change', id: rowIdOf(change), change },
+  }
+  rowCache.set(change, row)
   return row
 }
 
 export function prepareRows({ changes, more, leaders, gaps, fromMs }: PrepareRowsInput): readonly LogRow[] {
   const shown = changes.map(rowOf).filter(({ ms }) => ms >= fromMs)
   const last = shown[shown.length - 1]
-  const readDownTo = more && last !== undefined ? last.ms : fromMs
-  const between = betweens(leaders, gaps).filter(({ ms }) => ms >= readDownTo)
+  const oldestLoadedMs = more && last !== undefined ? last.ms : fromMs
+  const spanning = spanningRows(leaders, gaps).filter(({ ms }) => ms >= oldestLoadedMs)
   const rows: LogRow[] = []
   let next = 0
   for (const { ms, row } of shown) {
-    for (let one = between[next]; one !== undefined && one.ms > ms; one = between[++next]) rows.push(one.row)
+    for (let one = spanning[next]; one !== undefined && one.ms > ms; one = spanning[++next]) rows.push(one.row)
     rows.push(row)
   }
-  rows.push(...between.slice(next).map(({ row }) => row))
+  rows.push(...spanning.slice(next).map(({ row }) => row))
   return rows
 }
 
 /** A gap ends at the time of the first change after it, so it is moved back slightly to sort below that change. */
-function betweens(leaders: readonly LeaderChange[], gaps: readonly ChartGap[]): readonly Between[] {
-  const all: Between[] = [
+function spanningRows(leaders: readonly LeaderChange[], gaps: readonly ChartGap[]): readonly TimedRow[] {
+  const all: TimedRow[] = [
     ...leaders.map((leader) => ({
       ms: Date.parse(leader.at),
       row: { kind: 'leader' as const, id: `leader-${leader.term}`, leader },

@@ -3,14 +3,14 @@
 import { type Query, request } from '@/app/_client/api'
 import { type Log, useLog } from './useLog'
 
-const HEAD = 100
+const FIRST_PAGE_SIZE = 100
 /** Older pages are larger, because a user who scrolls usually wants to go far back. */
-const OLDER = 1000
+const OLDER_PAGE_SIZE = 1000
 
 export function useChangeLog(cluster: string, params: Query<'changes'>): Log {
   return useLog(
     ['changes', cluster, 'log', params],
     (page, signal) => request('changes', { cluster, ...params, ...page, order: 'desc' }, signal),
-    { head: HEAD, older: OLDER },
+    { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
   )
 }

@@ -3,7 +3,7 @@
 import { type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAnswer'
-import { type ChangeLog, joinHead, joinOlder } from './mergePages'
+import { appendOlderPage, type ChangeLog, mergeNewestPage } from './mergePages'
 
 export interface PageRequest {
   readonly limit: number
@@ -32,27 +32,29 @@ export function useLog(
     ...keepAcrossRanges({ queryKey }),
     queryFn: async ({ signal }): Promise<ChangeLog> => {
       const head = await readPage({ limit: sizes.head }, signal)
-      return joinHead(client.getQueryData<ChangeLog>(queryKey), head)
+      return mergeNewestPage(client.getQueryData<ChangeLog>(queryKey), head)
     },
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
   })
-  const reading = useRef<string | null>(null)
+  const loadingCursor = useRef<string | null>(null)
   const [olderFailed, setOlderFailed] = useState(false)
   const cursor = query.isPlaceholderData ? null : (query.data?.nextCursor ?? null)
   const latest = useRef({ queryKey, readPage, older: sizes.older })
   latest.current = { queryKey, readPage, older: sizes.older }
   const readOlder = useCallback(() => {
-    if (cursor === null || reading.current === cursor) return
-    reading.current = cursor
+    if (cursor === null || loadingCursor.current === cursor) return
+    loadingCursor.current = cursor
     const { queryKey: key, readPage: read, older } = latest.current
     read({ limit: older, cursor })
       .then((page) => {
         setOlderFailed(false)
-        client.setQueryData<ChangeLog>(key, (known) => (known === undefined ? known : joinOlder(known, cursor, page)))
+        client.setQueryData<ChangeLog>(key, (loaded) =>
+          loaded === undefined ? loaded : appendOlderPage(loaded, cursor, page),
+        )
       })
       .catch(() => {
-        reading.current = null
+        loadingCursor.current = null
         setOlderFailed(true)
       })
   }, [client, cursor])

@@ -13,26 +13,26 @@ export interface WordDiff {
 }
 
 /** Longer texts are compared only by common prefix and suffix, which takes linear time. */
-const MOST_CHARS = 4000
-const MOST_EDITS = 200
+const MAX_CHARS = 4000
+const MAX_EDITS = 200
 /** Texts that share less than this fraction are treated as entirely different. */
-const LEAST_COMMON = 0.15
+const MIN_COMMON_SHARE = 0.15
 const LONG_WORD = 40
 
 /** A single line can be a megabyte long, so only this many characters around the first difference are rendered. */
-const MOST_DRAWN = 2000
-const BEFORE_DIFFERENCE = 120
+const MAX_RENDERED_CHARS = 2000
+const LEADING_CONTEXT_CHARS = 120
 
 /** Diffs the words of a replaced line. A long line is truncated to a window around the first difference. */
-export function lineWords(before: string, after: string): WordDiff {
-  if (Math.max(before.length, after.length) <= MOST_DRAWN) return wordDiff(before, after)
-  const start = Math.max(0, commonHead(before, after) - BEFORE_DIFFERENCE)
-  const lead = start === 0 ? [] : plain(`… ${start.toLocaleString('en-US')} equal characters … `)
+export function lineWordDiff(before: string, after: string): WordDiff {
+  if (Math.max(before.length, after.length) <= MAX_RENDERED_CHARS) return wordDiff(before, after)
+  const start = Math.max(0, commonPrefixLength(before, after) - LEADING_CONTEXT_CHARS)
+  const lead = start === 0 ? [] : unchanged(`… ${start.toLocaleString('en-US')} equal characters … `)
   const tail = (text: string) => {
-    const left = text.length - start - MOST_DRAWN
-    return left > 0 ? plain(` … ${left.toLocaleString('en-US')} more characters`) : []
+    const left = text.length - start - MAX_RENDERED_CHARS
+    return left > 0 ? unchanged(` … ${left.toLocaleString('en-US')} more characters`) : []
   }
-  const cut = (text: string) => text.slice(start, start + MOST_DRAWN)
+  const cut = (text: string) => text.slice(start, start + MAX_RENDERED_CHARS)
   const words = wordDiff(cut(before), cut(after))
   return {
     before: [...lead, ...words.before, ...tail(before)],
@@ -40,7 +40,7 @@ export function lineWords(before: string, after: string): WordDiff {
   }
 }
 
-function commonHead(a: string, b: string): number {
+function commonPrefixLength(a: string, b: string): number {
   const shorter = Math.min(a.length, b.length)
   let head = 0
   while (head < shorter && a[head] === b[head]) head += 1
@@ -51,53 +51,53 @@ function commonHead(a: string, b: string): number {
 const tokens = (text: string): string[] => text.match(/[\s"'=,:;/[\]{}()<>]|[^\s"'=,:;/[\]{}()<>]+/g) ?? []
 
 export function wordDiff(before: string, after: string): WordDiff {
-  if (before === after) return { before: plain(before), after: plain(after) }
-  if (before.length + after.length > MOST_CHARS) return endsDiff(before, after)
-  const steps = diffArrays(tokens(before), tokens(after), { maxEditLength: MOST_EDITS })
-  if (steps === undefined) return endsDiff(before, after)
-  const common = steps.reduce((sum, step) => (step.added || step.removed ? sum : sum + inked(step.value)), 0)
-  if (common < LEAST_COMMON * Math.max(inked([before]), inked([after]))) {
+  if (before === after) return { before: unchanged(before), after: unchanged(after) }
+  if (before.length + after.length > MAX_CHARS) return prefixSuffixDiff(before, after)
+  const steps = diffArrays(tokens(before), tokens(after), { maxEditLength: MAX_EDITS })
+  if (steps === undefined) return prefixSuffixDiff(before, after)
+  const common = steps.reduce((sum, step) => (step.added || step.removed ? sum : sum + contentLength(step.value)), 0)
+  if (common < MIN_COMMON_SHARE * Math.max(contentLength([before]), contentLength([after]))) {
     // For one long token, such as base64, compare the common prefix and suffix instead.
     const longest = Math.max(before.length, after.length)
-    const ends = commonHead(before, after) + commonTail(before, after)
+    const ends = commonPrefixLength(before, after) + commonSuffixLength(before, after)
     return longest > LONG_WORD && ends > longest / 2
-      ? endsDiff(before, after)
-      : { before: whole(before), after: whole(after) }
+      ? prefixSuffixDiff(before, after)
+      : { before: allChanged(before), after: allChanged(after) }
   }
   const side = (leaveOut: 'added' | 'removed') =>
-    joined(
+    mergeParts(
       steps.filter((step) => !step[leaveOut]).map((s) => ({ text: s.value.join(''), changed: s.added || s.removed })),
     )
   return { before: side('added'), after: side('removed') }
 }
 
 /** Ignores whitespace and punctuation, because sharing them does not make two lines similar. */
-const inked = (parts: readonly string[]) => parts.join('').replace(/[\s"'=,:;/[\]{}()<>]/g, '').length
+const contentLength = (parts: readonly string[]) => parts.join('').replace(/[\s"'=,:;/[\]{}()<>]/g, '').length
 
-const plain = (text: string): readonly WordPart[] => (text === '' ? [] : [{ text, changed: false }])
-const whole = (text: string): readonly WordPart[] => (text === '' ? [] : [{ text, changed: true }])
+const unchanged = (text: string): readonly WordPart[] => (text === '' ? [] : [{ text, changed: false }])
+const allChanged = (text: string): readonly WordPart[] => (text === '' ? [] : [{ text, changed: true }])
 
-function commonTail(a: string, b: string): number {
+function commonSuffixLength(a: string, b: string): number {
   const shorter = Math.min(a.length, b.length)
   let tail = 0
   while (tail < shorter && a[a.length - 1 - tail] === b[b.length - 1 - tail]) tail += 1
   return tail
 }
 
-function endsDiff(before: string, after: string): WordDiff {
-  const head = commonHead(before, after)
+function prefixSuffixDiff(before: string, after: string): WordDiff {
+  const head = commonPrefixLength(before, after)
   // The prefix and suffix must not overlap in the shorter text, as they would for `aa` and `aaa`.
-  const tail = Math.min(commonTail(before, after), Math.min(before.length, after.length) - head)
+  const tail = Math.min(commonSuffixLength(before, after), Math.min(before.length, after.length) - head)
   const cut = (text: string) => [
-    ...plain(text.slice(0, head)),
-    ...whole(text.slice(head, text.length - tail)),
-    ...plain(text.slice(text.length - tail)),
+    ...unchanged(text.slice(0, head)),
+    ...allChanged(text.slice(head, text.length - tail)),
+    ...unchanged(text.slice(text.length - tail)),
   ]
   return { before: cut(before), after: cut(after) }
 }
 
 /** Merges adjacent parts with the same state. A space between two changed words counts as changed. */
-function joined(parts: readonly WordPart[]): readonly WordPart[] {
+function mergeParts(parts: readonly WordPart[]): readonly WordPart[] {
   const out: { text: string; changed: boolean }[] = []
   parts.forEach((part, index) => {
     const changed =

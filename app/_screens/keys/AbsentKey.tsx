@@ -4,18 +4,18 @@ import { useQuery } from '@tanstack/react-query'
 import { EmptyState } from '@/app/_ui/States'
 import type { KeyName } from '@/lib/contract'
 import { changeBefore, changeFrom } from './keysQueries'
-import type { ShownMoment } from './useMoment'
+import type { SelectedPoint } from './useMoment'
 
 interface AbsentKeyProps {
   readonly cluster: string
   readonly name: KeyName
-  readonly shown: ShownMoment
+  readonly shown: SelectedPoint
   /** The server's message, which says when the key was deleted or that it did not exist. */
-  readonly sentence: string
+  readonly message: string
 }
 
 /** Shown when the key does not exist at the selected point in time. Links to the nearest point at which it did. */
-export function AbsentKey({ cluster, name, shown, sentence }: AbsentKeyProps) {
+export function AbsentKey({ cluster, name, shown, message }: AbsentKeyProps) {
   const { revision } = shown
   const nearest = useQuery({
     queryKey: ['moment', cluster, 'nearest version', name, revision],
@@ -37,7 +37,7 @@ export function AbsentKey({ cluster, name, shown, sentence }: AbsentKeyProps) {
         ? {}
         : { action: { label: found.label, onAct: () => shown.set({ kind: 'revision', revision: found.revision }) } })}
     >
-      {sentence}
+      {message}
     </EmptyState>
   )
 }

@@ -5,9 +5,9 @@ import { type KeyboardEvent, useEffect, useMemo, useRef, useState } from 'react'
 import type { Sort } from '@/app/_ui/table'
 import type { KeyName } from '@/lib/contract'
 import { keyNodeId, type TreeRow } from './prepareTree'
-import { TreeHead } from './TreeHead'
+import { TreeHeader } from './TreeHead'
 import { TreeRowView } from './TreeRowView'
-import { findTyped, treeAct } from './treeKeys'
+import { findTyped, treeActionForKey } from './treeKeys'
 
 export interface KeyTreeProps {
   readonly rows: readonly TreeRow[]
@@ -53,7 +53,7 @@ export function KeyTree(props: KeyTreeProps) {
 
   const items = virtual.getVirtualItems()
   // A row that is scrolled out of view has no element to reference. The next key press scrolls it back.
-  const isDrawn = active !== null && items.some((item) => item.index === activeIndex)
+  const isRendered = active !== null && items.some((item) => item.index === activeIndex)
   const focusRow = (index: number) => {
     setActiveId(rows[index]?.id ?? null)
     virtual.scrollToIndex(index, { align: 'auto' })
@@ -66,12 +66,12 @@ export function KeyTree(props: KeyTreeProps) {
   }
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return
-    const act = treeAct(rows, activeIndex, event.key)
-    if (act !== null) {
+    const action = treeActionForKey(rows, activeIndex, event.key)
+    if (action !== null) {
       event.preventDefault()
-      focusRow(act.kind === 'move' ? act.index : activeIndex)
-      if (act.kind === 'choose') choose(act.row)
-      else if (act.kind !== 'move') props.onOpen(act.row.node.id.slice(2), act.kind === 'open')
+      focusRow(action.kind === 'move' ? action.index : activeIndex)
+      if (action.kind === 'choose') choose(action.row)
+      else if (action.kind !== 'move') props.onOpen(action.row.node.id.slice(2), action.kind === 'open')
       return
     }
     if (event.key.length !== 1 || event.key === ' ') return
@@ -82,7 +82,7 @@ export function KeyTree(props: KeyTreeProps) {
   }
   return (
     <div className="key-tree" data-stale={props.stale}>
-      <TreeHead sort={props.sort} />
+      <TreeHeader sort={props.sort} />
       <div
         ref={scroller}
         className="key-tree-scroll"
@@ -90,7 +90,7 @@ export function KeyTree(props: KeyTreeProps) {
         aria-label="Keys"
         tabIndex={0}
         aria-busy={props.stale}
-        aria-activedescendant={isDrawn ? rowDomId(activeIndex) : undefined}
+        aria-activedescendant={isRendered ? rowDomId(activeIndex) : undefined}
         onKeyDown={onKeyDown}
       >
         <div role="none" className="key-tree-body" style={{ height: virtual.getTotalSize() }}>

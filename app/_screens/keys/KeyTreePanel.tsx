@@ -10,14 +10,14 @@ import type { KeyName } from '@/lib/contract'
 import { BranchActions } from './BranchActions'
 import { KeyTree } from './KeyTree'
 import { PrefixField } from './PrefixField'
-import { momentLabel, nearestMoment } from './prepareMoment'
+import { nearestRecordedPoint, pointInTimeLabel } from './prepareMoment'
 import type { TreeRow } from './prepareTree'
-import type { ShownMoment } from './useMoment'
+import type { SelectedPoint } from './useMoment'
 import type { useTree } from './useTree'
 
 export interface KeyTreePanelProps {
   readonly cluster: string
-  readonly shown: ShownMoment
+  readonly shown: SelectedPoint
   readonly tree: ReturnType<typeof useTree>
   readonly sort: Sort
   readonly prefix: string
@@ -32,7 +32,7 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
   const [active, setActive] = useState<TreeRow | null>(null)
   const base = tree.root.data?.base.prefix ?? prefix
   const state =
-    useUncovered(cluster, shown, tree.root.error) ??
+    useNotRecordedState(cluster, shown, tree.root.error) ??
     queryState(tree.root, {
       failed: 'The keys could not be loaded',
       isEmpty: tree.rows.length === 0,
@@ -74,10 +74,10 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
 }
 
 /** If the selected time is not recorded, explains why and offers the nearest recorded time. Overrides stale data. */
-function useUncovered(cluster: string, shown: ShownMoment, error: unknown) {
+function useNotRecordedState(cluster: string, shown: SelectedPoint, error: unknown) {
   const epoch = useCluster(cluster).data?.epoch ?? null
   if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') return null
-  const nearest = nearestMoment(shown.moment, error.nearest, epoch)
+  const nearest = nearestRecordedPoint(shown.point, error.nearest, epoch)
   return (
     <EmptyState
       title="Not recorded"
@@ -85,7 +85,7 @@ function useUncovered(cluster: string, shown: ShownMoment, error: unknown) {
         ? {}
         : {
             action: {
-              label: `Show the nearest recorded time: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Show the nearest recorded time: ${pointInTimeLabel(nearest, Date.now()).toLowerCase()}`,
               onAct: () => shown.set(nearest),
             },
           })}

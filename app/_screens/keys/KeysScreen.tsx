@@ -6,24 +6,24 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { EmptyState } from '@/app/_ui/States'
 import { parseSort } from '@/app/_ui/table'
 import type { KeyName } from '@/lib/contract'
-import { KeysVerdict } from './KeysVerdict'
+import { KeysHeadline } from './KeysVerdict'
 import { KeyTreePanel } from './KeyTreePanel'
 import { byName, sortable } from './prepareTree'
-import { useMoment } from './useMoment'
+import { useSelectedPoint } from './useMoment'
 import { useTree } from './useTree'
 import { ValuePanel } from './ValuePanel'
 import './keys.css'
 
 /** Shows the keyspace at a point in time, with the size of each branch and the value of the selected key. */
 export function KeysScreen({ cluster }: { cluster: string }) {
-  const known = useCluster(cluster)
-  const shown = useMoment(cluster)
+  const clusterQuery = useCluster(cluster)
+  const shown = useSelectedPoint(cluster)
   const [prefix, setPrefix] = useUrlParam('prefix')
   const [sortText] = useUrlParam('sort')
   const selected = useSelectedKey()
   const sort = parseSort(sortText, sortable) ?? byName
   const tree = useTree({ cluster, at: shown.at, prefix: prefix ?? '', sort, selectedKey: selected?.key ?? null })
-  if (known.unknown) {
+  if (clusterQuery.unknown) {
     return (
       <EmptyState title={`No cluster named ${cluster} is watched`}>
         Choose a cluster at the top of the sidebar.
@@ -32,7 +32,7 @@ export function KeysScreen({ cluster }: { cluster: string }) {
   }
   return (
     <div className="stack">
-      <KeysVerdict cluster={cluster} shown={shown} root={tree.root} prefix={prefix ?? ''} />
+      <KeysHeadline cluster={cluster} shown={shown} root={tree.root} prefix={prefix ?? ''} />
       <div className="keys-layout">
         <WithSide
           side={

@@ -9,25 +9,25 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { Verdict } from '@/app/_ui/Verdict'
 import { compareHref } from '@/lib/contract/plain'
 import type { Level } from './keysQueries'
-import { MomentControl } from './MomentControl'
+import { PointInTimeControl } from './MomentControl'
 import { gapAt } from './prepareMoment'
-import { keysSentence } from './prepareVerdict'
-import type { ShownMoment } from './useMoment'
+import { keysHeadlineText } from './prepareVerdict'
+import type { SelectedPoint } from './useMoment'
 
-interface KeysVerdictProps {
+interface KeysHeadlineProps {
   readonly cluster: string
-  readonly shown: ShownMoment
+  readonly shown: SelectedPoint
   readonly root: UseQueryResult<Level>
   readonly prefix: string
 }
 
 /** Shows the size of the keyspace at the selected point in time, and the control that selects it. */
-export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) {
+export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps) {
   const gap = useGapAt(cluster, shown.revision)
   const uncovered = root.error instanceof ApiProblem && root.error.code === 'NOT_COVERED'
-  const sentence =
+  const headline =
     root.data !== undefined && !root.isError
-      ? keysSentence(root.data, prefix)
+      ? keysHeadlineText(root.data, prefix)
       : root.isError
         ? uncovered
           ? 'Not recorded at this time'
@@ -36,7 +36,7 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
   return (
     <Verdict
       {...(uncovered ? { tone: 'unknown' as const } : {})}
-      sentence={sentence}
+      sentence={headline}
       reasons={
         <>
           <AsOf shown={shown} />
@@ -46,7 +46,7 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
       actions={
         <>
           <CompareWith cluster={cluster} shown={shown} prefix={prefix} />
-          <MomentControl cluster={cluster} shown={shown} prefix={prefix} />
+          <PointInTimeControl cluster={cluster} shown={shown} prefix={prefix} />
         </>
       }
     />
@@ -54,26 +54,26 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
 }
 
 /** Links to a comparison of the selected point with now. If that point is now, compares from the range start. */
-function CompareWith({ cluster, shown, prefix }: { cluster: string; shown: ShownMoment; prefix: string }) {
+function CompareWith({ cluster, shown, prefix }: { cluster: string; shown: SelectedPoint; prefix: string }) {
   const shared = useSharedSearch()
-  const ends = shown.moment.kind === 'now' ? { to: 'now' } : { from: shown.at, to: 'now' }
+  const times = shown.point.kind === 'now' ? { to: 'now' } : { from: shown.at, to: 'now' }
   return (
-    <LinkButton href={compareHref(cluster, { prefix, ...ends }, shared)} icon="split">
+    <LinkButton href={compareHref(cluster, { prefix, ...times }, shared)} icon="split">
       Compare with…
     </LinkButton>
   )
 }
 
-function AsOf({ shown }: { shown: ShownMoment }) {
-  const { moment, revision, writtenAt } = shown
-  if (moment.kind === 'now') {
+function AsOf({ shown }: { shown: SelectedPoint }) {
+  const { point, revision, writtenAt } = shown
+  if (point.kind === 'now') {
     return (
       <>
         at revision <Revision value={revision} />, now.
       </>
     )
   }
-  const time = moment.kind === 'time' ? new Date(moment.ms).toISOString() : writtenAt
+  const time = point.kind === 'time' ? new Date(point.ms).toISOString() : writtenAt
   return (
     <>
       as it was
@@ -85,7 +85,7 @@ function AsOf({ shown }: { shown: ShownMoment }) {
       )}
       {time !== null && (
         <>
-          {revision !== null && moment.kind === 'revision' ? ', written ' : ' at '}
+          {revision !== null && point.kind === 'revision' ? ', written ' : ' at '}
           <Time value={time} />
         </>
       )}
@@ -95,6 +95,6 @@ function AsOf({ shown }: { shown: ShownMoment }) {
 }
 
 function useGapAt(cluster: string, revision: string | null) {
-  const known = useCluster(cluster).data
-  return known === undefined ? null : gapAt(known, revision)
+  const clusterInfo = useCluster(cluster).data
+  return clusterInfo === undefined ? null : gapAt(clusterInfo, revision)
 }

@@ -7,31 +7,31 @@ import { useRange } from '@/app/_client/range'
 import { Button, IconButton } from '@/app/_ui/Button'
 import { Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
-import { MomentMenu } from './MomentMenu'
-import { type Moment, momentLabel, now } from './prepareMoment'
-import { type ShownMoment, useSteps } from './useMoment'
+import { PointInTimeMenu } from './MomentMenu'
+import { now, type PointInTime, pointInTimeLabel } from './prepareMoment'
+import { type SelectedPoint, useChangeStepper } from './useMoment'
 
 /** Selects a point in history. Has buttons for the previous change, the next change and returning to now. */
-export function MomentControl({
+export function PointInTimeControl({
   cluster,
   shown,
   prefix,
-  leadsBack = true,
+  showBackToNow = true,
 }: {
   cluster: string
-  shown: ShownMoment
+  shown: SelectedPoint
   prefix: string
   /** Whether to show the "Back to now" button. */
-  leadsBack?: boolean
+  showBackToNow?: boolean
 }) {
   const { nowMs } = useRange()
-  const known = useCluster(cluster).data
-  const steps = useSteps(cluster, shown, prefix)
+  const clusterInfo = useCluster(cluster).data
+  const steps = useChangeStepper(cluster, shown, prefix)
   const [open, setOpen] = useState(false)
-  const isNow = shown.moment.kind === 'now'
-  const choose = (moment: Moment) => {
+  const isNow = shown.point.kind === 'now'
+  const choose = (point: PointInTime) => {
     setOpen(false)
-    shown.set(moment)
+    shown.set(point)
   }
   const under = prefix === '' ? '' : ' under the prefix'
   return (
@@ -41,7 +41,7 @@ export function MomentControl({
           {steps.note}
         </span>
       )}
-      {!isNow && leadsBack && <Button onClick={() => choose(now)}>Back to now</Button>}
+      {!isNow && showBackToNow && <Button onClick={() => choose(now)}>Back to now</Button>}
       {/* biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls */}
       <div className="moment-steps" role="group" aria-label="Moment">
         <IconButton
@@ -55,7 +55,7 @@ export function MomentControl({
             <button type="button" className="moment-at" data-past={!isNow} suppressHydrationWarning>
               <Icon name="history" size={14} />
               <span suppressHydrationWarning>
-                <MomentLabel moment={shown.moment} nowMs={nowMs} />
+                <PointInTimeLabel point={shown.point} nowMs={nowMs} />
               </span>
               <Icon name="down" size={14} />
             </button>
@@ -68,7 +68,7 @@ export function MomentControl({
               collisionPadding={8}
               aria-label="Moment"
             >
-              <MomentMenu shown={shown} cluster={known} onChoose={choose} />
+              <PointInTimeMenu shown={shown} cluster={clusterInfo} onChoose={choose} />
             </Popover.Content>
           </Popover.Portal>
         </Popover.Root>
@@ -83,11 +83,11 @@ export function MomentControl({
   )
 }
 
-function MomentLabel({ moment, nowMs }: { moment: Moment; nowMs: number }) {
-  if (moment.kind !== 'revision') return momentLabel(moment, nowMs)
+function PointInTimeLabel({ point, nowMs }: { point: PointInTime; nowMs: number }) {
+  if (point.kind !== 'revision') return pointInTimeLabel(point, nowMs)
   return (
     <>
-      Revision <Revision value={moment.revision} />
+      Revision <Revision value={point.revision} />
     </>
   )
 }

@@ -6,25 +6,25 @@ import { useRange } from '@/app/_client/range'
 import { Button } from '@/app/_ui/Button'
 import { Revision } from '@/app/_ui/Figures'
 import type { Cluster } from '@/lib/contract'
-import { type Moment, momentAt, now, readMoment } from './prepareMoment'
-import type { ShownMoment } from './useMoment'
+import { now, type PointInTime, parseTypedPointInTime, pointInTimeParam } from './prepareMoment'
+import type { SelectedPoint } from './useMoment'
 
-interface MomentMenuProps {
+interface PointInTimeMenuProps {
   readonly cluster: Cluster | undefined
-  readonly shown: ShownMoment
-  readonly onChoose: (moment: Moment) => void
+  readonly shown: SelectedPoint
+  readonly onChoose: (point: PointInTime) => void
 }
 
 const GAPS_SHOWN = 3
 
 /** Offers now, a typed revision or time, and the ends of the page's time range. Also lists the latest gaps. */
-export function MomentMenu({ cluster, shown, onChoose }: MomentMenuProps) {
+export function PointInTimeMenu({ cluster, shown, onChoose }: PointInTimeMenuProps) {
   const { span, following, nowMs } = useRange()
-  const [typed, setTyped] = useState(shown.moment.kind === 'revision' ? shown.moment.revision : '')
-  const read = readMoment(typed, nowMs)
+  const [typed, setTyped] = useState(shown.point.kind === 'revision' ? shown.point.revision : '')
+  const parsed = parseTypedPointInTime(typed, nowMs)
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (read !== null) onChoose(read)
+    if (parsed !== null) onChoose(parsed)
   }
   const gaps = (cluster?.gaps ?? []).filter((gap) => gap.epoch === cluster?.epoch).slice(-GAPS_SHOWN)
   return (
@@ -42,15 +42,15 @@ export function MomentMenu({ cluster, shown, onChoose }: MomentMenuProps) {
               onChange={(event) => setTyped(event.target.value)}
             />
           </span>
-          <Button type="submit" tone="ink" disabled={read === null}>
+          <Button type="submit" tone="ink" disabled={parsed === null}>
             Show
           </Button>
         </div>
         <p id="moment-read" className="dim" role="status">
-          {readWords(read, typed, nowMs)}
+          {inputHint(parsed, typed, nowMs)}
         </p>
       </form>
-      <Choice pressed={shown.moment.kind === 'now'} onChoose={() => onChoose(now)} name="Now">
+      <Choice pressed={shown.point.kind === 'now'} onChoose={() => onChoose(now)} name="Now">
         <Revision value={cluster?.storedRevision ?? null} />
       </Choice>
       <TimeChoice name="Start of the range" ms={span.fromMs} shown={shown} onChoose={onChoose} nowMs={nowMs} />
@@ -72,11 +72,11 @@ export function MomentMenu({ cluster, shown, onChoose }: MomentMenuProps) {
   )
 }
 
-function readWords(read: Moment | null, typed: string, nowMs: number): string {
+function inputHint(parsed: PointInTime | null, typed: string, nowMs: number): string {
   if (typed.trim() === '') return 'Also: now, 2025-11-22 13:20'
-  if (read === null) return 'Enter a revision or a time'
-  if (read.kind === 'now') return 'Now'
-  return read.kind === 'revision' ? `Revision ${read.revision}` : `At ${formatTimestamp(read.ms, nowMs)}`
+  if (parsed === null) return 'Enter a revision or a time'
+  if (parsed.kind === 'now') return 'Now'
+  return parsed.kind === 'revision' ? `Revision ${parsed.revision}` : `At ${formatTimestamp(parsed.ms, nowMs)}`
 }
 
 interface ChoiceProps {
@@ -99,14 +99,14 @@ interface TimeChoiceProps {
   readonly name: string
   readonly ms: number
   readonly nowMs: number
-  readonly shown: ShownMoment
-  readonly onChoose: (moment: Moment) => void
+  readonly shown: SelectedPoint
+  readonly onChoose: (point: PointInTime) => void
 }
 
 function TimeChoice({ name, ms, nowMs, shown, onChoose }: TimeChoiceProps) {
-  const moment: Moment = { kind: 'time', ms: Math.round(ms) }
+  const point: PointInTime = { kind: 'time', ms: Math.round(ms) }
   return (
-    <Choice name={name} pressed={momentAt(moment) === shown.at} onChoose={() => onChoose(moment)}>
+    <Choice name={name} pressed={pointInTimeParam(point) === shown.at} onChoose={() => onChoose(point)}>
       {formatTimestamp(ms, nowMs)}
     </Choice>
   )

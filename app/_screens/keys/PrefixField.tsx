@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'react'
 import { IconButton } from '@/app/_ui/Button'
 import { Icon } from '@/app/_ui/Icon'
 
-const REST_MS = 200
+const DEBOUNCE_MS = 200
 
 interface PrefixFieldProps {
   readonly prefix: string
@@ -28,7 +28,7 @@ export function PrefixField({ prefix, onPrefix }: PrefixFieldProps) {
     const timer = setTimeout(() => {
       sent.current = typed
       send.current(typed, 'replace')
-    }, REST_MS)
+    }, DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [typed])
   return (

@@ -14,7 +14,7 @@ const columns = [
 ] as const
 
 /** Column headers that sort the rows within each branch. */
-export function TreeHead({ sort }: { sort: Sort }) {
+export function TreeHeader({ sort }: { sort: Sort }) {
   const [, setSort] = useUrlParam('sort')
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls

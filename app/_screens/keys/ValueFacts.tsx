@@ -7,10 +7,18 @@ import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import type { KeyName, ResponseOf } from '@/lib/contract'
 import { changeBefore } from './keysQueries'
 
-const opWords = { create: 'created', update: 'updated', delete: 'deleted' } as const
+const opLabels = { create: 'created', update: 'updated', delete: 'deleted' } as const
 
 /** Shows the metadata of a version: its revisions, lease, size and author. */
-export function ValueFacts({ cluster, name, value }: { cluster: string; name: KeyName; value: ResponseOf<'value'> }) {
+export function ValueMetadata({
+  cluster,
+  name,
+  value,
+}: {
+  cluster: string
+  name: KeyName
+  value: ResponseOf<'value'>
+}) {
   const written = useQuery({
     // The change that created this version is immutable, so the result never goes stale.
     queryKey: ['moment', cluster, 'change of', name, value.modRevision],
@@ -30,8 +38,8 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
         {change?.atSource === 'bound' && 'about '}
         <Time value={value.at} />
         {change !== null && (
-          <span className="mid" title={sourceWords[change.atSource]}>
-            , {opWords[change.op]} by {change.manager ?? <span className="dim">an unknown author</span>}
+          <span className="mid" title={timeSourceLabels[change.atSource]}>
+            , {opLabels[change.op]} by {change.manager ?? <span className="dim">an unknown author</span>}
           </span>
         )}
       </dd>
@@ -66,7 +74,7 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
   )
 }
 
-const sourceWords = {
+const timeSourceLabels = {
   observed: 'Observed live',
   bound: 'Estimated: the latest known time up to this revision',
 } as const

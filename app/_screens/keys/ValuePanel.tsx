@@ -15,13 +15,13 @@ import { ExportLinks } from '../compare/ExportLinks'
 import { ValueView } from '../value/ValueView'
 import { AbsentKey } from './AbsentKey'
 import { ChangesLink } from './BranchActions'
-import type { ShownMoment } from './useMoment'
-import { ValueFacts } from './ValueFacts'
+import type { SelectedPoint } from './useMoment'
+import { ValueMetadata } from './ValueFacts'
 
 interface ValuePanelProps {
   readonly cluster: string
   readonly name: KeyName
-  readonly shown: ShownMoment
+  readonly shown: SelectedPoint
   readonly onClose: () => void
 }
 
@@ -29,8 +29,8 @@ interface ValuePanelProps {
 export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   const full = showKey(name)
   const branch = branchOf(name.key ?? '')
-  const isWhole = branch === '' || name.key === branch
-  const short = isWhole ? full : showKey({ key: (name.key ?? '').slice(branch.length) })
+  const showsFullKey = branch === '' || name.key === branch
+  const short = showsFullKey ? full : showKey({ key: (name.key ?? '').slice(branch.length) })
   return (
     <SidePanel
       title={<code>{short.text}</code>}
@@ -60,13 +60,13 @@ function Content({ cluster, name, shown }: Omit<ValuePanelProps, 'onClose'>) {
   const value = useQuery(valueQuery(cluster, name, { at: shown.at }))
   const { error, data } = value
   if (error instanceof ApiProblem && error.code === 'NOT_FOUND') {
-    return <AbsentKey cluster={cluster} name={name} shown={shown} sentence={error.detail} />
+    return <AbsentKey cluster={cluster} name={name} shown={shown} message={error.detail} />
   }
   const state = queryState(value, { failed: 'The value could not be loaded' })
   if (state !== null || data === undefined) return state
   return (
     <>
-      <ValueFacts cluster={cluster} name={name} value={data} />
+      <ValueMetadata cluster={cluster} name={name} value={data} />
       <ValueView cluster={cluster} name={name} at={shown.at} param="view" value={data} />
     </>
   )

@@ -6,10 +6,10 @@ import type { Change, KeyItem, KeyName } from '@/lib/contract'
 
 /** Queries of the keys screen. Queries for `now` are refetched on writes. Those for a past time stay cached. */
 export const PAGE_KEYS = 1000
-const SETTLED_MS = 30_000
-const HEAVY_MS = 1000
+const HISTORICAL_STALE_MS = 30_000
+const MIN_REFRESH_MS = 1000
 /** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped at the root. */
-const SKIPPED_LEVELS = 6
+const MAX_SKIPPED_LEVELS = 6
 
 const topicOf = (at: string) => (at === 'now' ? 'changes' : 'moment')
 
@@ -35,7 +35,7 @@ export interface Level {
   readonly nextCursor: string | null
 }
 
-export interface LevelQuestion {
+export interface LevelRequest {
   readonly cluster: string
   readonly at: string
   readonly branch: BranchName
@@ -45,64 +45,64 @@ export interface LevelQuestion {
   readonly count: number
 }
 
-export function levelQuery(client: QueryClient, question: LevelQuestion) {
+export function levelQuery(client: QueryClient, levelRequest: LevelRequest) {
   const keyOf = (pages: number) =>
     [
-      topicOf(question.at),
-      question.cluster,
+      topicOf(levelRequest.at),
+      levelRequest.cluster,
       'level',
-      question.at,
-      branchId(question.branch),
-      question.isRoot,
+      levelRequest.at,
+      branchId(levelRequest.branch),
+      levelRequest.isRoot,
       pages,
     ] as const
   return {
-    queryKey: keyOf(question.pages),
+    queryKey: keyOf(levelRequest.pages),
     queryFn: async ({ signal }: { signal: AbortSignal }): Promise<Level> => {
-      const known = client.getQueryData<Level>(keyOf(question.pages))
-      const shorter = client.getQueryData<Level>(keyOf(question.pages - 1))
+      const cached = client.getQueryData<Level>(keyOf(levelRequest.pages))
+      const shorter = client.getQueryData<Level>(keyOf(levelRequest.pages - 1))
       // To load one more page, extend the cached pages. Their cursor pins the revision.
-      const grows = known === undefined && shorter !== undefined && shorter.nextCursor !== null
-      return grows ? await nextPage(question, shorter, signal) : await readLevel(question, signal)
+      const canExtend = cached === undefined && shorter !== undefined && shorter.nextCursor !== null
+      return canExtend ? await nextPage(levelRequest, shorter, signal) : await readLevel(levelRequest, signal)
     },
-    staleTime: question.at === 'now' ? 0 : SETTLED_MS,
-    meta: { everyMs: HEAVY_MS + Math.round(question.count / 20) + HEAVY_MS * (question.pages - 1) },
+    staleTime: levelRequest.at === 'now' ? 0 : HISTORICAL_STALE_MS,
+    meta: { everyMs: MIN_REFRESH_MS + Math.round(levelRequest.count / 20) + MIN_REFRESH_MS * (levelRequest.pages - 1) },
   }
 }
 
-async function readLevel(question: LevelQuestion, signal: AbortSignal): Promise<Level> {
-  let level = await firstPage(question, question.branch, signal)
-  for (let skipped = 0; question.isRoot && skipped < SKIPPED_LEVELS; skipped++) {
+async function readLevel(levelRequest: LevelRequest, signal: AbortSignal): Promise<Level> {
+  let level = await firstPage(levelRequest, levelRequest.branch, signal)
+  for (let skipped = 0; levelRequest.isRoot && skipped < MAX_SKIPPED_LEVELS; skipped++) {
     const only = level.items.length === 1 ? level.items[0] : undefined
     if (only === undefined || !('prefix' in only) || only.prefixBase64 !== undefined) break
-    level = await firstPage(question, { prefix: only.prefix }, signal)
+    level = await firstPage(levelRequest, { prefix: only.prefix }, signal)
   }
-  while (level.nextCursor !== null && level.items.length < question.pages * PAGE_KEYS) {
-    level = await nextPage(question, level, signal)
+  while (level.nextCursor !== null && level.items.length < levelRequest.pages * PAGE_KEYS) {
+    level = await nextPage(levelRequest, level, signal)
   }
   return level
 }
 
-const paramsOf = (question: LevelQuestion, base: BranchName) => ({
-  cluster: question.cluster,
+const paramsOf = (levelRequest: LevelRequest, base: BranchName) => ({
+  cluster: levelRequest.cluster,
   ...(base.prefixBase64 === undefined ? { prefix: base.prefix } : { prefixBase64: base.prefixBase64 }),
-  at: question.at,
+  at: levelRequest.at,
   delimiter: '/',
   limit: PAGE_KEYS,
 })
 
-async function firstPage(question: LevelQuestion, base: BranchName, signal: AbortSignal): Promise<Level> {
-  const { items, nextCursor, meant } = await request('keys', paramsOf(question, base), signal)
+async function firstPage(levelRequest: LevelRequest, base: BranchName, signal: AbortSignal): Promise<Level> {
+  const { items, nextCursor, meant } = await request('keys', paramsOf(levelRequest, base), signal)
   return { base: meant === undefined ? base : { prefix: meant }, items, nextCursor }
 }
 
-async function nextPage(question: LevelQuestion, level: Level, signal: AbortSignal): Promise<Level> {
+async function nextPage(levelRequest: LevelRequest, level: Level, signal: AbortSignal): Promise<Level> {
   const cursor = level.nextCursor ?? ''
-  const page = await request('keys', { ...paramsOf(question, level.base), cursor }, signal)
+  const page = await request('keys', { ...paramsOf(levelRequest, level.base), cursor }, signal)
   return { base: level.base, items: [...level.items, ...page.items], nextCursor: page.nextCursor }
 }
 
-interface Bound {
+interface KeyScope {
   /** Restricts the search to this prefix. An empty prefix matches all keys. */
   readonly prefix?: string
   readonly name?: KeyName
@@ -112,7 +112,7 @@ interface Bound {
 export async function changeBefore(
   cluster: string,
   at: { readonly toRevision: string } | { readonly to: string },
-  { prefix, name }: Bound,
+  { prefix, name }: KeyScope,
   signal?: AbortSignal,
 ): Promise<Change | null> {
   const page = await request('changes', { cluster, ...at, prefix, ...name, order: 'desc', limit: 1 }, signal)
@@ -123,7 +123,7 @@ export async function changeBefore(
 export async function changeFrom(
   cluster: string,
   fromRevision: string,
-  { prefix, name }: Bound,
+  { prefix, name }: KeyScope,
   signal?: AbortSignal,
 ): Promise<Change | null> {
   const page = await request('changes', { cluster, fromRevision, prefix, ...name, order: 'asc', limit: 1 }, signal)

@@ -3,39 +3,39 @@ import type { Cluster, Problem } from '@/lib/contract'
 import { readRevision, readTime } from '@/lib/core/typedTime'
 
 /** A point in history at which the keyspace is shown. */
-export type Moment =
+export type PointInTime =
   | { readonly kind: 'now' }
   | { readonly kind: 'revision'; readonly revision: string }
   | { readonly kind: 'time'; readonly ms: number }
 
-export const now: Moment = { kind: 'now' }
+export const now: PointInTime = { kind: 'now' }
 
-const clean = (digits: string) => digits.replace(/^0+(?=\d)/, '')
+const stripLeadingZeros = (digits: string) => digits.replace(/^0+(?=\d)/, '')
 
 /** Parses a URL parameter. Falls back to now for invalid text, because users edit and truncate links. */
-export function parseMoment(text: string | null): Moment {
+export function parsePointInTime(text: string | null): PointInTime {
   if (text === null) return now
-  if (/^\d{1,19}$/.test(text)) return { kind: 'revision', revision: clean(text) }
+  if (/^\d{1,19}$/.test(text)) return { kind: 'revision', revision: stripLeadingZeros(text) }
   const ms = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN
   return Number.isFinite(ms) ? { kind: 'time', ms } : now
 }
 
 /** Formats a point as a URL or API parameter. */
-export function momentAt(moment: Moment): string {
-  if (moment.kind === 'now') return 'now'
-  return moment.kind === 'revision' ? moment.revision : new Date(moment.ms).toISOString()
+export function pointInTimeParam(point: PointInTime): string {
+  if (point.kind === 'now') return 'now'
+  return point.kind === 'revision' ? point.revision : new Date(point.ms).toISOString()
 }
 
-export function momentLabel(moment: Moment, nowMs: number): string {
-  if (moment.kind === 'now') return 'Now'
-  return moment.kind === 'revision' ? `Revision ${moment.revision}` : formatTimestamp(moment.ms, nowMs)
+export function pointInTimeLabel(point: PointInTime, nowMs: number): string {
+  if (point.kind === 'now') return 'Now'
+  return point.kind === 'revision' ? `Revision ${point.revision}` : formatTimestamp(point.ms, nowMs)
 }
 
 /**
  * Parses user input: `now`, a revision (optionally with spaces or commas), or any time that lib/core/typedTime accepts,
  * in the user's time zone. Returns null for anything else.
  */
-export function readMoment(typed: string, nowMs: number): Moment | null {
+export function parseTypedPointInTime(typed: string, nowMs: number): PointInTime | null {
   const text = typed.trim()
   if (/^now$/i.test(text)) return now
   const revision = readRevision(text)
@@ -45,17 +45,21 @@ export function readMoment(typed: string, nowMs: number): Moment | null {
 }
 
 /** Returns the end of the nearest recorded range that is closest to the requested point, or null if there is none. */
-export function nearestMoment(moment: Moment, nearest: Problem['nearest'], epoch: number | null): Moment | null {
+export function nearestRecordedPoint(
+  point: PointInTime,
+  nearest: Problem['nearest'],
+  epoch: number | null,
+): PointInTime | null {
   if (nearest === null || nearest === undefined) return null
   const { fromRevision, toRevision, from, to } = nearest
-  if (moment.kind === 'time') {
+  if (point.kind === 'time') {
     const fromMs = from === null ? null : Date.parse(from)
-    if (fromMs !== null && moment.ms < fromMs) return { kind: 'time', ms: fromMs }
+    if (fromMs !== null && point.ms < fromMs) return { kind: 'time', ms: fromMs }
     if (to !== null) return { kind: 'time', ms: Date.parse(to) }
   }
   // A bare revision refers to the newest epoch, so a point in an older epoch must be identified by time.
   if (epoch !== null && nearest.epoch !== epoch) return to === null ? null : { kind: 'time', ms: Date.parse(to) }
-  const before = moment.kind === 'revision' && BigInt(moment.revision) < BigInt(fromRevision)
+  const before = point.kind === 'revision' && BigInt(point.revision) < BigInt(fromRevision)
   return { kind: 'revision', revision: before ? fromRevision : toRevision }
 }
 

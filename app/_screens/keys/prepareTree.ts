@@ -25,24 +25,24 @@ export interface KeyNode extends Node {
 }
 export type TreeNode = BranchNode | KeyNode
 
-interface Placed {
+interface RowPosition {
   readonly depth: number
   /** The 1-based position among its siblings, for assistive technology. */
   readonly position: number
   readonly siblings: number
 }
 export type TreeRow =
-  | (Placed & { readonly kind: 'branch'; readonly id: string; readonly node: BranchNode; readonly open: boolean })
-  | (Placed & { readonly kind: 'key'; readonly id: string; readonly node: KeyNode })
-  | (Placed & {
+  | (RowPosition & { readonly kind: 'branch'; readonly id: string; readonly node: BranchNode; readonly open: boolean })
+  | (RowPosition & { readonly kind: 'key'; readonly id: string; readonly node: KeyNode })
+  | (RowPosition & {
       readonly kind: 'more'
       readonly id: string
       readonly branch: string
       readonly shown: number
       readonly sorted: boolean
     })
-  | (Placed & { readonly kind: 'loading'; readonly id: string })
-  | (Placed & { readonly kind: 'failed'; readonly id: string; readonly branch: string; readonly error: unknown })
+  | (RowPosition & { readonly kind: 'loading'; readonly id: string })
+  | (RowPosition & { readonly kind: 'failed'; readonly id: string; readonly branch: string; readonly error: unknown })
 
 export interface LoadedLevel {
   readonly level: Level | null
@@ -79,7 +79,7 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
     const name: BranchName = { prefix: item.prefix, prefixBase64: item.prefixBase64 }
     const label =
       item.prefixBase64 === undefined
-        ? showText(item.prefix.slice(behind(baseText)))
+        ? showText(item.prefix.slice(labelStart(baseText)))
         : showBytes(bytesOfBase64(item.prefixBase64).subarray(baseBytes))
     return {
       kind: 'branch',
@@ -96,7 +96,7 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
     kind: 'key',
     id: keyNodeId(name),
     name,
-    label: showName(name, baseBytes, baseText.slice(0, behind(baseText))),
+    label: showName(name, baseBytes, baseText.slice(0, labelStart(baseText))),
     valueBytes: item.valueBytes,
     share,
     modRevision: item.modRevision,
@@ -105,7 +105,7 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
 }
 
 /** Labels start after the last slash, so that a prefix that ends in the middle of a name does not truncate it. */
-const behind = (prefix: string): number => prefix.lastIndexOf('/') + 1
+const labelStart = (prefix: string): number => prefix.lastIndexOf('/') + 1
 
 export const keyNodeId = (name: KeyName): string =>
   name.keyBase64 === undefined ? `k ${name.key ?? ''}` : `x ${name.keyBase64}`
@@ -115,8 +115,8 @@ export function createLevelCache(): (level: Level, sort: Sort) => readonly TreeN
   const prepared = new WeakMap<Level, { readonly sort: string; readonly nodes: readonly TreeNode[] }>()
   return (level, sort) => {
     const text = `${sort.column} ${sort.descending}`
-    const known = prepared.get(level)
-    if (known?.sort === text) return known.nodes
+    const cached = prepared.get(level)
+    if (cached?.sort === text) return cached.nodes
     const nodes = prepareLevel(level, sort)
     prepared.set(level, { sort: text, nodes })
     return nodes
@@ -139,12 +139,12 @@ export function flattenTree(input: TreeInput): readonly TreeRow[] {
 
 function appendLevel(rows: TreeRow[], input: TreeInput, branch: string, depth: number): void {
   const { level, error } = input.levels.get(branch) ?? { level: null, error: null }
-  const alone = { depth, position: 1, siblings: 1 }
+  const onlyChild = { depth, position: 1, siblings: 1 }
   if (level === null) {
     rows.push(
       error === null || error === undefined
-        ? { kind: 'loading', id: `… ${branch}`, ...alone }
-        : { kind: 'failed', id: `! ${branch}`, branch, error, ...alone },
+        ? { kind: 'loading', id: `… ${branch}`, ...onlyChild }
+        : { kind: 'failed', id: `! ${branch}`, branch, error, ...onlyChild },
     )
     return
   }
@@ -152,14 +152,14 @@ function appendLevel(rows: TreeRow[], input: TreeInput, branch: string, depth: n
   const hasMore = level.nextCursor !== null
   const siblings = nodes.length + (hasMore ? 1 : 0)
   nodes.forEach((node, index) => {
-    const placed = { id: node.id, depth, position: index + 1, siblings }
+    const rowPosition = { id: node.id, depth, position: index + 1, siblings }
     if (node.kind === 'key') {
-      rows.push({ kind: 'key', node, ...placed })
+      rows.push({ kind: 'key', node, ...rowPosition })
       return
     }
     const id = branchId(node.name)
     const open = input.open.has(id)
-    rows.push({ kind: 'branch', node, open, ...placed })
+    rows.push({ kind: 'branch', node, open, ...rowPosition })
     if (open) appendLevel(rows, input, id, depth + 1)
   })
   if (!hasMore) return
@@ -190,9 +190,9 @@ export function levelTotals(level: Level): {
 }
 
 /** If the root has at most this many branches, they start expanded so that the first view is not nearly empty. */
-const openFromStart = 4
+const maxInitiallyOpen = 4
 
-export function branchesOpenAtStart(level: Level): readonly string[] {
+export function initiallyOpenBranches(level: Level): readonly string[] {
   const branches = level.items.flatMap((item) => ('prefix' in item ? [branchId(item)] : []))
-  return branches.length <= openFromStart ? branches : []
+  return branches.length <= maxInitiallyOpen ? branches : []
 }

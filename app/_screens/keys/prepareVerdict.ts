@@ -3,7 +3,7 @@ import type { Level } from './keysQueries'
 import { levelTotals } from './prepareTree'
 
 /** Formats the number and size of the keys. Says "More than" if the level is only partly loaded. */
-export function keysSentence(level: Level, prefix: string): string {
+export function keysHeadlineText(level: Level, prefix: string): string {
   const { keys, valueBytes, more } = levelTotals(level)
   const under = prefix === '' ? '' : ` under ${prefix}`
   if (keys === 0) return prefix === '' ? 'No keys' : `No key starts with ${prefix}`

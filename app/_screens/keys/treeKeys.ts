@@ -1,16 +1,16 @@
 import type { TreeRow } from './prepareTree'
 
 /** The action for a key press in the tree. See https://www.w3.org/WAI/ARIA/apg/patterns/treeview/. */
-export type TreeAct =
+export type TreeAction =
   | { readonly kind: 'move'; readonly index: number }
   | { readonly kind: 'open' | 'close'; readonly row: TreeRow & { kind: 'branch' } }
   | { readonly kind: 'choose'; readonly row: TreeRow }
 
 const PAGE_ROWS = 15
 
-export function treeAct(rows: readonly TreeRow[], index: number, key: string): TreeAct | null {
+export function treeActionForKey(rows: readonly TreeRow[], index: number, key: string): TreeAction | null {
   const row = rows[index]
-  const to = (target: number): TreeAct | null => {
+  const to = (target: number): TreeAction | null => {
     const within = Math.min(rows.length - 1, Math.max(0, target))
     return rows.length === 0 || within === index ? null : { kind: 'move', index: within }
   }

@@ -4,12 +4,12 @@ import { useQueries, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useRef, useState } from 'react'
 import { branchesOf } from '@/app/_client/keyName'
 import type { Sort } from '@/app/_ui/table'
-import { branchesToAsk } from './branchesToAsk'
+import { branchesToFetch } from './branchesToAsk'
 import { branchOfId, type Level, levelQuery } from './keysQueries'
-import { branchesOpenAtStart, createLevelCache, flattenTree, type LoadedLevel, levelTotals } from './prepareTree'
+import { createLevelCache, flattenTree, initiallyOpenBranches, type LoadedLevel, levelTotals } from './prepareTree'
 import { useOpenBranches } from './useOpenBranches'
 
-export interface TreeAsk {
+export interface TreeOptions {
   readonly cluster: string
   readonly at: string
   readonly prefix: string
@@ -19,19 +19,19 @@ export interface TreeAsk {
 }
 
 /** Loads all open branches at the selected point in time and flattens them into rows. */
-export function useTree({ cluster, at, prefix, sort, selectedKey }: TreeAsk) {
+export function useTree({ cluster, at, prefix, sort, selectedKey }: TreeOptions) {
   const client = useQueryClient()
   const [pages, setPages] = useState<ReadonlyMap<string, number>>(new Map())
   const [nodesOf] = useState(createLevelCache)
   const [firstSelected] = useState(selectedKey)
   // The previous responses serve as placeholders while another point in time loads.
-  const last = useRef(new Map<string, Level>())
-  const keep = (id: string, level: Level | undefined) => {
-    if (level !== undefined) last.current.set(`${cluster}\n${id}`, level)
+  const previousLevels = useRef(new Map<string, Level>())
+  const remember = (id: string, level: Level | undefined) => {
+    if (level !== undefined) previousLevels.current.set(`${cluster}\n${id}`, level)
     return level ?? null
   }
-  const askFor = (id: string, isRoot: boolean) => {
-    const before = last.current.get(`${cluster}\n${id}`)
+  const queryFor = (id: string, isRoot: boolean) => {
+    const before = previousLevels.current.get(`${cluster}\n${id}`)
     return {
       ...levelQuery(client, {
         cluster,
@@ -44,19 +44,19 @@ export function useTree({ cluster, at, prefix, sort, selectedKey }: TreeAsk) {
       placeholderData: () => before,
     }
   }
-  const root = useQuery(askFor(prefix, true))
-  const rootLevel = keep(prefix, root.data)
-  const atStart = useMemo(
-    () => [...branchesOf(firstSelected ?? ''), ...(rootLevel === null ? [] : branchesOpenAtStart(rootLevel))],
+  const root = useQuery(queryFor(prefix, true))
+  const rootLevel = remember(prefix, root.data)
+  const initiallyOpen = useMemo(
+    () => [...branchesOf(firstSelected ?? ''), ...(rootLevel === null ? [] : initiallyOpenBranches(rootLevel))],
     [firstSelected, rootLevel],
   )
-  const { open, change } = useOpenBranches(atStart)
-  const branches = rootLevel === null ? [] : branchesToAsk(open, rootLevel.base.prefix)
-  const queries = useQueries({ queries: branches.map((id) => askFor(id, false)) })
+  const { open, change } = useOpenBranches(initiallyOpen)
+  const branches = rootLevel === null ? [] : branchesToFetch(open, rootLevel.base.prefix)
+  const queries = useQueries({ queries: branches.map((id) => queryFor(id, false)) })
   const levels = new Map<string, LoadedLevel>([[prefix, { level: rootLevel, error: root.error }]])
   branches.forEach((id, index) => {
     const query = queries[index]
-    if (query !== undefined) levels.set(id, { level: keep(id, query.data), error: query.error })
+    if (query !== undefined) levels.set(id, { level: remember(id, query.data), error: query.error })
   })
   const rows = flattenTree({ root: prefix, levels, open: new Set(open), sort, nodesOf })
   return {

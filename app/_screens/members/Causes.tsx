@@ -14,7 +14,7 @@ const titles: Readonly<Record<string, string>> = {
 }
 
 /** Formats the kind of a cause as a title, such as "Rolling restart". */
-export function causeWords(kind: string): string {
+export function causeTitle(kind: string): string {
   const words = kind.replaceAll('-', ' ')
   return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
@@ -23,10 +23,10 @@ export function causeWords(kind: string): string {
 export function Causes({ causes }: { causes: LeaderChange['causes'] }) {
   if (causes.length === 0) return <p className="incident-none">This change was not analyzed</p>
   const sorted = causes.toSorted((a, b) => b.score - a.score)
-  const weaker = sorted.slice(SHOWN)
+  const weaker = sorted.slice(MAX_EXPANDED_CAUSES)
   return (
     <>
-      <CauseList causes={sorted.slice(0, SHOWN)} />
+      <CauseList causes={sorted.slice(0, MAX_EXPANDED_CAUSES)} />
       {weaker.length > 0 && (
         <details>
           <summary className="link text-xs">{plural(weaker.length, 'weaker cause')}</summary>
@@ -37,7 +37,7 @@ export function Causes({ causes }: { causes: LeaderChange['causes'] }) {
   )
 }
 
-const SHOWN = 2
+const MAX_EXPANDED_CAUSES = 2
 
 function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
   return (
@@ -47,7 +47,7 @@ function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
           <span className="bar" role="img" aria-label={`Evidence strength: ${formatShare(cause.score)}`}>
             <i style={{ width: `${Math.min(1, Math.max(0, cause.score)) * 100}%` }} />
           </span>
-          <b>{causeWords(cause.kind)}</b>
+          <b>{causeTitle(cause.kind)}</b>
           <p>{cause.evidence}</p>
         </li>
       ))}

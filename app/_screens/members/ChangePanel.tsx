@@ -15,17 +15,17 @@ import { Causes } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
 import { IncidentFacts } from './IncidentFacts'
 import { NearbySection } from './NearbySection'
-import { windowsOf } from './prepareComparison'
+import { comparisonWindows } from './prepareComparison'
 import type { SelectedChange } from './useSelectedChange'
 
-export interface ChangePanelProps {
+export interface LeaderChangePanelProps {
   readonly cluster: string
   readonly selected: SelectedChange
   readonly onClose: () => void
 }
 
 /** Shows one leader change with its likely causes and the activity in the two minutes around it. */
-export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
+export function LeaderChangePanel({ cluster, selected, onClose }: LeaderChangePanelProps) {
   const { change } = selected
   if (change === null) {
     return (
@@ -47,7 +47,7 @@ export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
 
 function Incident({ cluster, change, onClose }: { cluster: string; change: LeaderChange; onClose: () => void }) {
   const { nowMs } = useRange()
-  const { around } = windowsOf(change)
+  const { around } = comparisonWindows(change)
   const { title, mark } = leaderChangeLabels[change.classification]
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   return (
@@ -72,7 +72,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
         </>
       }
     >
-      <div ref={showWhereBelow}>
+      <div ref={scrollIntoViewIfStacked}>
         <IncidentFacts change={change} />
       </div>
       <h3>Likely causes</h3>
@@ -85,7 +85,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
 }
 
 /** On narrow screens the panel is below the content, so scroll to it. Otherwise opening it would seem to do nothing. */
-function showWhereBelow(inside: HTMLElement | null) {
+function scrollIntoViewIfStacked(inside: HTMLElement | null) {
   if (inside === null || window.matchMedia('(min-width: 1100px)').matches) return
   inside.closest('aside')?.scrollIntoView({ block: 'nearest' })
 }

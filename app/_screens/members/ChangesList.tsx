@@ -12,20 +12,20 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { causeWords } from './Causes'
+import { causeTitle } from './Causes'
 
-export interface ChangesListProps {
+export interface LeaderChangesListProps {
   readonly query: UseQueryResult<LeaderChange[]>
   readonly selectedTerm: string | null
   readonly onSelect: (term: string) => void
 }
 
 /** Lists the leader changes in the time range. Unlike the chart marks, the table supports the keyboard and copying. */
-export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps) {
+export function LeaderChangesList({ query, selectedTerm, onSelect }: LeaderChangesListProps) {
   const { nowMs, span } = useRange()
   const rows = query.data ?? []
   const columns = useMemo(() => changeColumns(nowMs), [nowMs])
-  const blocked = queryState(query, {
+  const fallback = queryState(query, {
     failed: 'Leader changes could not be loaded',
     isEmpty: rows.length === 0,
     empty: {
@@ -35,7 +35,7 @@ export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps)
   })
   return (
     <Panel title="Leader changes" note={rows.length === 0 ? undefined : plural(rows.length, 'change')} flush>
-      {blocked ?? (
+      {fallback ?? (
         <DataTable
           id="leader-changes"
           label="Leader changes"
@@ -80,7 +80,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       head: 'Leader',
       width: 'minmax(200px, 2fr)',
       text: (change) => `${change.fromName ?? 'unknown'} to ${change.toName}`,
-      cell: (change) => <Move change={change} />,
+      cell: (change) => <LeaderMove change={change} />,
     },
     {
       id: 'cause',
@@ -103,7 +103,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       align: 'end',
       width: 'minmax(128px, 0.9fr)',
       sort: (change) => change.leaderlessMs,
-      cell: (change) => <Leaderless change={change} />,
+      cell: (change) => <LeaderlessTime change={change} />,
     },
     {
       id: 'elections',
@@ -125,9 +125,9 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
   ]
 }
 
-const firstCause = ({ causes }: LeaderChange) => causeWords(causes[0]?.kind ?? 'unknown')
+const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0]?.kind ?? 'unknown')
 
-export function Leaderless({ change }: { change: LeaderChange }) {
+export function LeaderlessTime({ change }: { change: LeaderChange }) {
   if (change.classification !== 'unplanned') return change.planned ? 'None seen' : 'Unknown'
   return (
     <span title="Upper bound: from the last evidence of the old leader to the first poll that saw the new one">
@@ -137,7 +137,7 @@ export function Leaderless({ change }: { change: LeaderChange }) {
   )
 }
 
-export function Move({ change }: { change: LeaderChange }) {
+export function LeaderMove({ change }: { change: LeaderChange }) {
   return (
     <span className="leader-move">
       <span className="mono">{change.fromName ?? 'unknown'}</span>

@@ -5,7 +5,7 @@ import { formatClockShort, formatMetric } from '@/app/_client/format'
 import { useActivity, useSeries } from '@/app/_client/queries'
 import type { LeaderChange } from '@/lib/contract'
 import { memberMetrics } from './memberMetrics'
-import { changesPerSecond, ofMember, prepareComparison, windowsOf } from './prepareComparison'
+import { changesPerSecond, comparisonWindows, memberPoints, prepareComparison } from './prepareComparison'
 
 /** Matches the scrape interval. Activity is stored in 10-second buckets. */
 const STEP_MS = 5_000
@@ -13,23 +13,23 @@ const ACTIVITY_STEP_MS = 10_000
 
 /** Compares the previous leader's metrics in the two minutes around the change with their baseline. */
 export function ComparisonSection({ cluster, change }: { cluster: string; change: LeaderChange }) {
-  const windows = useMemo(() => windowsOf(change), [change])
+  const windows = useMemo(() => comparisonWindows(change), [change])
   const range = { from: String(windows.whole.fromMs), to: String(windows.whole.toMs) }
-  const ask = (metric: string, agg: 'p99' | 'max' | 'rate') => ({ metric, ...range, stepMs: STEP_MS, agg })
-  const fsync = useSeries(cluster, ask(memberMetrics.fsync, 'p99'))
-  const roundTrip = useSeries(cluster, ask(memberMetrics.roundTrip, 'p99'))
-  const pending = useSeries(cluster, ask(memberMetrics.pending, 'max'))
-  const cpu = useSeries(cluster, ask(memberMetrics.cpu, 'rate'))
+  const seriesParams = (metric: string, agg: 'p99' | 'max' | 'rate') => ({ metric, ...range, stepMs: STEP_MS, agg })
+  const fsync = useSeries(cluster, seriesParams(memberMetrics.fsync, 'p99'))
+  const roundTrip = useSeries(cluster, seriesParams(memberMetrics.roundTrip, 'p99'))
+  const pending = useSeries(cluster, seriesParams(memberMetrics.pending, 'max'))
+  const cpu = useSeries(cluster, seriesParams(memberMetrics.cpu, 'rate'))
   const changes = useActivity(cluster, { metric: 'changes', by: 'op', ...range, stepMs: ACTIVITY_STEP_MS })
   const leader = change.fromMemberId
   const rows = useMemo(
     () =>
       prepareComparison(
         {
-          fsync: ofMember(fsync.data, leader),
-          roundTrip: ofMember(roundTrip.data, leader),
-          pending: ofMember(pending.data, null),
-          cpu: ofMember(cpu.data, leader),
+          fsync: memberPoints(fsync.data, leader),
+          roundTrip: memberPoints(roundTrip.data, leader),
+          pending: memberPoints(pending.data, null),
+          cpu: memberPoints(cpu.data, leader),
           changes: changesPerSecond(changes.data),
         },
         windows,
@@ -58,9 +58,9 @@ export function ComparisonSection({ cluster, change }: { cluster: string; change
           {rows.map(({ metric, label, unit, usual, around, tone }) => (
             <tr key={metric}>
               <th scope="row">{label}</th>
-              <td className="num">{valueWords(usual, unit, loading)}</td>
+              <td className="num">{renderValue(usual, unit, loading)}</td>
               <td className={`num ${tone === undefined ? '' : `tone-${tone} strong`}`}>
-                {valueWords(around, unit, loading)}
+                {renderValue(around, unit, loading)}
               </td>
             </tr>
           ))}
@@ -70,7 +70,7 @@ export function ComparisonSection({ cluster, change }: { cluster: string; change
   )
 }
 
-function valueWords(value: number | null, unit: string, loading: boolean) {
+function renderValue(value: number | null, unit: string, loading: boolean) {
   if (value === null) return <span className="dim">{loading ? '' : 'none'}</span>
   return formatMetric(value, unit)
 }

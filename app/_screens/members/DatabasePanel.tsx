@@ -11,21 +11,21 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { missingQuotaLabel } from '@/lib/words/clusterWords'
 import { memberMetrics } from './memberMetrics'
-import { isUnmeasured, worstSeries } from './prepareMemberSeries'
-import { useUnobserved } from './useUnobserved'
+import { isUnmeasured, maxSeries } from './prepareMemberSeries'
+import { useUnobservedGaps } from './useUnobserved'
 
 /** Charts the total and in-use database size of the largest member, which reaches the quota first. */
 export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
   const stepMs = stepForSpan(span.toMs - span.fromMs)
-  const gaps = useUnobserved(cluster.name, useMemberStates(cluster.name, params, stepMs))
+  const gaps = useUnobservedGaps(cluster.name, useMemberStates(cluster.name, params, stepMs))
   const size = useSeries(cluster.name, { metric: memberMetrics.dbSize, ...params, stepMs, agg: 'max' })
   const inUse = useSeries(cluster.name, { metric: memberMetrics.dbInUse, ...params, stepMs, agg: 'max' })
   const series = useMemo<readonly ChartSeries[]>(
     () => [
-      { ...worstSeries(size.data, 'db-size', 'size', 'var(--chart-1)'), style: 'solid' },
-      { ...worstSeries(inUse.data, 'db-in-use', 'in use', 'var(--chart-1)'), style: 'dashed' },
+      { ...maxSeries(size.data, 'db-size', 'size', 'var(--chart-1)'), style: 'solid' },
+      { ...maxSeries(inUse.data, 'db-in-use', 'in use', 'var(--chart-1)'), style: 'dashed' },
     ],
     [size.data, inUse.data],
   )
@@ -38,7 +38,12 @@ export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
     [quotaBytes],
   )
   return (
-    <Panel title="Database" note="largest member" foot={<Outlook cluster={cluster.name} />} className="database-panel">
+    <Panel
+      title="Database"
+      note="largest member"
+      foot={<QuotaForecast cluster={cluster.name} />}
+      className="database-panel"
+    >
       <ChartScope cluster={cluster.name} marks={marks} gaps={gaps}>
         <Chart
           label="Database size and the part in use, of the largest member"
@@ -59,7 +64,7 @@ export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
   )
 }
 
-function Outlook({ cluster: name }: { cluster: string }) {
+function QuotaForecast({ cluster: name }: { cluster: string }) {
   const { nowMs } = useRange()
   const cluster = useCluster(name).data
   if (cluster === undefined) return null
@@ -69,9 +74,9 @@ function Outlook({ cluster: name }: { cluster: string }) {
       ? missingQuotaLabel(cluster)
       : `${formatShare(dbSizeBytes / quotaBytes)} of the quota of ${formatBytes(quotaBytes)}`
   const full = quota.fullAt === null ? null : `full in ${formatSpan(Date.parse(quota.fullAt) - nowMs)} at this rate`
-  const back =
+  const reclaimable =
     quota.reclaimableBytes === null
       ? null
       : `${formatBytes(quota.reclaimableBytes)} can be reclaimed by defragmentation`
-  return <span>{[used, full, back].filter((part) => part !== null).join(', ')}</span>
+  return <span>{[used, full, reclaimable].filter((part) => part !== null).join(', ')}</span>
 }

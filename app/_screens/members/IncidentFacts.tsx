@@ -1,5 +1,5 @@
 import type { LeaderChange } from '@/lib/contract'
-import { Leaderless, Move } from './ChangesList'
+import { LeaderlessTime, LeaderMove } from './ChangesList'
 
 const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
 
@@ -7,14 +7,14 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
   return (
     <>
       <div className="incident-move">
-        <Move change={change} />
-        <span className="dim">{termWords(change)}</span>
+        <LeaderMove change={change} />
+        <span className="dim">{formatTermChange(change)}</span>
       </div>
       <dl className="incident-facts">
         <div>
           <dt>Without leader</dt>
           <dd className={change.classification === 'unplanned' ? 'tone-critical' : undefined}>
-            <Leaderless change={change} />
+            <LeaderlessTime change={change} />
           </dd>
         </div>
         <div>
@@ -34,7 +34,7 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
 }
 
 /** The term can advance by more than one if several elections happened between two polls. */
-function termWords(change: LeaderChange): string {
+function formatTermChange(change: LeaderChange): string {
   const from = BigInt(change.term) - BigInt(Math.max(1, change.elections))
   return `term ${from} to ${change.term}`
 }

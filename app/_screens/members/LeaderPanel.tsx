@@ -17,9 +17,9 @@ import type { LeaderChange } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { ActivityTrack, MetricTracks } from './MetricTracks'
 import type { NamedMember } from './memberNames'
-import { windowsOf } from './prepareComparison'
+import { comparisonWindows } from './prepareComparison'
 import { withLeaderless } from './prepareStates'
-import { useUnobserved } from './useUnobserved'
+import { useUnobservedGaps } from './useUnobserved'
 
 export interface LeaderPanelProps {
   readonly cluster: string
@@ -31,8 +31,9 @@ export interface LeaderPanelProps {
 }
 
 /** The ID of a leader change mark is this prefix followed by the term. Other marks have no panel here. */
-const MARK = 'leader-'
-const termOf = (mark: ChartMark) => (mark.id.startsWith(MARK) ? mark.id.slice(MARK.length) : null)
+const LEADER_MARK_PREFIX = 'leader-'
+const termOf = (mark: ChartMark) =>
+  mark.id.startsWith(LEADER_MARK_PREFIX) ? mark.id.slice(LEADER_MARK_PREFIX.length) : null
 
 /** Shows member roles above metric charts on one time axis. Memoized so that member polls do not redraw it. */
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
@@ -42,9 +43,9 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   const { marks } = useChartScope()
   const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
   const order = useMemo(() => members.map((member) => member.id), [members])
-  const gaps = useUnobserved(cluster, states)
+  const gaps = useUnobservedGaps(cluster, states)
   const shown = useMemo(() => withLeaderless(states.data ?? [], changes), [states.data, changes])
-  const around = selected === null ? null : windowsOf(selected).around
+  const around = selected === null ? null : comparisonWindows(selected).around
   const bands = useMemo(
     () => (around === null ? [] : [{ fromMs: around.fromMs, toMs: around.toMs, tone: 'selected' as const }]),
     [around?.fromMs, around?.toMs],
@@ -53,13 +54,13 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
     const term = termOf(mark)
     if (term !== null) onSelect(term)
   }
-  const blocked = queryState(states, { failed: 'Member states could not be loaded' })
+  const fallback = queryState(states, { failed: 'Member states could not be loaded' })
   return (
     <Panel
       title="Leader"
       actions={
         <>
-          <MarkKey />
+          <MarkLegend />
           {mayAlert && (
             <LinkButton icon="alerts" href={screenHref(cluster, 'alerts/rules/new', { for: 'leader-changes' })}>
               Alert on this
@@ -70,11 +71,11 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       className="leader-panel"
     >
       <div className="mb-2">
-        <LaneKey />
+        <LaneLegend />
       </div>
       <Tracks>
         <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
-          {blocked ?? (
+          {fallback ?? (
             <Lanes
               label="Role of each member over time"
               states={shown}
@@ -82,7 +83,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
               markTitle="Term"
               markCaption={(mark) => `term ${termOf(mark) ?? ''}`}
               onOpenMark={open}
-              selectedMarkId={selected === null ? null : `${MARK}${selected.term}`}
+              selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${selected.term}`}
             />
           )}
           <MetricTracks cluster={cluster} members={members} bands={bands} />
@@ -93,7 +94,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   )
 })
 
-function LaneKey() {
+function LaneLegend() {
   return (
     <span className="legend lane-key">
       <span>
@@ -120,7 +121,7 @@ function LaneKey() {
   )
 }
 
-function MarkKey() {
+function MarkLegend() {
   return (
     <span className="legend">
       <span>

@@ -4,19 +4,19 @@ import { formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Verdict } from '@/app/_ui/Verdict'
-import { prepareVerdict, type VerdictInput } from './prepareVerdict'
+import { type MembersSummaryInput, prepareMembersSummary } from './prepareVerdict'
 
 /** A separate component because it reads the database size, which changes often and should not redraw the charts. */
 export function MembersHeadline({
   name,
   members,
   changes,
-}: { name: string } & Pick<VerdictInput, 'members' | 'changes'>) {
+}: { name: string } & Pick<MembersSummaryInput, 'members' | 'changes'>) {
   const { span, nowMs } = useRange()
   const cluster = useCluster(name).data
   if (cluster === undefined) return null
-  const rangeWords = formatDuration(span.toMs - span.fromMs)
-  const { tone, sentence, leader, notes } = prepareVerdict({ cluster, members, changes, rangeWords, nowMs })
+  const rangeLabel = formatDuration(span.toMs - span.fromMs)
+  const { tone, sentence, leader, notes } = prepareMembersSummary({ cluster, members, changes, rangeLabel, nowMs })
   return (
     <Verdict
       tone={tone}

@@ -10,20 +10,20 @@ import { Below } from '@/app/_ui/Below'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { ChangesList } from './ChangesList'
+import { LeaderChangesList } from './ChangesList'
 import { DatabasePanel } from './DatabasePanel'
 import { LeaderPanel } from './LeaderPanel'
 import { MaintenancePanel } from './MaintenancePanel'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
-import { inOrder } from './memberNames'
+import { sortMembers } from './memberNames'
 import { leaderSince } from './prepareVerdict'
 import { RoundTripPanel } from './RoundTripPanel'
 import { useSelectedChange } from './useSelectedChange'
 import './members.css'
 
 /** Loaded when a leader change is first selected. */
-const ChangePanel = dynamic(async () => (await import('./ChangePanel')).ChangePanel, { ssr: false })
+const LeaderChangePanel = dynamic(async () => (await import('./ChangePanel')).LeaderChangePanel, { ssr: false })
 
 const noChanges: readonly LeaderChange[] = []
 
@@ -35,10 +35,10 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const changes = useLeaderChanges(name, range.params)
   const [term, setTerm] = useUrlParam('change')
   const selected = useSelectedChange(name, term)
-  const ordered = useMemo(() => inOrder(members.data ?? []), [members.data])
+  const ordered = useMemo(() => sortMembers(members.data ?? []), [members.data])
   const named = useStableValue(ordered.map(({ id, name: own }) => ({ id, name: own })))
-  const blocked = queryState(members, { failed: 'The members could not be loaded' })
-  if (blocked !== null || cluster === undefined) return <div className="panel">{blocked}</div>
+  const fallback = queryState(members, { failed: 'The members could not be loaded' })
+  if (fallback !== null || cluster === undefined) return <div className="panel">{fallback}</div>
   const hasMembers = ordered.length > 0
   return (
     <div className="stack members">
@@ -46,7 +46,11 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
       {hasMembers ? (
         <WithSide
           wide
-          side={term === null ? null : <ChangePanel cluster={name} selected={selected} onClose={() => setTerm(null)} />}
+          side={
+            term === null ? null : (
+              <LeaderChangePanel cluster={name} selected={selected} onClose={() => setTerm(null)} />
+            )
+          }
         >
           <LeaderPanel
             cluster={name}
@@ -55,7 +59,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             selected={selected.change}
             onSelect={setTerm}
           />
-          <ChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
+          <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
           <MembersTable
             cluster={cluster}
             members={ordered}

@@ -13,10 +13,10 @@ import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { healthOf, type Member, screenHref } from '@/lib/contract/plain'
 import { memberColumns } from './memberColumns'
-import { memberMetrics, recently } from './memberMetrics'
+import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName } from './memberNames'
-import { prepareMembers, type VersionTrouble, versionTroubles } from './prepareMembers'
-import { alarmWords, troubleOf } from './prepareVerdict'
+import { bugsByVersion, prepareMembers, type VersionBugs } from './prepareMembers'
+import { alarmMessages, describeMemberProblem } from './prepareVerdict'
 
 const NOW_STEP_MS = 15_000
 
@@ -32,7 +32,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   const { nowMs } = useRange()
   const { only } = useIsolation(members)
   const shared = useSharedSearch()
-  const p99 = (metric: string) => ({ metric, ...recently, stepMs: NOW_STEP_MS, agg: 'p99' as const })
+  const p99 = (metric: string) => ({ metric, ...recentRange, stepMs: NOW_STEP_MS, agg: 'p99' as const })
   const fsync = useSeries(cluster.name, p99(memberMetrics.fsync)).data
   const commit = useSeries(cluster.name, p99(memberMetrics.commit)).data
   const roundTrip = useSeries(cluster.name, p99(memberMetrics.roundTrip)).data
@@ -42,15 +42,15 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   )
   const chosen = rows.filter(({ member }) => only.includes(member.id))
   const columns = useMemo(() => memberColumns(nowMs), [nowMs])
-  const silent = cluster.state === 'stopped' || cluster.state === 'archived'
+  const isNotReporting = cluster.state === 'stopped' || cluster.state === 'archived'
   return (
     <Panel
       title="Members"
-      note={silent ? <StaleNote>last known state: the collector is not reporting</StaleNote> : 'now'}
+      note={isNotReporting ? <StaleNote>last known state: the collector is not reporting</StaleNote> : 'now'}
       flush
       foot={
         <div className="member-troubles">
-          <Troubles cluster={cluster} members={members} nowMs={nowMs} />
+          <MemberProblems cluster={cluster} members={members} nowMs={nowMs} />
           <Restrictions of={cluster} />
         </div>
       }
@@ -70,7 +70,15 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
 }
 
 /** Lists unhealthy and diverged members, alarms, and the known bugs of the running versions. */
-function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members: readonly Member[]; nowMs: number }) {
+function MemberProblems({
+  cluster,
+  members,
+  nowMs,
+}: {
+  cluster: SteadyCluster
+  members: readonly Member[]
+  nowMs: number
+}) {
   if (cluster.state === 'archived') return null
   if (cluster.state === 'stopped')
     return <Status tone="unknown">{cluster.error ?? 'The collector is not reporting'}</Status>
@@ -78,32 +86,32 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
   const uncertain = members.filter(
     (member) => healthOf(member) === 'unknown' || (member.healthy && member.observed && member.error !== null),
   )
-  const versions = versionTroubles(members)
+  const versions = bugsByVersion(members)
   const diverged = members.flatMap((member) =>
     member.difference === null ? [] : [`${memberName(member)} differs from the others. ${member.difference}`],
   )
-  const troubles = [
-    ...unhealthy.map((member) => troubleOf(member, nowMs)),
+  const problems = [
+    ...unhealthy.map((member) => describeMemberProblem(member, nowMs)),
     ...diverged,
-    ...alarmWords(cluster, members),
+    ...alarmMessages(cluster, members),
   ]
-  if (troubles.length === 0 && uncertain.length === 0 && versions.length === 0)
+  if (problems.length === 0 && uncertain.length === 0 && versions.length === 0)
     return <span>No member problems and no known bugs in the running version</span>
   return (
     <ul className="member-troubles">
-      {troubles.map((sentence) => (
-        <li key={sentence}>
-          <Status tone="critical">{sentence}</Status>
+      {problems.map((message) => (
+        <li key={message}>
+          <Status tone="critical">{message}</Status>
         </li>
       ))}
       {uncertain.map((member) => (
         <li key={member.id}>
-          <Status tone={member.healthy ? 'progress' : 'unknown'}>{troubleOf(member, nowMs)}</Status>
+          <Status tone={member.healthy ? 'progress' : 'unknown'}>{describeMemberProblem(member, nowMs)}</Status>
         </li>
       ))}
-      {versions.map((trouble) => (
-        <li key={trouble.version}>
-          <VersionTroubleLine trouble={trouble} />
+      {versions.map((bugs) => (
+        <li key={bugs.version}>
+          <VersionBugsLine bugs={bugs} />
         </li>
       ))}
     </ul>
@@ -111,12 +119,12 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
 }
 
 /** Names the most severe data loss bug and only counts the others, which the table's popover lists. */
-function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
-  const { version, members, losing, others, fixedIn, fixedCount } = trouble
+function VersionBugsLine({ bugs }: { bugs: VersionBugs }) {
+  const { version, members, losing: dataLossBugs, others, fixedIn, fixedCount } = bugs
   const remedy = fixedIn === null ? 'No patch release has a fix' : `${fixedIn} fixes ${fixedCount}`
   const who = `${version}${members === null ? '' : ` (${members})`}`
-  const [gravest] = losing
-  if (gravest === undefined) {
+  const [mostSevere] = dataLossBugs
+  if (mostSevere === undefined) {
     return (
       <Status tone="warn">
         {who} has {plural(others.length, 'known bug')}. {remedy}
@@ -125,8 +133,8 @@ function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
   }
   return (
     <Status tone="critical">
-      <b>{who} may lose data</b> because of {plural(losing.length, 'known bug')}
-      {others.length === 0 ? '' : ` and has ${others.length} more`}. {remedy}. Most severe: {gravest.title}
+      <b>{who} may lose data</b> because of {plural(dataLossBugs.length, 'known bug')}
+      {others.length === 0 ? '' : ` and has ${others.length} more`}. {remedy}. Most severe: {mostSevere.title}
     </Status>
   )
 }

@@ -10,20 +10,20 @@ import { useActivity, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
 import type { SeriesResponse } from '@/lib/contract'
-import { memberMetrics, ROUND_TRIP_EVERY_MS, ROUND_TRIP_REACH_MS, warnsFromSeconds } from './memberMetrics'
+import { memberMetrics, ROUND_TRIP_EVERY_MS, ROUND_TRIP_MAX_GAP_MS, warnThresholdSeconds } from './memberMetrics'
 import type { NamedMember } from './memberNames'
-import { isUnmeasured, memberSeries, ratePerSecond, worstSeries } from './prepareMemberSeries'
+import { isUnmeasured, maxSeries, memberSeries, ratePerSecond } from './prepareMemberSeries'
 
 interface Bands {
   readonly bands: readonly Band[]
 }
 
-const warnsAt = (seconds: number): readonly Threshold[] => [
+const warningThreshold = (seconds: number): readonly Threshold[] => [
   { value: seconds, label: `Warning at ${formatDuration(seconds * 1000)}`, severity: 'warn' },
 ]
-const fsyncWarns = warnsAt(warnsFromSeconds.fsync)
-const commitWarns = warnsAt(warnsFromSeconds.commit)
-const roundTripWarns = warnsAt(warnsFromSeconds.roundTrip)
+const fsyncThresholds = warningThreshold(warnThresholdSeconds.fsync)
+const commitThresholds = warningThreshold(warnThresholdSeconds.commit)
+const roundTripThresholds = warningThreshold(warnThresholdSeconds.roundTrip)
 
 export function MetricTracks({
   cluster,
@@ -39,23 +39,23 @@ export function MetricTracks({
         metric={memberMetrics.fsync}
         heightPx={112}
         log
-        thresholds={fsyncWarns}
+        thresholds={fsyncThresholds}
       />
       <LatencyTrack
         {...shared}
         title="Commit p99"
         metric={memberMetrics.commit}
         heightPx={78}
-        thresholds={commitWarns}
+        thresholds={commitThresholds}
       />
       <LatencyTrack
         {...shared}
         title="Round trip p99"
         metric={memberMetrics.roundTrip}
         heightPx={78}
-        thresholds={roundTripWarns}
+        thresholds={roundTripThresholds}
         everyMs={ROUND_TRIP_EVERY_MS}
-        reachMs={ROUND_TRIP_REACH_MS}
+        maxGapMs={ROUND_TRIP_MAX_GAP_MS}
       />
       <PendingTrack cluster={cluster} bands={bands} />
     </>
@@ -69,7 +69,7 @@ function usePageSeries(cluster: string, metric: string, agg: 'p99' | 'max', ever
 }
 
 /** Returns the loading, error or empty state that covers the plot, if any. */
-function stateOf(query: UseQueryResult<SeriesResponse>, series: readonly ChartSeries[], title: string) {
+function plotState(query: UseQueryResult<SeriesResponse>, series: readonly ChartSeries[], title: string) {
   return queryState(query, {
     plot: true,
     failed: `${title} could not be loaded`,
@@ -88,7 +88,7 @@ interface LatencyTrackProps extends Bands {
   readonly thresholds: readonly Threshold[]
   /** The sampling interval and the largest gap to bridge. Both default to values that suit the scrape interval. */
   readonly everyMs?: number
-  readonly reachMs?: number
+  readonly maxGapMs?: number
 }
 
 function LatencyTrack({
@@ -102,9 +102,9 @@ function LatencyTrack({
   bands,
   ...sampled
 }: LatencyTrackProps) {
-  const { everyMs, reachMs } = sampled
+  const { everyMs, maxGapMs } = sampled
   const query = usePageSeries(cluster, metric, 'p99', everyMs)
-  const series = useMemo(() => memberSeries(query.data, members, reachMs), [query.data, members, reachMs])
+  const series = useMemo(() => memberSeries(query.data, members, maxGapMs), [query.data, members, maxGapMs])
   return (
     <Chart
       label={`${title} by member${log ? ', logarithmic' : ''}`}
@@ -116,14 +116,14 @@ function LatencyTrack({
       thresholds={thresholds}
       bands={bands}
       track={{ title }}
-      state={stateOf(query, series, title)}
+      state={plotState(query, series, title)}
     />
   )
 }
 
 function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   const query = usePageSeries(cluster, memberMetrics.pending, 'max')
-  const series = useMemo(() => [worstSeries(query.data, 'cluster', 'highest', 'var(--text-2)')], [query.data])
+  const series = useMemo(() => [maxSeries(query.data, 'cluster', 'highest', 'var(--text-2)')], [query.data])
   const title = 'Proposals pending'
   return (
     <Chart
@@ -134,7 +134,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
       heightPx={52}
       bands={bands}
       track={{ title }}
-      state={stateOf(query, series, title)}
+      state={plotState(query, series, title)}
     />
   )
 }
@@ -149,10 +149,10 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     stepMs: stepForSpan(span.toMs - span.fromMs),
   })
   // The last bucket is partial as of the response time, not as of now.
-  const askedMs = query.dataUpdatedAt
+  const fetchedAtMs = query.dataUpdatedAt
   const series = useMemo(
-    () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, askedMs) }],
-    [query.data, askedMs],
+    () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, fetchedAtMs) }],
+    [query.data, fetchedAtMs],
   )
   return (
     <Chart

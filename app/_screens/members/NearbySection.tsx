@@ -7,29 +7,29 @@ import type { LeaderChange } from '@/lib/contract'
 import { ChangeLine } from '../history/ChangeLine'
 import { configurationOf, withoutDerived } from '../overview/latelyChanged'
 import { memberMetrics } from './memberMetrics'
-import { windowsOf } from './prepareComparison'
-import { type Nearby, prepareNearby } from './prepareNearby'
+import { comparisonWindows } from './prepareComparison'
+import { type NearbyEvent, prepareNearby } from './prepareNearby'
 
 /** Causes precede effects, so more rows are shown from before the leader change than from after it. */
 const ROWS_BEFORE = 5
 const ROWS_AFTER = 3
 /** Restarts and defragmentations are relevant over a wider window than object changes. */
-const MEMBER_REACH_MS = 5 * 60_000
+const MEMBER_WINDOW_MS = 5 * 60_000
 const STEP_MS = 15_000
 
 /** Lists the configuration changes, member outages and defragmentations around a leader change. */
 export function NearbySection({ cluster, change }: { cluster: string; change: LeaderChange }) {
-  const { around, atMs } = windowsOf(change)
-  const wide = { from: String(atMs - MEMBER_REACH_MS), to: String(atMs + MEMBER_REACH_MS) }
-  const ask = { significance: ['spec', 'metadata'], resource: withoutDerived, limit: 200 } as const
+  const { around, atMs } = comparisonWindows(change)
+  const wide = { from: String(atMs - MEMBER_WINDOW_MS), to: String(atMs + MEMBER_WINDOW_MS) }
+  const filter = { significance: ['spec', 'metadata'], resource: withoutDerived, limit: 200 } as const
   const before = useChanges(cluster, {
-    ...ask,
+    ...filter,
     from: String(around.fromMs),
     to: String(atMs),
     order: 'desc',
   })
   const after = useChanges(cluster, {
-    ...ask,
+    ...filter,
     from: String(atMs + 1),
     to: String(around.toMs),
     order: 'asc',
@@ -56,7 +56,7 @@ export function NearbySection({ cluster, change }: { cluster: string; change: Le
               <time className="mono" title={exactTimestamp(one.atMs)} dateTime={new Date(one.atMs).toISOString()}>
                 {formatClock(one.atMs)}
               </time>
-              <What cluster={cluster} one={one} />
+              <EventDescription cluster={cluster} one={one} />
             </li>
           ))}
           {hasMore && (
@@ -71,7 +71,7 @@ export function NearbySection({ cluster, change }: { cluster: string; change: Le
   )
 }
 
-function What({ cluster, one }: { cluster: string; one: Nearby }) {
+function EventDescription({ cluster, one }: { cluster: string; one: NearbyEvent }) {
   if (one.kind !== 'change') {
     return (
       <span>

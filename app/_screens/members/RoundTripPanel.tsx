@@ -5,7 +5,7 @@ import { exactNumber, formatDuration } from '@/app/_client/format'
 import { useSeries } from '@/app/_client/queries'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
-import { memberMetrics, recently } from './memberMetrics'
+import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName, type NamedMember, shortNames } from './memberNames'
 import { type MatrixCell, prepareMatrix } from './prepareMatrix'
 
@@ -17,13 +17,13 @@ interface RoundTripPanelProps {
 }
 
 export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }: RoundTripPanelProps) {
-  const query = useSeries(cluster, { metric: memberMetrics.roundTrip, ...recently, stepMs: STEP_MS, agg: 'p99' })
+  const query = useSeries(cluster, { metric: memberMetrics.roundTrip, ...recentRange, stepMs: STEP_MS, agg: 'p99' })
   const rows = useMemo(() => prepareMatrix(query.data, members), [query.data, members])
   const shorts = shortNames(members.map(memberName))
-  const blocked = queryState(query, { failed: 'Round trips could not be loaded' })
+  const fallback = queryState(query, { failed: 'Round trips could not be loaded' })
   return (
     <Panel title="Peer round trip" note="p99, worst of the last 5 min" flush className="matrix-panel">
-      {blocked ??
+      {fallback ??
         (members.length < 2 ? (
           <EmptyState title="One member has no peers" />
         ) : (

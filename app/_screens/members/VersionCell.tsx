@@ -29,13 +29,13 @@ export function VersionCell({ member }: { member: Member }) {
       </>
     )
   }
-  const losing = knownBugs.filter((bug) => needsPatch(version, bug))
+  const dataLossBugs = knownBugs.filter((bug) => needsPatch(version, bug))
   return (
     <Popover.Root>
       {version}
       <Popover.Trigger asChild>
-        <button type="button" className="bugs-button" data-tone={losing.length > 0 ? 'critical' : 'warn'}>
-          <StatusMark tone={losing.length > 0 ? 'critical' : 'warn'} size={9} />
+        <button type="button" className="bugs-button" data-tone={dataLossBugs.length > 0 ? 'critical' : 'warn'}>
+          <StatusMark tone={dataLossBugs.length > 0 ? 'critical' : 'warn'} size={9} />
           {plural(knownBugs.length, 'bug')}
           <span className="visually-hidden">
             {' '}

@@ -4,7 +4,7 @@ import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import { QuotaBar } from '@/app/_ui/QuotaBar'
 import { Status } from '@/app/_ui/StatusMark'
 import { missingQuotaLabel } from '@/lib/words/clusterWords'
-import { warnsFromSeconds } from './memberMetrics'
+import { warnThresholdSeconds } from './memberMetrics'
 import { memberName } from './memberNames'
 import type { MemberRow } from './prepareMembers'
 import { VersionCell } from './VersionCell'
@@ -13,10 +13,10 @@ import { VersionCell } from './VersionCell'
 const QUOTA_WARN_SHARE = 0.8
 const QUOTA_CRITICAL_SHARE = 0.95
 
-const Missing = ({ words = 'unknown' }: { words?: string }) => <span className="dim">{words}</span>
+const Missing = ({ label = 'unknown' }: { label?: string }) => <span className="dim">{label}</span>
 
 function Seconds({ value, warn }: { value: number | null; warn: number }) {
-  if (value === null) return <Missing words="none" />
+  if (value === null) return <Missing label="none" />
   return (
     <span className={value >= warn ? 'tone-warn strong' : undefined} title={`${(value * 1000).toFixed(3)} ms`}>
       {formatDuration(value * 1000)}
@@ -88,9 +88,9 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
           </span>
         ),
     },
-    latencyColumn('fsync', 'fsync p99', warnsFromSeconds.fsync, (row) => row.fsyncSeconds),
-    latencyColumn('commit', 'Commit p99', warnsFromSeconds.commit, (row) => row.commitSeconds),
-    latencyColumn('rtt', 'RTT p99', warnsFromSeconds.roundTrip, (row) => row.roundTripSeconds),
+    latencyColumn('fsync', 'fsync p99', warnThresholdSeconds.fsync, (row) => row.fsyncSeconds),
+    latencyColumn('commit', 'Commit p99', warnThresholdSeconds.commit, (row) => row.commitSeconds),
+    latencyColumn('rtt', 'RTT p99', warnThresholdSeconds.roundTrip, (row) => row.roundTripSeconds),
     {
       id: 'db',
       head: 'Database / quota',
@@ -122,7 +122,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
         alarms === null ? (
           <Missing />
         ) : alarms.length === 0 ? (
-          <Missing words="none" />
+          <Missing label="none" />
         ) : (
           <Status tone="critical">{alarms.join(', ')}</Status>
         ),
@@ -131,7 +131,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
 }
 
 function Latency({ member: { latencyMs, healthy, observed } }: { member: MemberRow['member'] }) {
-  if (latencyMs === null) return <Missing words="none" />
+  if (latencyMs === null) return <Missing label="none" />
   return (
     <span title="Round trip of the last Status call">
       {formatDuration(latencyMs)}
@@ -172,7 +172,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
 
 /** Shows whether the member's data matches the others. A hash is stronger evidence than a revision, but needs root. */
 function Agreement({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
-  if (agrees === null) return <Missing words="not compared" />
+  if (agrees === null) return <Missing label="not compared" />
   const title =
     hash === null ? 'same raft entries, same revision' : `hash ${hash.value}, compacted at ${hash.compactRevision}`
   return (

@@ -11,12 +11,12 @@ export const memberMetrics = {
 } as const
 
 /** The window for "current" values in tables. It spans minutes, so that one missed scrape leaves no blank. */
-export const recently = { from: '-5m', to: 'now' } as const
+export const recentRange = { from: '-5m', to: 'now' } as const
 
 /** etcd's rafthttp prober measures peer round trips twice a minute, regardless of the scrape interval. */
 export const ROUND_TRIP_EVERY_MS = 30_000
 /** Round trip samples up to this far apart are joined by a line. */
-export const ROUND_TRIP_REACH_MS = 2.5 * ROUND_TRIP_EVERY_MS
+export const ROUND_TRIP_MAX_GAP_MS = 2.5 * ROUND_TRIP_EVERY_MS
 
 /** The p99 values at which etcd's own alerts warn. */
-export const warnsFromSeconds = { fsync: 0.5, commit: 0.25, roundTrip: 0.15 } as const
+export const warnThresholdSeconds = { fsync: 0.5, commit: 0.25, roundTrip: 0.15 } as const

@@ -9,7 +9,7 @@ export function memberName(member: NamedMember): string {
 }
 
 /** Sorts by name in natural order. The order determines the colours, so it must not depend on the leader. */
-export function inOrder<T extends NamedMember>(members: readonly T[]): readonly T[] {
+export function sortMembers<T extends NamedMember>(members: readonly T[]): readonly T[] {
   return [...members].sort((a, b) => memberName(a).localeCompare(memberName(b), 'en', { numeric: true }))
 }
 
@@ -24,7 +24,7 @@ export function shortNames(names: readonly string[]): readonly string[] {
   if (rest.length === 0 || names.every((name) => name.length <= LEGEND_CHARS)) return names
   let shared = 0
   while (shared < first.length && rest.every((name) => name[shared] === first[shared])) shared++
-  const head = Math.max(...['-', '.', '_'].map((separator) => first.lastIndexOf(separator, shared - 1))) + 1
-  const cut = names.map((name) => name.slice(head))
-  return head > 0 && cut.every((name) => name.length >= 2) ? cut : names
+  const prefixLength = Math.max(...['-', '.', '_'].map((separator) => first.lastIndexOf(separator, shared - 1))) + 1
+  const cut = names.map((name) => name.slice(prefixLength))
+  return prefixLength > 0 && cut.every((name) => name.length >= 2) ? cut : names
 }

@@ -1,15 +1,15 @@
 import type { Span } from '@/app/_client/urlState'
 import type { LeaderChange, SeriesResponse } from '@/lib/contract'
-import { largest, summed } from './prepareMemberSeries'
+import { maxPoints, sumPoints } from './prepareMemberSeries'
 
 /** Compares metrics in the two minutes around a leader change with their baseline. */
 
 const AROUND_MS = 60_000
-const USUAL_MS = 30 * 60_000
+const BASELINE_MS = 30 * 60_000
 /** The baseline ends this long before the window, because the problem may have started earlier. */
-const APART_MS = 30_000
+const BASELINE_MARGIN_MS = 30_000
 
-export interface Windows {
+export interface ComparisonWindows {
   readonly atMs: number
   readonly usual: Span
   readonly around: Span
@@ -17,10 +17,10 @@ export interface Windows {
   readonly whole: Span
 }
 
-export function windowsOf(change: Pick<LeaderChange, 'at'>): Windows {
+export function comparisonWindows(change: Pick<LeaderChange, 'at'>): ComparisonWindows {
   const atMs = Date.parse(change.at)
   const around = { fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS }
-  const usual = { fromMs: around.fromMs - APART_MS - USUAL_MS, toMs: around.fromMs - APART_MS }
+  const usual = { fromMs: around.fromMs - BASELINE_MARGIN_MS - BASELINE_MS, toMs: around.fromMs - BASELINE_MARGIN_MS }
   return { atMs, usual, around, whole: { fromMs: usual.fromMs, toMs: around.toMs } }
 }
 
@@ -60,11 +60,11 @@ const rules: Readonly<Record<ComparedMetric, Rule>> = {
 }
 
 /** A value is highlighted from this multiple of the baseline. */
-const STANDS_OUT = 2
+const WARN_FACTOR = 2
 
 export function prepareComparison(
   points: Readonly<Record<ComparedMetric, readonly Point[]>>,
-  windows: Windows,
+  windows: ComparisonWindows,
 ): readonly ComparedRow[] {
   const metrics: readonly ComparedMetric[] = ['fsync', 'roundTrip', 'pending', 'cpu', 'changes']
   return metrics.map((metric) => {
@@ -80,7 +80,7 @@ export function prepareComparison(
 function toneOf(rule: Rule, usual: number | null, around: number | null): ComparedRow['tone'] {
   if (around === null || around < rule.floor) return undefined
   if (rule.critical !== undefined && around >= rule.critical) return 'critical'
-  return usual !== null && around >= usual * STANDS_OUT ? 'warn' : undefined
+  return usual !== null && around >= usual * WARN_FACTOR ? 'warn' : undefined
 }
 
 function within(points: readonly Point[], span: Span): readonly number[] {
@@ -96,16 +96,16 @@ function median(values: readonly number[]): number | null {
 }
 
 /** Returns the maximum over one member's series, or over all members if there was no previous leader. */
-export function ofMember(answer: SeriesResponse | undefined, memberId: string | null): readonly Point[] {
-  const own = answer?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
-  return largest(own.map(({ points }) => points))
+export function memberPoints(response: SeriesResponse | undefined, memberId: string | null): readonly Point[] {
+  const own = response?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
+  return maxPoints(own.map(({ points }) => points))
 }
 
 /** Converts change counts in complete buckets to changes per second. */
-export function changesPerSecond(answer: SeriesResponse | undefined): readonly Point[] {
-  if (answer === undefined) return []
-  return summed(answer.series.map(({ points }) => points)).map(([ms, value]) => [
+export function changesPerSecond(response: SeriesResponse | undefined): readonly Point[] {
+  if (response === undefined) return []
+  return sumPoints(response.series.map(({ points }) => points)).map(([ms, value]) => [
     ms,
-    value === null ? null : (value * 1000) / answer.stepMs,
+    value === null ? null : (value * 1000) / response.stepMs,
   ])
 }

@@ -1,7 +1,7 @@
 import type { SeriesResponse } from '@/lib/contract'
-import { warnsFromSeconds } from './memberMetrics'
+import { warnThresholdSeconds } from './memberMetrics'
 import { memberName, type NamedMember } from './memberNames'
-import { largest } from './prepareMemberSeries'
+import { maxPoints } from './prepareMemberSeries'
 
 /** A cell of the peer round trip matrix, measured from the row's member to the column's member. */
 
@@ -20,39 +20,40 @@ export interface MatrixRow {
   readonly cells: readonly MatrixCell[]
 }
 
-const shadesFromSeconds = [0.001, 0.005, 0.02, 0.05]
+const shadeThresholdSeconds = [0.001, 0.005, 0.02, 0.05]
 /** The default election timeout. A heartbeat that takes this long triggers an election. */
 const ROUND_TRIP_CRITICAL_SECONDS = 1
 
 export function prepareMatrix(
-  answer: SeriesResponse | undefined,
+  response: SeriesResponse | undefined,
   members: readonly NamedMember[],
 ): readonly MatrixRow[] {
   return members.map((member) => ({
     member,
-    cells: members.map((peer) => cellOf(answer, member, peer)),
+    cells: members.map((peer) => cellOf(response, member, peer)),
   }))
 }
 
-function cellOf(answer: SeriesResponse | undefined, from: NamedMember, to: NamedMember): MatrixCell {
+function cellOf(response: SeriesResponse | undefined, from: NamedMember, to: NamedMember): MatrixCell {
   const self = from.id === to.id
-  const seconds = self ? null : worst(answer, from, to)
+  const seconds = self ? null : maxRoundTrip(response, from, to)
   const known = seconds ?? 0
   return {
     toId: to.id,
     seconds,
     self,
-    shade: shadesFromSeconds.filter((limit) => known >= limit).length,
-    tone: known >= ROUND_TRIP_CRITICAL_SECONDS ? 'critical' : known >= warnsFromSeconds.roundTrip ? 'warn' : undefined,
+    shade: shadeThresholdSeconds.filter((limit) => known >= limit).length,
+    tone:
+      known >= ROUND_TRIP_CRITICAL_SECONDS ? 'critical' : known >= warnThresholdSeconds.roundTrip ? 'warn' : undefined,
   }
 }
 
 /** The `to` label is the peer's name, or its ID while the name is unknown. */
-function worst(answer: SeriesResponse | undefined, from: NamedMember, to: NamedMember): number | null {
-  const lists = (answer?.series ?? [])
+function maxRoundTrip(response: SeriesResponse | undefined, from: NamedMember, to: NamedMember): number | null {
+  const lists = (response?.series ?? [])
     .filter(({ labels }) => labels.member_id === from.id && (labels.to === memberName(to) || labels.to === to.id))
     .map(({ points }) => points)
-  return largest(lists).reduce<number | null>(
+  return maxPoints(lists).reduce<number | null>(
     (high, [, value]) => (value === null ? high : Math.max(high ?? 0, value)),
     null,
   )

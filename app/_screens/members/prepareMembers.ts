@@ -1,7 +1,7 @@
 import { newestValue } from '@/app/_charts/prepareSeries'
 import type { SteadyCluster } from '@/app/_client/queries'
 import { type Cluster, clusterWideMemberId, healthOf, type Member, type SeriesResponse } from '@/lib/contract/plain'
-import { inOrder, memberName } from './memberNames'
+import { memberName, sortMembers } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
 /** A row of the members table, which combines a member's current status with its metrics. */
@@ -31,24 +31,24 @@ export interface MemberMetrics {
 
 export function prepareMembers(
   cluster: SteadyCluster,
-  given: readonly Member[],
+  unsorted: readonly Member[],
   metrics: MemberMetrics,
   leaderSince: string | null,
 ): readonly MemberRow[] {
-  const members = inOrder(given)
+  const members = sortMembers(unsorted)
   const newest = newestIndex(members)
-  const [fsync, commit, roundTrip] = [metrics.fsync, metrics.commit, metrics.roundTrip].map((answer) =>
-    memberSeries(answer, members).map((series) => newestValue(series)),
+  const [fsync, commit, roundTrip] = [metrics.fsync, metrics.commit, metrics.roundTrip].map((response) =>
+    memberSeries(response, members).map((series) => newestValue(series)),
   )
   return members.map((member, index) => ({
     member,
     role: cluster.state === 'stopped' ? 'unknown' : roleOf(member),
     since: member.isLeader ? leaderSince : null,
-    raftLag: behind(newest, member.raftIndex),
-    applyLag: member.raftIndex === null ? null : behind(BigInt(member.raftIndex), member.raftAppliedIndex),
-    fsyncSeconds: now(member, fsync?.[index]),
-    commitSeconds: now(member, commit?.[index]),
-    roundTripSeconds: now(member, roundTrip?.[index]),
+    raftLag: lagBehind(newest, member.raftIndex),
+    applyLag: member.raftIndex === null ? null : lagBehind(BigInt(member.raftIndex), member.raftAppliedIndex),
+    fsyncSeconds: currentValue(member, fsync?.[index]),
+    commitSeconds: currentValue(member, commit?.[index]),
+    roundTripSeconds: currentValue(member, roundTrip?.[index]),
     alarms: alarmsOn(member, cluster),
   }))
 }
@@ -59,7 +59,8 @@ function alarmsOn(member: Member, { alarms, alarmsKnown }: SteadyCluster): Membe
 }
 
 /** Discards the last measurement of a member that does not respond, because it is no longer current. */
-const now = (member: Member, value: number | null | undefined) => (member.latencyMs === null ? null : (value ?? null))
+const currentValue = (member: Member, value: number | null | undefined) =>
+  member.latencyMs === null ? null : (value ?? null)
 
 function roleOf(member: Member): MemberRow['role'] {
   if (member.isLeader) return 'leader'
@@ -76,7 +77,7 @@ function newestIndex(members: readonly Member[]): bigint | null {
 }
 
 /** Members are polled at slightly different times, so a negative lag is clamped to zero. */
-function behind(newest: bigint | null, index: string | null): bigint | null {
+function lagBehind(newest: bigint | null, index: string | null): bigint | null {
   if (newest === null || index === null) return null
   const lag = newest - BigInt(index)
   return lag < 0n ? 0n : lag
@@ -87,10 +88,10 @@ function behind(newest: bigint | null, index: string | null): bigint | null {
  * release still has is listed, but does not make the version critical.
  */
 export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
-  return losesData && (line(fixedIn) === line(version) || byNumber(version, '3.4') < 0)
+  return losesData && (minorVersion(fixedIn) === minorVersion(version) || compareVersions(version, '3.4') < 0)
 }
 
-export interface VersionTrouble {
+export interface VersionBugs {
   readonly version: string
   /** The members that run this version, or null if all do. */
   readonly members: string | null
@@ -102,28 +103,28 @@ export interface VersionTrouble {
 }
 
 /** Returns one entry per running version with known bugs. There can be several during an upgrade. */
-export function versionTroubles(members: readonly Member[]): readonly VersionTrouble[] {
+export function bugsByVersion(members: readonly Member[]): readonly VersionBugs[] {
   const running = members.filter((member) => member.version !== null)
-  const versions = [...new Set(running.map((member) => member.version ?? ''))].sort(byNumber)
+  const versions = [...new Set(running.map((member) => member.version ?? ''))].sort(compareVersions)
   return versions.flatMap((version) => {
     const own = running.filter((member) => member.version === version)
     const bugs = own[0]?.knownBugs ?? []
     if (bugs.length === 0) return []
-    const patches = bugs.map((bug) => bug.fixedIn).filter((release) => line(release) === line(version))
+    const patches = bugs.map((bug) => bug.fixedIn).filter((release) => minorVersion(release) === minorVersion(version))
     return [
       {
         version,
         members: versions.length === 1 ? null : own.map(memberName).join(', '),
         losing: bugs.filter((bug) => needsPatch(version, bug)),
         others: bugs.filter((bug) => !needsPatch(version, bug)),
-        fixedIn: patches.toSorted(byNumber).at(-1) ?? null,
+        fixedIn: patches.toSorted(compareVersions).at(-1) ?? null,
         fixedCount: patches.length,
       },
     ]
   })
 }
 
-const line = (release: string) => release.split('.', 2).join('.')
+const minorVersion = (release: string) => release.split('.', 2).join('.')
 
 /** Compares version components numerically, so that 3.10 sorts after 3.9. */
-const byNumber = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true })
+const compareVersions = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true })

@@ -3,7 +3,7 @@ import type { Change, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** An event around a leader change: a configuration change, a member outage or a defragmentation. */
 
-export type Nearby =
+export type NearbyEvent =
   | { readonly kind: 'change'; readonly id: string; readonly atMs: number; readonly change: Change }
   | {
       readonly kind: 'member' | 'defrag'
@@ -19,10 +19,10 @@ export interface NearbyInput {
   readonly defrag: SeriesResponse | undefined
 }
 
-export function prepareNearby({ changes, states, defrag }: NearbyInput): readonly Nearby[] {
-  const found: Nearby[] = [
+export function prepareNearby({ changes, states, defrag }: NearbyInput): readonly NearbyEvent[] {
+  const found: NearbyEvent[] = [
     ...changes.map(
-      (change): Nearby => ({
+      (change): NearbyEvent => ({
         kind: 'change',
         id: `${change.epoch}-${change.revision}-${change.ordinal}`,
         atMs: Date.parse(change.at),
@@ -39,7 +39,7 @@ export function prepareNearby({ changes, states, defrag }: NearbyInput): readonl
 const ADJACENT_MS = 5_000
 
 /** An outage ends when the member is seen responding. A gap in observation does not end it. */
-function outages(states: readonly MemberState[]): readonly Nearby[] {
+function outages(states: readonly MemberState[]): readonly NearbyEvent[] {
   const sorted = [...states].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
   const found: { first: MemberState; lastMs: number; backMs: number | null }[] = []
   for (const state of sorted) {
@@ -62,8 +62,8 @@ function recoveryText(fromMs: number, lastMs: number, backMs: number | null): st
   return `recovered between ${formatClock(lastMs)} and ${formatClock(backMs)} (not observed)`
 }
 
-function defragmentations(answer: SeriesResponse | undefined): readonly Nearby[] {
-  return (answer?.series ?? []).flatMap(({ labels, points }): Nearby[] => {
+function defragmentations(response: SeriesResponse | undefined): readonly NearbyEvent[] {
+  return (response?.series ?? []).flatMap(({ labels, points }): NearbyEvent[] => {
     const first = points.find(([, value]) => value !== null && value > 0)
     const name = labels.member ?? labels.member_id
     if (first === undefined || name === undefined) return []

@@ -6,15 +6,15 @@ import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 /** Derives the unobserved and leaderless intervals that the lanes show in addition to the recorded states. */
 
 /** A shorter interval without states is the normal time between polls, not a gap. */
-const QUIET_MS = 15_000
+const MIN_GAP_MS = 15_000
 
 /** The shorter limit that applies if etcdscope stalled. The collector does not extend a state over a longer pause. */
-const STANDSTILL_MS = 5_000
+const MIN_STALL_GAP_MS = 5_000
 /** A stall explains a gap if it covers this fraction of it. A starved process stalls repeatedly within one gap. */
-const STANDSTILL_SHARE = 0.2
+const MIN_STALL_SHARE = 0.2
 
 /** A collector stall. The span is the series bucket in which it was reported, and `forMs` is its duration. */
-interface Standstill extends Span {
+interface Stall extends Span {
   readonly forMs: number
 }
 
@@ -22,11 +22,11 @@ interface Standstill extends Span {
  * Returns the intervals in which no member was observed. Lanes and metric lines are interrupted there. `stalls` are
  * those that the collector reported about itself.
  */
-export function unobserved(
+export function unobservedGaps(
   states: readonly MemberState[] | undefined,
   span: Span,
-  askedMs: number,
-  standstills: readonly Standstill[] = [],
+  fetchedAtMs: number,
+  stalls: readonly Stall[] = [],
 ): readonly ChartGap[] {
   if (states === undefined) return []
   const seen = states
@@ -35,10 +35,10 @@ export function unobserved(
   const gaps: ChartGap[] = []
   const add = (fromMs: number, toMs: number) => {
     // A stall is reported right after it ends, when polling resumes. A short stall does not explain a long gap.
-    const within = standstills.filter((one) => one.fromMs <= toMs + STANDSTILL_MS && one.toMs > fromMs)
-    const isOurs = within.some((one) => one.forMs >= (toMs - fromMs) * STANDSTILL_SHARE)
-    if (toMs - fromMs <= (isOurs ? STANDSTILL_MS : QUIET_MS)) return
-    const reason = isOurs ? 'not observed: etcdscope was stalled' : 'members not observed'
+    const within = stalls.filter((one) => one.fromMs <= toMs + MIN_STALL_GAP_MS && one.toMs > fromMs)
+    const isStall = within.some((one) => one.forMs >= (toMs - fromMs) * MIN_STALL_SHARE)
+    if (toMs - fromMs <= (isStall ? MIN_STALL_GAP_MS : MIN_GAP_MS)) return
+    const reason = isStall ? 'not observed: etcdscope was stalled' : 'members not observed'
     gaps.push({ fromMs, toMs, reason })
   }
   let coveredMs = span.fromMs
@@ -47,22 +47,22 @@ export function unobserved(
     add(coveredMs, Math.min(fromMs, span.toMs))
     coveredMs = Math.max(coveredMs, toMs)
   }
-  add(coveredMs, Math.min(span.toMs, askedMs))
+  add(coveredMs, Math.min(span.toMs, fetchedAtMs))
   return gaps
 }
 
 /** The time before etcdscope first connected is not a gap in recording, so it is not hatched. */
-export function withStart(gaps: readonly ChartGap[], connected: string | undefined): readonly ChartGap[] {
-  const startMs = Date.parse(connected ?? '') + QUIET_MS
+export function markRecordingStart(gaps: readonly ChartGap[], connected: string | undefined): readonly ChartGap[] {
+  const startMs = Date.parse(connected ?? '') + MIN_GAP_MS
   return gaps.map((gap) => (gap.toMs <= startMs ? { ...gap, kind: 'before', reason: 'Recording starts here' } : gap))
 }
 
-export function standstillsOf(answer: SeriesResponse | undefined): readonly Standstill[] {
-  const points = answer?.series[0]?.points ?? []
+export function stallsOf(response: SeriesResponse | undefined): readonly Stall[] {
+  const points = response?.series[0]?.points ?? []
   return points.flatMap(([fromMs, value], at) => {
     // A sample is repeated over several buckets. The first of them is when the stall was reported.
-    const isTold = value !== null && points[at - 1]?.[1] !== value
-    return isTold ? [{ fromMs, toMs: fromMs + (answer?.stepMs ?? 0), forMs: value * 1000 }] : []
+    const isNewReport = value !== null && points[at - 1]?.[1] !== value
+    return isNewReport ? [{ fromMs, toMs: fromMs + (response?.stepMs ?? 0), forMs: value * 1000 }] : []
   })
 }
 
@@ -75,7 +75,7 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
   const added = changes
     .filter(
       ({ classification, leaderlessMs }) =>
-        classification === 'unplanned' && leaderlessMs > 0 && leaderlessMs <= QUIET_MS,
+        classification === 'unplanned' && leaderlessMs > 0 && leaderlessMs <= MIN_GAP_MS,
     )
     .flatMap((change) => {
       const toMs = Date.parse(change.at)
@@ -84,7 +84,7 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
       return [...members]
         .filter(([id]) => {
           const own = states.filter((state) => state.memberId === id)
-          return own.some((s) => isNear(s, fromMs, toMs)) && !own.some((s) => tellsMore(s, fromMs, toMs))
+          return own.some((s) => isNear(s, fromMs, toMs)) && !own.some((s) => showsOutage(s, fromMs, toMs))
         })
         .map(
           ([memberId, name]): LaneState => ({
@@ -102,11 +102,11 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
 
 /** Whether the member was in the cluster at that time. Members that had left or joined later are skipped. */
 function isNear(state: MemberState, fromMs: number, toMs: number): boolean {
-  return Date.parse(state.from) < toMs + QUIET_MS && Date.parse(state.to) > fromMs - QUIET_MS
+  return Date.parse(state.from) < toMs + MIN_GAP_MS && Date.parse(state.to) > fromMs - MIN_GAP_MS
 }
 
 /** Whether the state shows the member as down or without a leader in that interval. */
-function tellsMore(state: MemberState, fromMs: number, toMs: number): boolean {
+function showsOutage(state: MemberState, fromMs: number, toMs: number): boolean {
   if (state.state !== 'down' && state.state !== 'no-leader') return false
   return Date.parse(state.from) < toMs && Date.parse(state.to) > fromMs
 }

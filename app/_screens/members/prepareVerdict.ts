@@ -8,7 +8,7 @@ import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
 
-export interface MembersVerdict {
+export interface MembersSummary {
   readonly tone: StatusTone
   readonly sentence: string
   /** The current leader, or null if there is none or it is unknown. */
@@ -17,22 +17,22 @@ export interface MembersVerdict {
   readonly notes: readonly string[]
 }
 
-export interface VerdictInput {
+export interface MembersSummaryInput {
   readonly cluster: Cluster
   readonly members: readonly Member[]
   /** The leader changes in the page's time range. Undefined until they are loaded. */
   readonly changes: readonly LeaderChange[] | undefined
   /** The formatted length of that range, such as "6 h". */
-  readonly rangeWords: string
+  readonly rangeLabel: string
   readonly nowMs: number
 }
 
 /** Times within this period are shown without a date. */
 const HALF_DAY_MS = 12 * 3_600_000
 
-const answers = (member: Member) => member.latencyMs !== null && member.revision !== null
+const isResponding = (member: Member) => member.latencyMs !== null && member.revision !== null
 
-export function prepareVerdict(input: VerdictInput): MembersVerdict {
+export function prepareMembersSummary(input: MembersSummaryInput): MembersSummary {
   const { cluster, members, nowMs } = input
   const health = clusterHealth(cluster, nowMs)
   const headline = { tone: health.tone, sentence: formatHealth(health) }
@@ -42,11 +42,11 @@ export function prepareVerdict(input: VerdictInput): MembersVerdict {
     return { ...headline, leader: null, notes: [`Member health has been unknown since ${since}`] }
   }
   const otherProblems = clusterProblems(cluster, nowMs).slice(1).map(formatHealth)
-  return { ...headline, leader: leaderWords(input), notes: [...otherProblems, ...notesOf(input)] }
+  return { ...headline, leader: describeLeader(input), notes: [...otherProblems, ...notesOf(input)] }
 }
 
 /** Returns one message per alarm type, most severe first. */
-export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]): readonly string[] {
+export function alarmMessages({ alarms }: SteadyCluster, members: readonly Member[]): readonly string[] {
   const sentence = (type: Cluster['alarms'][number]['type'], meaning: string) => {
     const raised = alarms.filter((alarm) => alarm.type === type).map(({ memberId }) => memberId)
     if (raised.length === 0) return []
@@ -71,7 +71,7 @@ export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChan
   return changes.find((change) => change.term === raftTerm && change.toMemberId === leader.memberId)?.at ?? null
 }
 
-function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict['leader'] {
+function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
   if (cluster.leader === null) return null
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
@@ -82,30 +82,30 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
   return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 
-function notesOf({ members, changes, rangeWords, nowMs }: VerdictInput): readonly string[] {
-  const notes = changes === undefined ? [] : [changeWords(changes, rangeWords)]
-  for (const member of members.filter((one) => !one.healthy)) notes.push(troubleOf(member, nowMs))
+function notesOf({ members, changes, rangeLabel, nowMs }: MembersSummaryInput): readonly string[] {
+  const notes = changes === undefined ? [] : [formatLeaderChangeCounts(changes, rangeLabel)]
+  for (const member of members.filter((one) => !one.healthy)) notes.push(describeMemberProblem(member, nowMs))
   const learners = members.filter((member) => member.isLearner)
   if (learners.length > 0)
     notes.push(`Non-voting ${learners.length === 1 ? 'learner' : 'learners'}: ${namesOf(learners)}`)
   return notes
 }
 
-export function changeWords(changes: readonly LeaderChange[], rangeWords: string): string {
-  if (changes.length === 0) return `No leader change seen in ${rangeWords}`
+export function formatLeaderChangeCounts(changes: readonly LeaderChange[], rangeLabel: string): string {
+  if (changes.length === 0) return `No leader change seen in ${rangeLabel}`
   const counts = new Intl.ListFormat('en-GB').format(classificationCounts(changes))
-  return `${counts} ${changes.length === 1 ? 'change' : 'changes'} in ${rangeWords}`
+  return `${counts} ${changes.length === 1 ? 'change' : 'changes'} in ${rangeLabel}`
 }
 
 /** Describes an unhealthy member: its name, the error and when it last responded. */
-export function troubleOf(member: Member, nowMs: number): string {
-  const what = member.error === null ? 'not healthy' : bare(member.error)
+export function describeMemberProblem(member: Member, nowMs: number): string {
+  const what = member.error === null ? 'not healthy' : stripFinalPeriod(member.error)
   const last =
-    answers(member) || member.seenAt === null
+    isResponding(member) || member.seenAt === null
       ? ''
       : `, last responded ${formatTimestamp(Date.parse(member.seenAt), nowMs)}`
   return `${memberName(member)}: ${what}${last}`
 }
 
-const bare = (sentence: string) => sentence.replace(/[.\s]+$/, '')
+const stripFinalPeriod = (sentence: string) => sentence.replace(/[.\s]+$/, '')
 const namesOf = (members: readonly Member[]) => members.map(memberName).join(' and ')

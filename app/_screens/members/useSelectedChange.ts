@@ -14,17 +14,22 @@ export interface SelectedChange {
 }
 
 /** Leader changes are rare, so all history is queried if a link points outside the current time range. */
-const WHOLE_RECORD = { from: '-3650d', to: 'now' } as const
+const ALL_HISTORY = { from: '-3650d', to: 'now' } as const
 
 /** Finds the leader change to the given term anywhere in history. */
 export function useSelectedChange(cluster: string, term: string | null): SelectedChange {
   const { outerParams } = useRange()
-  const near = useLeaderChanges(cluster, outerParams)
-  const here = near.data?.find((change) => change.term === term) ?? null
-  const far = useQuery({
-    ...leaderChangesQuery(cluster, WHOLE_RECORD),
-    enabled: term !== null && near.data !== undefined && here === null,
+  const rangeQuery = useLeaderChanges(cluster, outerParams)
+  const inRange = rangeQuery.data?.find((change) => change.term === term) ?? null
+  const historyQuery = useQuery({
+    ...leaderChangesQuery(cluster, ALL_HISTORY),
+    enabled: term !== null && rangeQuery.data !== undefined && inRange === null,
   })
-  const change = here ?? (term === null ? null : (far.data?.find((one) => one.term === term) ?? null))
-  return { term, change, missing: change === null && far.data !== undefined, error: near.error ?? far.error }
+  const change = inRange ?? (term === null ? null : (historyQuery.data?.find((one) => one.term === term) ?? null))
+  return {
+    term,
+    change,
+    missing: change === null && historyQuery.data !== undefined,
+    error: rangeQuery.error ?? historyQuery.error,
+  }
 }

@@ -7,20 +7,20 @@ import { useStableValue } from '@/app/_charts/useSame'
 import { useSeries, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { type MemberState, stallMetric } from '@/lib/contract/plain'
-import { standstillsOf, unobserved, withStart } from './prepareStates'
+import { markRecordingStart, stallsOf, unobservedGaps } from './prepareStates'
 
 /** Returns the intervals in the page's time range in which members were not observed. */
-export function useUnobserved(cluster: string, states: UseQueryResult<MemberState[]>): readonly ChartGap[] {
+export function useUnobservedGaps(cluster: string, states: UseQueryResult<MemberState[]>): readonly ChartGap[] {
   const { span, params } = useRange()
-  const { data, dataUpdatedAt: askedMs } = states
+  const { data, dataUpdatedAt: fetchedAtMs } = states
   const stepMs = stepForSpan(span.toMs - span.fromMs)
-  const standstills = useSeries(cluster, { metric: stallMetric, ...params, agg: 'max' as const, stepMs }).data
+  const stalls = useSeries(cluster, { metric: stallMetric, ...params, agg: 'max' as const, stepMs }).data
   const connected = useSteadyCluster(cluster)?.epochs[0]?.startedAt
   return useStableValue(
     useMemo(
       // The last gap ends at the time of the response, because later times were not queried.
-      () => withStart(unobserved(data, span, askedMs, standstillsOf(standstills)), connected),
-      [data, span, askedMs, standstills, connected],
+      () => markRecordingStart(unobservedGaps(data, span, fetchedAtMs, stallsOf(stalls)), connected),
+      [data, span, fetchedAtMs, stalls, connected],
     ),
   )
 }

@@ -19,12 +19,12 @@ const groupings = [
 export function ExplorePanel({ cluster, members }: { cluster: string; members: readonly NamedMember[] }) {
   const metrics = useMetrics(cluster).data ?? []
   const [name] = useUrlParam('metric')
-  const [wanted, setAgg] = useUrlParam('agg')
+  const [aggParam, setAgg] = useUrlParam('agg')
   const [by, setBy] = useUrlParam('by')
   const similar = name === null ? [] : metrics.filter((one) => one.name.includes(name.toLowerCase()))
   const metric = metrics.find((one) => one.name === name) ?? (similar.length === 1 ? similar[0] : undefined)
   const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
-  const query = metric && { metric: metric.name, agg: offered.find((one) => one === wanted) ?? offered[0] ?? 'max' }
+  const query = metric && { metric: metric.name, agg: offered.find((one) => one === aggParam) ?? offered[0] ?? 'max' }
   return (
     <Panel title="Explore" actions={query && <AlertLink cluster={cluster} title={query.metric} query={query} />}>
       <div className="explore-controls">

@@ -28,10 +28,10 @@ interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'ever
 export function MetricChart({ cluster, members, title, query, warnsAt, byMember = true, ...props }: MetricChartProps) {
   const { params, span } = useRange()
   const stepMs = Math.max(props.everyMs ?? SCRAPE_MS, stepForSpan(span.toMs - span.fromMs))
-  const answer = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs }, REFRESH_MS)
-  const reachMs = 3 * (props.everyMs ?? SCRAPE_MS)
-  const series = useMemo(() => labelledSeries(answer.data, members, reachMs), [answer.data, members, reachMs])
-  const unit = answer.data?.unit ?? ''
+  const result = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs }, REFRESH_MS)
+  const maxGapMs = 3 * (props.everyMs ?? SCRAPE_MS)
+  const series = useMemo(() => labelledSeries(result.data, members, maxGapMs), [result.data, members, maxGapMs])
+  const unit = result.data?.unit ?? ''
   const thresholds = useMemo(
     () =>
       warnsAt === undefined
@@ -45,7 +45,7 @@ export function MetricChart({ cluster, members, title, query, warnsAt, byMember 
       kind="line"
       {...{ unit, series, thresholds }}
       heightPx={props.heightPx ?? CHART_PX}
-      state={queryState(answer, {
+      state={queryState(result, {
         plot: true,
         failed: 'The metric could not be loaded',
         isEmpty: isUnmeasured(series),

@@ -12,8 +12,8 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { isSimulated } from '@/lib/core/simulatedEtcd'
-import { inOrder, memberName, type NamedMember } from '../members/memberNames'
-import { useUnobserved } from '../members/useUnobserved'
+import { memberName, type NamedMember, sortMembers } from '../members/memberNames'
+import { useUnobservedGaps } from '../members/useUnobserved'
 import { AlertLink } from './AlertLink'
 import { ExplorePanel } from './ExplorePanel'
 import { ElectionsChart, MetricChart } from './MetricChart'
@@ -26,14 +26,14 @@ const groups = [...new Set(metricPanels.map(({ group }) => group))]
 export function MetricsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
-  const known = useSteadyCluster(cluster)
+  const clusterInfo = useSteadyCluster(cluster)
   const query = useMembers(cluster)
-  const members = useStableValue(inOrder(query.data ?? []).map(({ id, name }) => ({ id, name })))
-  const gaps = useUnobserved(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
+  const members = useStableValue(sortMembers(query.data ?? []).map(({ id, name }) => ({ id, name })))
+  const gaps = useUnobservedGaps(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
   const [only, setOnly] = useUrlList('only')
-  const blocked = queryState(query, { failed: 'The members could not be loaded' })
-  if (blocked !== null) return <div className="panel">{blocked}</div>
-  if (known?.source === 'apiserver') {
+  const fallback = queryState(query, { failed: 'The members could not be loaded' })
+  if (fallback !== null) return <div className="panel">{fallback}</div>
+  if (clusterInfo?.source === 'apiserver') {
     return (
       <div className="panel">
         <UnknownState title="No etcd metrics">
@@ -58,7 +58,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
           onChange={(value) => setOnly(value === 'all' ? [] : value.split(','))}
         />
         <small>Vertical lines mark leader changes. Drag across a chart to zoom in.</small>
-        {isSimulated(known?.version ?? null) && (
+        {isSimulated(clusterInfo?.version ?? null) && (
           <small>The simulated demo reports only some metrics. With etcd installed, it reports all.</small>
         )}
       </div>

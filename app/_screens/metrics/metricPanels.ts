@@ -1,6 +1,6 @@
 import type { Query } from '@/app/_client/api'
 import { activeStreamsMetric } from '@/lib/contract/plain'
-import { memberMetrics, ROUND_TRIP_EVERY_MS, warnsFromSeconds } from '../members/memberMetrics'
+import { memberMetrics, ROUND_TRIP_EVERY_MS, warnThresholdSeconds } from '../members/memberMetrics'
 
 export type MetricQuery = Pick<Query<'series'>, 'metric' | 'match'> & {
   readonly agg: NonNullable<Query<'series'>['agg']>
@@ -65,14 +65,14 @@ const groups: Readonly<Record<string, readonly Row[]>> = {
       'Disk sync duration: WAL fsync p99',
       p99(memberMetrics.fsync),
       'Below 10 ms on a suitable disk.',
-      { warnsAt: warnsFromSeconds.fsync },
+      { warnsAt: warnThresholdSeconds.fsync },
     ],
     [
       'backend-commit',
       'Disk sync duration: backend commit p99',
       p99(memberMetrics.commit),
       'Below 25 ms on a suitable disk.',
-      { warnsAt: warnsFromSeconds.commit },
+      { warnsAt: warnThresholdSeconds.commit },
     ],
     [
       'slow-applies',
@@ -165,7 +165,7 @@ const groups: Readonly<Record<string, readonly Row[]>> = {
       p99(memberMetrics.roundTrip),
       'Below 50 ms.',
       {
-        warnsAt: warnsFromSeconds.roundTrip,
+        warnsAt: warnThresholdSeconds.roundTrip,
         everyMs: ROUND_TRIP_EVERY_MS,
         missing: 'etcd measures it every 30 seconds, in clusters of several members.',
       },

@@ -2,7 +2,7 @@ import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_chart
 import type { Span } from '@/app/_client/urlState'
 import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from '../members/memberNames'
-import { bridged } from '../members/prepareMemberSeries'
+import { bridgeShortGaps } from '../members/prepareMemberSeries'
 
 export const DAY_MS = 86_400_000
 
@@ -11,21 +11,21 @@ export const DAY_MS = 86_400_000
  * Removed members keep their lines.
  */
 export function labelledSeries(
-  answer: SeriesResponse | undefined,
+  response: SeriesResponse | undefined,
   members: readonly NamedMember[],
-  reachMs: number,
+  maxGapMs: number,
 ): readonly ChartSeries[] {
   const names = shortNames(members.map(memberName))
-  return (answer?.series ?? []).map(({ labels: { member, member_id: id, ...others }, points }, index) => {
+  return (response?.series ?? []).map(({ labels: { member, member_id: id, ...others }, points }, index) => {
     const position = members.findIndex((one) => one.id === id)
     const rest = Object.entries(others).map(([name, value]) => `${name}=${value}`)
-    const isWhole = position >= 0 && rest.length === 0
-    const who = names[position] ?? (member !== undefined && members.length > 0 ? `${member} (removed)` : member)
+    const isMemberSeries = position >= 0 && rest.length === 0
+    const memberLabel = names[position] ?? (member !== undefined && members.length > 0 ? `${member} (removed)` : member)
     return {
       id: [id, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
-      name: [who, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
-      points: bridged(points, reachMs),
-      ...seriesAppearance(isWhole ? position : members.length + index),
+      name: [memberLabel, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
+      points: bridgeShortGaps(points, maxGapMs),
+      ...seriesAppearance(isMemberSeries ? position : members.length + index),
     }
   })
 }

@@ -6,36 +6,36 @@ import { Chips, FilterChip, ToggleChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { Select } from '@/app/_ui/Select'
 import type { Cluster } from '@/lib/contract'
-import { chosenOf, labelsOf, withChosen } from './chooseClusters'
+import { labelsOf, selectedLabelValues, withLabelValues } from './chooseClusters'
 
 /** Fewer clusters than this need no filter bar, unless they have labels. */
-const MANY = 6
+const MIN_CLUSTERS_FOR_FILTERS = 6
 /** A select option cannot have an empty value, and no label can have this name. */
 const NO_GROUP = ' '
 
 interface ClusterBarProps {
   readonly clusters: readonly Cluster[]
   /** The number of clusters that match the label filters and need attention. */
-  readonly worried: number
+  readonly attentionCount: number
 }
 
 /** The filter and grouping controls of the overview. */
-export function ClusterBar({ clusters, worried }: ClusterBarProps) {
-  const [wanted, setWanted] = useUrlList('label')
+export function ClusterBar({ clusters, attentionCount }: ClusterBarProps) {
+  const [labelFilters, setLabelFilters] = useUrlList('label')
   const [group, setGroup] = useUrlParam('group')
   const [need, setNeed] = useUrlParam('need')
   const labels = labelsOf(clusters)
-  if (labels.length === 0 && clusters.length < MANY && need === null) return null
+  if (labels.length === 0 && clusters.length < MIN_CLUSTERS_FOR_FILTERS && need === null) return null
   return (
     <Chips label="Clusters shown">
       {labels.map(({ name }) => {
-        const chosen = chosenOf(name, wanted)
+        const chosen = selectedLabelValues(name, labelFilters)
         return chosen.length === 0 ? null : (
           <FilterChip
             key={name}
             name={name}
             value={chosen.join(' or ')}
-            onRemove={() => setWanted(withChosen(wanted, name, []))}
+            onRemove={() => setLabelFilters(withLabelValues(labelFilters, name, []))}
           />
         )
       })}
@@ -47,8 +47,8 @@ export function ClusterBar({ clusters, worried }: ClusterBarProps) {
             body: () => (
               <FilterValues
                 words={name}
-                chosen={chosenOf(name, wanted)}
-                onChange={(chosen) => setWanted(withChosen(wanted, name, chosen))}
+                chosen={selectedLabelValues(name, labelFilters)}
+                onChange={(chosen) => setLabelFilters(withLabelValues(labelFilters, name, chosen))}
                 values={values.map(({ value, count }) => ({ value, note: formatCount(count) }))}
               />
             ),
@@ -56,7 +56,7 @@ export function ClusterBar({ clusters, worried }: ClusterBarProps) {
         />
       )}
       <ToggleChip on={need === '1'} onChange={(on) => setNeed(on ? '1' : null)}>
-        Need attention, {formatCount(worried)}
+        Need attention, {formatCount(attentionCount)}
       </ToggleChip>
       {labels.length > 0 && (
         <span className="clusters-group-by">

@@ -15,7 +15,7 @@ import { useApplications } from '../applications/useApplications'
 import { RecordingNotes } from '../RecordingNotes'
 import { FiringNow } from './FiringNow'
 import { KeyFigures } from './KeyFigures'
-import { LatelyChanged } from './LatelyChanged'
+import { RecentChangesPanel } from './LatelyChanged'
 import { OverviewCharts } from './OverviewCharts'
 import { useClusterFacts } from './useClusterFacts'
 import './overview.css'
@@ -25,7 +25,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
   const { nowMs } = useRange()
   const factsOf = useClusterFacts()
-  const seesGrowth = useDenialReason('growth') === null
+  const mayReadGrowth = useDenialReason('growth') === null
   const applications = useApplications(name).data?.items
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence, reasons } =
@@ -50,10 +50,10 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
             <FiringNow clusters={[cluster]} />
           </div>
           <div className="stack col-span-12 lg:col-span-8">
-            <LatelyChanged clusters={[cluster]} isWhole={false} noise={facts.written?.noise ?? null} />
+            <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
           </div>
         </div>
-        {seesGrowth && cluster.state !== 'archived' && cluster.coverage.length > 0 && (
+        {mayReadGrowth && cluster.state !== 'archived' && cluster.coverage.length > 0 && (
           <GrowthPanel cluster={name} named={false} />
         )}
       </Below>

@@ -19,13 +19,13 @@ import { formatRecordingStatus, quotaStatus, workloadsStatus } from '@/lib/words
 import { highestSeverity, severityTone } from '@/lib/words/severity'
 import { groupClusters } from './chooseClusters'
 import { newestRate } from './clusterFigures'
-import type { KnownFacts } from './useClusterFacts'
+import type { OverviewFacts } from './useClusterFacts'
 
 const COLUMNS = 8
 
 interface ClusterTableProps {
   readonly clusters: readonly Cluster[]
-  readonly factsOf: (cluster: string) => KnownFacts
+  readonly factsOf: (cluster: string) => OverviewFacts
 }
 
 export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
@@ -64,15 +64,15 @@ export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
   )
 }
 
-function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts }) {
+function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts }) {
   const search = useSharedSearch()
   const { nowMs, outer } = useRange()
   const mayVerify = useDenialReason('verify') === null
   const health = clusterHealth(cluster, nowMs)
   const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])
-  const held = gaps.filter((gap) => gap.kind !== 'before')
-  const record = formatRecordingStatus(cluster, held)
-  const away = cluster.state === 'stopped' || cluster.state === 'reconnecting'
+  const recordingGaps = gaps.filter((gap) => gap.kind !== 'before')
+  const recordingStatus = formatRecordingStatus(cluster, recordingGaps)
+  const isNotRecording = cluster.state === 'stopped' || cluster.state === 'reconnecting'
   return (
     <tr>
       <td>
@@ -120,9 +120,9 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
       </td>
       <td data-label="Recording" className="clusters-record">
         <a className="clusters-way" href={mayVerify ? screenHref(cluster.name, 'record') : undefined}>
-          <CoverageBar span={outer} gaps={gaps} label={`Recording: ${record}`} />
-          <small className={away ? 'tone-critical' : undefined} title={record}>
-            {record}
+          <CoverageBar span={outer} gaps={gaps} label={`Recording: ${recordingStatus}`} />
+          <small className={isNotRecording ? 'tone-critical' : undefined} title={recordingStatus}>
+            {recordingStatus}
           </small>
         </a>
       </td>
@@ -131,24 +131,24 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
 }
 
 /** Counts the unhealthy workloads and links to them. If all are healthy, the cell is dimmed. */
-function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFacts['workloads'] }) {
+function Workloads({ cluster, workloads }: { cluster: string; workloads: OverviewFacts['workloads'] }) {
   const search = useSharedSearch()
-  if (workloads === undefined) return <Reading />
+  if (workloads === undefined) return <LoadingValue />
   if (workloads === null || workloads.healthCounts.total === 0) return null
   const { tone, label: words, detail } = workloadsStatus(workloads)
-  const isWell = tone === 'ok' || tone === null
+  const isHealthy = tone === 'ok' || tone === null
   return (
     <a
       className="clusters-way"
       href={screenHref(
         cluster,
         'workloads',
-        isWell || tone === 'unknown' ? {} : { health: 'Degraded,Progressing' },
+        isHealthy || tone === 'unknown' ? {} : { health: 'Degraded,Progressing' },
         search,
       )}
-      title={isWell ? words : undefined}
+      title={isHealthy ? words : undefined}
     >
-      {isWell ? (
+      {isHealthy ? (
         <span className="dim">{formatCount(workloads.healthCounts.Healthy)} converged</span>
       ) : (
         <>
@@ -161,9 +161,9 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFa
 }
 
 /** Counts the firing alerts, shows the highest severity and links to them. */
-function Alerts({ cluster, alerts }: { cluster: string; alerts: KnownFacts['alerts'] }) {
+function Alerts({ cluster, alerts }: { cluster: string; alerts: OverviewFacts['alerts'] }) {
   const search = useSharedSearch()
-  if (alerts === undefined) return <Reading />
+  if (alerts === undefined) return <LoadingValue />
   const worst = highestSeverity(alerts ?? [])
   if (worst === null || alerts === null) return null
   return (
@@ -175,9 +175,9 @@ function Alerts({ cluster, alerts }: { cluster: string; alerts: KnownFacts['aler
 }
 
 /** A placeholder that distinguishes a loading value from none or zero. */
-const Reading = () => <span className="dim">…</span>
+const LoadingValue = () => <span className="dim">…</span>
 
-function ChangeRate({ cluster, written }: { cluster: Cluster; written: KnownFacts['written'] }) {
+function ChangeRate({ cluster, written }: { cluster: Cluster; written: OverviewFacts['written'] }) {
   const { outer, nowMs } = useRange()
   const points = written?.points ?? []
   const gaps = useMemo(() => historyGaps(cluster, outer), [cluster, outer])

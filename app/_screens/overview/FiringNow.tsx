@@ -12,7 +12,7 @@ import { alertHref, alertsHref } from '@/lib/contract/plain'
 import { formatSpan, plural } from '@/lib/words/format'
 import { severityTone, unsuppressed } from '@/lib/words/severity'
 
-const SHOWN = 6
+const MAX_GROUPS = 6
 
 /** Lists the firing alerts of these clusters, grouped by rule and most severe first. */
 export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
@@ -41,7 +41,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
           <EmptyState title="No firing alerts" />
         ) : (
           <ul className="firing-now">
-            {groups.slice(0, SHOWN).map((group) => (
+            {groups.slice(0, MAX_GROUPS).map((group) => (
               <li key={group.id}>
                 <StatusMark tone={severityTone[group.severity]} />
                 <a
@@ -53,7 +53,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
                 >
                   <b>{group.rule}</b>
                   <small>
-                    {[several ? group.cluster : null, group.words].filter((part) => part !== null).join(', ')}
+                    {[several ? group.cluster : null, group.description].filter((part) => part !== null).join(', ')}
                   </small>
                 </a>
                 <time dateTime={group.since}>{formatSpan(Math.max(0, nowMs - Date.parse(group.since)))}</time>

@@ -20,11 +20,11 @@ export function KeyFigures({
 }) {
   const { nowMs } = useRange()
   const search = useSharedSearch()
-  const seesMembers = useDenialReason('members') === null
+  const mayReadMembers = useDenialReason('members') === null
   return (
     <section className="key-figures" aria-label="Key figures">
       {prepareKeyFigures(cluster, facts, nowMs, applications)
-        .filter(({ screen }) => seesMembers || screen !== 'members')
+        .filter(({ screen }) => mayReadMembers || screen !== 'members')
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>
             <span>{title}</span>

@@ -14,51 +14,51 @@ import { useHeld } from '@/app/_ui/useHeld'
 import type { Change, Cluster } from '@/lib/contract'
 import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
 import { Writer } from '../history/ChangeParts'
-import { type LatelyChange, latelyChanged, sortOut, withoutDerived } from './latelyChanged'
+import { type RecentChange, recentConfigChanges, separateConfiguration, withoutDerived } from './latelyChanged'
 
-const SHOWN = 8
+const MAX_ROWS = 8
 /** Fetch more than is shown, because repeated keys, data keys and counters are filtered out afterwards. */
-const READ = 200
+const FETCH_LIMIT = 200
 const REFRESH_MS = 1000
 
-interface LatelyChangedProps {
+interface RecentChangesPanelProps {
   readonly clusters: readonly Cluster[]
   /** True if `clusters` contains every watched cluster. */
-  readonly isWhole: boolean
+  readonly isAllClusters: boolean
   /** The number of heartbeat and status writes in the time range, or null while it is unknown. */
   readonly noise: number | null
 }
 
 /** Lists recent configuration changes, newest first. Heartbeats and status writes are only counted. */
-export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) {
+export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentChangesPanelProps) {
   const { params, isChosen } = useRange()
   // Unless the user selected a time range, show the newest changes regardless of their age.
-  const asked = isChosen ? params : {}
-  const names = isWhole ? undefined : clusters.map(({ name }) => name)
+  const rangeParams = isChosen ? params : {}
+  const names = isAllClusters ? undefined : clusters.map(({ name }) => name)
   const queryOf = (op: Change['op'][]) => ({
     ...allChangesQuery({
       cluster: names,
       significance: ['spec', 'metadata'],
       resource: withoutDerived,
       op,
-      ...asked,
-      limit: READ,
+      ...rangeParams,
+      limit: FETCH_LIMIT,
     }),
     enabled: clusters.length > 0,
     meta: { everyMs: REFRESH_MS },
   })
   // Updates are read separately, so that a program that keeps creating keys cannot push them out.
-  const list = useQuery(queryOf(['update']))
+  const updates = useQuery(queryOf(['update']))
   const others = useQuery(queryOf(['create', 'delete']))
-  const items = [...(list.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>
+  const items = [...(updates.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>
     Number(b.epoch - a.epoch || BigInt(b.revision) - BigInt(a.revision)),
   )
   const pages = clusters.map(({ name }) => ({
     cluster: name,
     changes: items.filter(({ cluster }) => cluster === name),
   }))
-  const changes = latelyChanged(pages, SHOWN)
-  const data = pages.reduce((sum, page) => sum + sortOut(page.changes).data, 0)
+  const changes = recentConfigChanges(pages, MAX_ROWS)
+  const data = pages.reduce((sum, page) => sum + separateConfiguration(page.changes).data, 0)
   // Hold new rows while the pointer is over the list, until the user shows them or moves away.
   const held = useHeld(changes, rowId, true)
   const [first] = clusters
@@ -99,7 +99,7 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
           <ChangeList changes={held.shown} several={several} hasAuthors={hasAuthors} />
         </div>
       ) : (
-        (queryState(others.isSuccess ? list : others, { failed: 'The change log could not be loaded' }) ?? (
+        (queryState(others.isSuccess ? updates : others, { failed: 'The change log could not be loaded' }) ?? (
           <EmptyState
             title={
               items.length > 0 ? 'No configuration among the newest changes' : 'No configuration change in this range'
@@ -113,7 +113,7 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
   )
 }
 
-const rowId = ({ cluster, change }: Pick<LatelyChange, 'cluster' | 'change'>) =>
+const rowId = ({ cluster, change }: Pick<RecentChange, 'cluster' | 'change'>) =>
   `${cluster} ${change.epoch} ${change.revision} ${change.ordinal}`
 
 function ChangeList({
@@ -121,7 +121,7 @@ function ChangeList({
   several,
   hasAuthors,
 }: {
-  changes: readonly LatelyChange[]
+  changes: readonly RecentChange[]
   several: boolean
   hasAuthors: boolean
 }) {
@@ -165,7 +165,7 @@ function ChangeList({
   )
 }
 
-function ObjectName({ cluster, change, times, several }: LatelyChange & { several: boolean }) {
+function ObjectName({ cluster, change, times, several }: RecentChange & { several: boolean }) {
   const where = [change.namespace, several ? cluster : null, times > 1 ? `${formatCount(times)} times` : null]
     .filter((part) => part !== null)
     .join(', ')

@@ -7,23 +7,23 @@ import { screenHref } from '@/lib/contract/plain'
 
 const DAY_MS = 86_400_000
 /** With more clusters than this, only those whose leader changed are listed. */
-const MANY = 8
+const MAX_CLUSTERS_LISTED = 8
 
-type Move = Omit<LeaderChange, 'causes'>
+type LeaderChangeSummary = Omit<LeaderChange, 'causes'>
 
 interface LeaderStripProps {
   readonly clusters: readonly Cluster[]
   /** Returns undefined while the changes are unknown. */
-  readonly changesOf: (cluster: string) => readonly Move[] | undefined
+  readonly changesOf: (cluster: string) => readonly LeaderChangeSummary[] | undefined
   readonly nowMs: number
 }
 
-export function leaderChangeWords(changes: readonly Move[] | undefined): string {
+export function leaderChangeCountsLabel(changes: readonly LeaderChangeSummary[] | undefined): string {
   if (changes === undefined) return ''
   return classificationCounts(changes).join(', ') || 'none'
 }
 
-export const leaderChangeMarks = (changes: readonly Move[]) =>
+export const leaderChangeMarks = (changes: readonly LeaderChangeSummary[]) =>
   changes.map((change) => ({
     ms: Date.parse(change.at),
     isPlanned: change.planned,
@@ -33,25 +33,27 @@ export const leaderChangeMarks = (changes: readonly Move[]) =>
 /** Shows 24 hours of leader changes, one row per cluster. Unplanned changes are solid and planned ones dashed. */
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
   // Do not report "none" for an API server source or a cluster that never responded, where changes cannot be seen.
-  const wordsOf = ({ name, source, clusterId }: Cluster) => {
+  const labelOf = ({ name, source, clusterId }: Cluster) => {
     if (source === 'apiserver') return 'not visible'
-    return clusterId === null ? 'not known' : leaderChangeWords(changesOf(name))
+    return clusterId === null ? 'not known' : leaderChangeCountsLabel(changesOf(name))
   }
-  const moved = clusters.filter(({ name }) => (changesOf(name) ?? []).length > 0)
-  const shown = clusters.length <= MANY ? clusters : moved
-  const still = clusters.length - shown.length
+  const changed = clusters.filter(({ name }) => (changesOf(name) ?? []).length > 0)
+  const shown = clusters.length <= MAX_CLUSTERS_LISTED ? clusters : changed
+  const omittedCount = clusters.length - shown.length
   const rows = shown.map((cluster) => ({
     id: cluster.name,
     name: cluster.name,
     href: screenHref(cluster.name, 'members', { range: '24h' }),
     marks: leaderChangeMarks(changesOf(cluster.name) ?? []),
-    words: wordsOf(cluster),
+    words: labelOf(cluster),
   }))
   return (
     <Panel title="Leader changes" note={'24 h'}>
       <EventStrip rows={rows} span={{ fromMs: nowMs - DAY_MS, toMs: nowMs }} isLive />
-      {still > 0 && (
-        <p className="dim text-xs">No data for {plural(still, rows.length === 0 ? 'cluster' : 'other cluster')}</p>
+      {omittedCount > 0 && (
+        <p className="dim text-xs">
+          No data for {plural(omittedCount, rows.length === 0 ? 'cluster' : 'other cluster')}
+        </p>
       )}
     </Panel>
   )

@@ -17,34 +17,34 @@ import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { incidentHref, revisionsMetric, screenHref } from '@/lib/contract/plain'
 import { HolderLanes } from '../applications/HolderLanes'
-import { byChurn, leads } from '../applications/prepareApplications'
+import { hasLeaderElection, sortByChurn } from '../applications/prepareApplications'
 import { useApplications } from '../applications/useApplications'
-import { inOrder } from '../members/memberNames'
-import { bridged, isUnmeasured, median, ratePerSecond } from '../members/prepareMemberSeries'
+import { sortMembers } from '../members/memberNames'
+import { bridgeShortGaps, isUnmeasured, medianPoints, ratePerSecond } from '../members/prepareMemberSeries'
 import { withLeaderless } from '../members/prepareStates'
-import { useUnobserved } from '../members/useUnobserved'
-import { useEnd } from '../workloads/useEnd'
+import { useUnobservedGaps } from '../members/useUnobserved'
+import { useRangeEnd } from '../workloads/useEnd'
 
-interface OfCluster {
+interface ClusterProps {
   readonly cluster: string
 }
 
 const CHART_PX = 130
-const LEADERS_SHOWN = 6
+const MAX_LEADER_LANES = 6
 
 /** Revisions, leaders and replicas on one time axis. A click opens the screen that explains that time. */
 export const OverviewCharts = memo(function OverviewCharts({
   cluster,
   hasMembers,
-}: OfCluster & { hasMembers: boolean }) {
-  const seesMembers = useDenialReason('members') === null
+}: ClusterProps & { hasMembers: boolean }) {
+  const mayReadMembers = useDenialReason('members') === null
   const hasKubernetes = useHasKubernetes(cluster)
   return (
     <section className="panel overview-charts" aria-label="Charts">
       <div className="panel-body">
         <Tracks>
-          {seesMembers && <Revisions cluster={cluster} />}
-          {seesMembers && (
+          {mayReadMembers && <Revisions cluster={cluster} />}
+          {mayReadMembers && (
             <div className="overview-lanes">
               {hasMembers ? (
                 <Leaders cluster={cluster} />
@@ -76,7 +76,7 @@ function useOpen(cluster: string) {
 }
 
 /** Without member metrics, this counts recorded changes. One revision can contain several of them. */
-function Revisions({ cluster }: OfCluster) {
+function Revisions({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { open, around } = useOpen(cluster)
   const stepMs = stepForSpan(span.toMs - span.fromMs)
@@ -88,7 +88,7 @@ function Revisions({ cluster }: OfCluster) {
     // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
     const points = isCounted
       ? ratePerSecond(counted.data, counted.dataUpdatedAt)
-      : bridged(median(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)
+      : bridgeShortGaps(medianPoints(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)
     return [{ id: 'rate', name: 'rate', color: 'var(--chart-1)', points }]
   }, [isCounted, counted.data, counted.dataUpdatedAt, measured.data, stepMs])
   return (
@@ -110,15 +110,15 @@ function Revisions({ cluster }: OfCluster) {
   )
 }
 
-function Leaders({ cluster }: OfCluster) {
+function Leaders({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
   const { open, around } = useOpen(cluster)
   const members = useMembers(cluster).data
   const changes = useLeaderChanges(cluster, params).data
   const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
-  const gaps = useUnobserved(cluster, states)
-  const order = useMemo(() => inOrder(members ?? []).map(({ id }) => id), [members])
+  const gaps = useUnobservedGaps(cluster, states)
+  const order = useMemo(() => sortMembers(members ?? []).map(({ id }) => id), [members])
   const shown = useMemo(() => withLeaderless(states.data ?? [], changes ?? []), [states.data, changes])
   return (
     queryState(states, { failed: 'The leader timeline could not be loaded' }) ?? (
@@ -137,13 +137,16 @@ function Leaders({ cluster }: OfCluster) {
 }
 
 /** Kubernetes has many Leases, so only those that changed hands are drawn. */
-function ApplicationLeaders({ cluster }: OfCluster) {
+function ApplicationLeaders({ cluster }: ClusterProps) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(
     () =>
-      byChurn(all ?? [])
-        .filter((item) => leads(item) && (item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0))
-        .slice(0, LEADERS_SHOWN),
+      sortByChurn(all ?? [])
+        .filter(
+          (item) =>
+            hasLeaderElection(item) && (item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0),
+        )
+        .slice(0, MAX_LEADER_LANES),
     [all],
   )
   if (items.length === 0) return null
@@ -154,10 +157,10 @@ function ApplicationLeaders({ cluster }: OfCluster) {
   )
 }
 
-function Replicas({ cluster }: OfCluster) {
+function Replicas({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { open } = useOpen(cluster)
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   const query = useWorkloadSummary(cluster, { by: 'kind', ...params })
   const replicas = query.data?.replicas
   const series = useMemo(

@@ -15,23 +15,25 @@ import { ClusterBar } from './ClusterBar'
 import { ClusterTable } from './ClusterTable'
 import { withLabels } from './chooseClusters'
 import { FiringNow } from './FiringNow'
-import { LatelyChanged } from './LatelyChanged'
+import { RecentChangesPanel } from './LatelyChanged'
 import { LeaderStrip } from './LeaderStrip'
-import { type KnownFacts, useClusterFacts } from './useClusterFacts'
+import { type OverviewFacts, useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
 /** Shows all clusters with their health, firing alerts, recent changes and database growth. */
 export function OverviewScreen() {
   const query = useClusters()
   const { nowMs } = useRange()
-  const [wanted] = useUrlList('label')
+  const [labelFilters] = useUrlList('label')
   const [need] = useUrlParam('need')
   const factsOf = useClusterFacts()
-  const labelled = withLabels(query.data ?? [], wanted)
-  const worried = labelled.filter((cluster) => attentionReasons(cluster, factsOf(cluster.name), nowMs).length > 0)
-  const clusters = need === '1' ? worried : labelled
-  const seesLeaders = useDenialReason('leaderChanges') === null
-  const seesGrowth = useDenialReason('growth') === null
+  const labelled = withLabels(query.data ?? [], labelFilters)
+  const needingAttention = labelled.filter(
+    (cluster) => attentionReasons(cluster, factsOf(cluster.name), nowMs).length > 0,
+  )
+  const clusters = need === '1' ? needingAttention : labelled
+  const mayReadLeaderChanges = useDenialReason('leaderChanges') === null
+  const mayReadGrowth = useDenialReason('growth') === null
   const state = queryState(query, { failed: 'The clusters could not be loaded' })
   if (state !== null) return <section className="panel">{state}</section>
   if (query.data?.length === 0) {
@@ -50,21 +52,21 @@ export function OverviewScreen() {
     <>
       {demo !== undefined && <DemoBanner cluster={demo.name} />}
       <Verdict tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
-      <ClusterBar clusters={query.data ?? []} worried={worried.length} />
+      <ClusterBar clusters={query.data ?? []} attentionCount={needingAttention.length} />
       <ClusterTable clusters={clusters} factsOf={factsOf} />
       <Below>
         <div className="grid-12">
           <div className="stack col-span-12 lg:col-span-8">
-            <LatelyChanged
+            <RecentChangesPanel
               clusters={clusters}
-              isWhole={clusters.length === query.data?.length}
+              isAllClusters={clusters.length === query.data?.length}
               noise={noiseOf(clusters, factsOf)}
             />
-            {seesGrowth && fullest !== null && <GrowthPanel cluster={fullest} named={clusters.length > 1} />}
+            {mayReadGrowth && fullest !== null && <GrowthPanel cluster={fullest} named={clusters.length > 1} />}
           </div>
           <div className="stack col-span-12 lg:col-span-4">
             <FiringNow clusters={clusters} />
-            {seesLeaders && (
+            {mayReadLeaderChanges && (
               <LeaderStrip
                 clusters={clusters}
                 changesOf={(name) => factsOf(name).leaderChanges ?? undefined}
@@ -79,7 +81,7 @@ export function OverviewScreen() {
 }
 
 /** Totals the noise writes in the time range. Returns null while any cluster's count is unknown. */
-function noiseOf(clusters: readonly Cluster[], factsOf: (cluster: string) => KnownFacts): number | null {
+function noiseOf(clusters: readonly Cluster[], factsOf: (cluster: string) => OverviewFacts): number | null {
   const all = clusters.map(({ name }) => factsOf(name).written)
   return all.includes(undefined) ? null : all.reduce((sum, written) => sum + (written?.noise ?? 0), 0)
 }

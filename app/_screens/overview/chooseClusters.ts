@@ -24,15 +24,22 @@ export function labelsOf(clusters: readonly Cluster[]): readonly LabelValues[] {
   }))
 }
 
-export const withLabels = (clusters: readonly Cluster[], wanted: readonly string[]): readonly Cluster[] =>
-  wanted.length === 0 ? clusters : clusters.filter(({ labels }) => hasLabels(labels, wanted))
+export const withLabels = (clusters: readonly Cluster[], labelFilters: readonly string[]): readonly Cluster[] =>
+  labelFilters.length === 0 ? clusters : clusters.filter(({ labels }) => hasLabels(labels, labelFilters))
 
 /** Returns the values that the `name=value` filters select for one label. */
-export const chosenOf = (name: string, wanted: readonly string[]): readonly string[] =>
-  wanted.filter((text) => text.startsWith(`${name}=`)).map((text) => text.slice(name.length + 1))
+export const selectedLabelValues = (name: string, labelFilters: readonly string[]): readonly string[] =>
+  labelFilters.filter((text) => text.startsWith(`${name}=`)).map((text) => text.slice(name.length + 1))
 
-export function withChosen(wanted: readonly string[], name: string, values: readonly string[]): readonly string[] {
-  return [...wanted.filter((text) => !text.startsWith(`${name}=`)), ...values.map((value) => labelText(name, value))]
+export function withLabelValues(
+  labelFilters: readonly string[],
+  name: string,
+  values: readonly string[],
+): readonly string[] {
+  return [
+    ...labelFilters.filter((text) => !text.startsWith(`${name}=`)),
+    ...values.map((value) => labelText(name, value)),
+  ]
 }
 
 export interface ClusterGroup {

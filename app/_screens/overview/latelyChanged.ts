@@ -3,7 +3,7 @@ import { isApplicationResource } from '@/lib/core/resourceLabel'
 
 /** Selects the changes that are configuration made by users, as opposed to derived objects or application data. */
 
-export interface LatelyChange {
+export interface RecentChange {
   readonly cluster: string
   /** The newest change of its key. */
   readonly change: Change
@@ -34,9 +34,9 @@ function isDerived({ resource, significance }: Change): boolean {
 }
 
 /** A plain key whose numeric value changes this many times is treated as a counter. */
-const COUNTER_TIMES = 10
+const MIN_COUNTER_WRITES = 10
 /** This many new plain keys under one prefix are treated as application data, not configuration. */
-const DATA_KEYS = 5
+const MIN_DATA_KEYS = 5
 
 const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
 
@@ -46,12 +46,12 @@ const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
  * Returns the newest configuration change of each key, newest first. Keys with a lease are sessions or locks, so they
  * are excluded, and so are their deletions.
  */
-export function latelyChanged(
+export function recentConfigChanges(
   pages: readonly { readonly cluster: string; readonly changes: readonly Change[] }[],
   count: number,
-): readonly LatelyChange[] {
+): readonly RecentChange[] {
   return pages
-    .flatMap(({ cluster, changes }) => oncePerKey(cluster, sortOut(changes).configuration))
+    .flatMap(({ cluster, changes }) => oncePerKey(cluster, separateConfiguration(changes).configuration))
     .sort(
       (a, b) =>
         Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
@@ -60,7 +60,7 @@ export function latelyChanged(
 }
 
 /** Separates configuration from the data and counters that programs keep in plain keys. */
-export function sortOut(changes: readonly Change[]): { configuration: readonly Change[]; data: number } {
+export function separateConfiguration(changes: readonly Change[]): { configuration: readonly Change[]; data: number } {
   const tally = (names: readonly string[]) =>
     names.reduce((counts, name) => counts.set(name, (counts.get(name) ?? 0) + 1), new Map<string, number>())
   const plain = changes.filter(({ name }) => name === null)
@@ -68,8 +68,8 @@ export function sortOut(changes: readonly Change[]): { configuration: readonly C
   const counted = tally(plain.filter(({ summary }) => /^\d+ → \d+$/.test(summary)).map(keyOf))
   const isData = (change: Change) =>
     change.name === null &&
-    ((change.op !== 'update' && (created.get(branchOf(change)) ?? 0) >= DATA_KEYS) ||
-      (counted.get(keyOf(change)) ?? 0) >= COUNTER_TIMES)
+    ((change.op !== 'update' && (created.get(branchOf(change)) ?? 0) >= MIN_DATA_KEYS) ||
+      (counted.get(keyOf(change)) ?? 0) >= MIN_COUNTER_WRITES)
   const leased = new Set(changes.filter(({ leaseId }) => leaseId !== null && leaseId !== '0').map(keyOf))
   const isLeased = (change: Change) =>
     leased.has(keyOf(change)) || (change.name === null && change.significance === 'metadata')
@@ -79,8 +79,8 @@ export function sortOut(changes: readonly Change[]): { configuration: readonly C
 }
 
 /** `changes` must be sorted newest first. */
-function oncePerKey(cluster: string, changes: readonly Change[]): readonly LatelyChange[] {
-  const byKey = new Map<string, LatelyChange>()
+function oncePerKey(cluster: string, changes: readonly Change[]): readonly RecentChange[] {
+  const byKey = new Map<string, RecentChange>()
   for (const change of changes) {
     const newest = byKey.get(keyOf(change))
     if (newest === undefined) byKey.set(keyOf(change), { cluster, change, times: 1 })
@@ -91,4 +91,4 @@ function oncePerKey(cluster: string, changes: readonly Change[]): readonly Latel
 
 /** The same filter for the changes of one cluster, which must be newest first. */
 export const configurationOf = (changes: readonly Change[], count = changes.length): readonly Change[] =>
-  latelyChanged([{ cluster: '', changes }], count).map(({ change }) => change)
+  recentConfigChanges([{ cluster: '', changes }], count).map(({ change }) => change)

@@ -6,17 +6,17 @@ import type { ClusterFacts } from '@/lib/words/overviewVerdict'
 import { unsuppressed } from '@/lib/words/severity'
 import { useOverview } from './useOverview'
 
-export interface KnownFacts extends ClusterFacts {
+export interface OverviewFacts extends ClusterFacts {
   /** The write statistics, or undefined while they are unavailable. */
   readonly written: OverviewItem['written']
 }
 
 /** Returns a lookup for the leader changes, workload health, write statistics and alerts of each cluster. */
-export function useClusterFacts(): (cluster: string) => KnownFacts {
-  const known = new Map(useOverview().data?.items.map((item) => [item.cluster, item]))
+export function useClusterFacts(): (cluster: string) => OverviewFacts {
+  const byCluster = new Map(useOverview().data?.items.map((item) => [item.cluster, item]))
   const alerts = useFiringAlerts(null).data
   return (name) => {
-    const item = known.get(name)
+    const item = byCluster.get(name)
     const counts = item?.workloadHealth
     return {
       leaderChanges: item?.leaderChanges,

@@ -8,7 +8,7 @@ import { useRange } from '@/app/_client/range'
 
 const SPARK_POINTS = 90
 /** Refreshes are throttled, because each response counts the workloads of every cluster. */
-const COUNTING_MS = 5_000
+const MIN_REFRESH_MS = 5_000
 
 /** Fetches the overview of all clusters. The table, the headline and the sidebar share this query. */
 export function useOverview() {
@@ -18,7 +18,7 @@ export function useOverview() {
     ...keepAcrossRanges({
       queryKey: ['changes', '*', 'overview', { ...outerParams, stepMs: step }],
       queryFn: ({ signal }: { signal: AbortSignal }) => request('overview', { ...outerParams, step }, signal),
-      meta: { topics: ['leader', 'workloads'] as const, everyMs: COUNTING_MS },
+      meta: { topics: ['leader', 'workloads'] as const, everyMs: MIN_REFRESH_MS },
     }),
     enabled: isSettled,
   })

@@ -6,7 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
-import { ThinnedNote } from '../ThinnedNote'
+import { PrunedNote } from '../ThinnedNote'
 import { epochLines } from './prepareRecord'
 
 /** Shows the stored revision range of each epoch, and every gap with its reason. */
@@ -62,7 +62,7 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
         note={gaps === 0 && cluster.gaps.length > 0 ? 'none since recording started' : plural(gaps, 'gap')}
         flush
         className="col-span-12 lg:col-span-7"
-        foot={<ThinnedNote cluster={cluster.name} />}
+        foot={<PrunedNote cluster={cluster.name} />}
       >
         {cluster.gaps.length === 0 ? (
           <EmptyState title="None">Every revision from the first to the last is stored.</EmptyState>

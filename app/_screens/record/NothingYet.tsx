@@ -8,14 +8,14 @@ import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
 /** Shown for a cluster without history. Gives the error, if any, and links to the connection test. */
-export function NothingYet({ cluster }: { cluster: Cluster }) {
-  const mayTry = useDenialReason('checkConnection') === null && cluster.source === 'etcd'
+export function NoHistoryPanel({ cluster }: { cluster: Cluster }) {
+  const mayTestConnection = useDenialReason('checkConnection') === null && cluster.source === 'etcd'
   return (
     <Panel title="What is recorded">
       <EmptyState
         title="Nothing is stored yet"
         action={
-          mayTry
+          mayTestConnection
             ? {
                 label: 'Test the connection',
                 onAct: () => goTo(screenHref(cluster.name, 'settings/connect')),

@@ -14,33 +14,40 @@ import { FailedState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { VerifyResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { isHead, proofSentence } from './prepareRecord'
-import { isWhole, type ProofSpan, proofSpans, proofText, rangeSentence, startOfSpan } from './proofFile'
-import { type Check, useCheck } from './useCheck'
+import { isHeadHash, verifyOutcome } from './prepareRecord'
+import {
+  describeRangeCoverage,
+  isRangeComplete,
+  startOfSpan,
+  type VerifySpan,
+  verifyReportText,
+  verifySpans,
+} from './proofFile'
+import { useVerification, type Verification } from './useCheck'
 
 /** Verifies the hash chain and the coverage. It reads the whole history, so it runs only on request. */
-export function ProofPanel({ cluster }: { cluster: string }) {
-  const check = useCheck(cluster)
+export function VerifyPanel({ cluster }: { cluster: string }) {
+  const check = useVerification(cluster)
   const { nowMs } = useRange()
-  const [span, setSpan] = useState<ProofSpan>('all')
+  const [span, setSpan] = useState<VerifySpan>('all')
   const [typed, setTyped] = useState('')
   const start = span === 'from' ? new Date(readDateTimeField(typed)) : startOfSpan(span, nowMs)
   const from = start === null ? 'start' : Number.isNaN(start.getTime()) ? '' : start.toISOString()
   const [head, setHead] = useState('')
-  const asked = head.trim()
-  const bad = asked !== '' && !isHead(asked)
+  const expectedHead = head.trim()
+  const isInvalid = expectedHead !== '' && !isHeadHash(expectedHead)
   return (
     <Panel title="Verification" note="recomputes the hash chain over every stored change">
       <form
         className="proof-ask"
         onSubmit={(event) => {
           event.preventDefault()
-          if (!bad) check.start({ head: asked, from })
+          if (!isInvalid) check.start({ head: expectedHead, from })
         }}
       >
         <div className="proof-since">
           <span>Check for gaps</span>
-          <Select label="Start of the check" value={span} options={proofSpans} onChange={setSpan} />
+          <Select label="Start of the check" value={span} options={verifySpans} onChange={setSpan} />
           {span === 'from' && (
             <input
               type="datetime-local"
@@ -59,20 +66,20 @@ export function ProofPanel({ cluster }: { cluster: string }) {
               placeholder="64 hexadecimal digits"
               spellCheck={false}
               autoComplete="off"
-              aria-invalid={bad}
-              aria-describedby={bad ? 'proof-head-problem' : undefined}
+              aria-invalid={isInvalid}
+              aria-describedby={isInvalid ? 'proof-head-problem' : undefined}
             />
           </span>
-          {bad && (
+          {isInvalid && (
             <small id="proof-head-problem" className="proof-problem">
-              A head has 64 hexadecimal digits; this has {asked.length} characters.
+              A head has 64 hexadecimal digits; this has {expectedHead.length} characters.
             </small>
           )}
         </label>
         {check.state === 'running' ? (
           <Button onClick={check.cancel}>Cancel</Button>
         ) : (
-          <Button type="submit" tone="ink" icon="check" disabled={bad || (span === 'from' && from === '')}>
+          <Button type="submit" tone="ink" icon="check" disabled={isInvalid || (span === 'from' && from === '')}>
             Verify
           </Button>
         )}
@@ -82,7 +89,7 @@ export function ProofPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function Outcome({ cluster, check }: { cluster: string; check: Check }) {
+function Outcome({ cluster, check }: { cluster: string; check: Verification }) {
   if (check.state === 'running') {
     return (
       <p className="proof-outcome" role="status">
@@ -93,19 +100,19 @@ function Outcome({ cluster, check }: { cluster: string; check: Check }) {
   }
   if (check.state === 'failed') return <FailedState title="Verification failed to run" error={check.error} />
   if (check.state !== 'done') return null
-  return <Answer cluster={cluster} answer={check.answer} head={check.head} />
+  return <VerifyResult cluster={cluster} result={check.result} head={check.head} />
 }
 
-function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyResponse; head: string }) {
+function VerifyResult({ cluster, result, head }: { cluster: string; result: VerifyResponse; head: string }) {
   const shared = useSharedSearch()
-  const { tone, sentence } = proofSentence(answer, head !== '')
-  const { range } = answer
-  const name = `${cluster}-record-${answer.checkedAt.slice(0, 10)}`
-  const key = answer.firstBad?.key
+  const { tone, sentence } = verifyOutcome(result, head !== '')
+  const { range } = result
+  const name = `${cluster}-record-${result.checkedAt.slice(0, 10)}`
+  const key = result.firstBad?.key
   return (
     <>
       <p className="print-only">
-        Record of {cluster}, checked {answer.checkedAt}
+        Record of {cluster}, checked {result.checkedAt}
       </p>
       <p className="proof-outcome" role="status">
         <StatusMark tone={tone} /> <b>{sentence}</b>
@@ -117,7 +124,7 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyResp
       </p>
       {range !== undefined && (
         <div className="proof-outcome">
-          <StatusMark tone={isWhole(range) ? 'ok' : 'warn'} /> <b>{rangeSentence(range)}</b>
+          <StatusMark tone={isRangeComplete(range) ? 'ok' : 'warn'} /> <b>{describeRangeCoverage(range)}</b>
           <span className="mid">
             <Time value={range.from} as="moment" /> to <Time value={range.to} as="moment" />
           </span>
@@ -134,10 +141,10 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyResp
         </div>
       )}
       <p className="proof-files">
-        <SaveButton name={`${name}.txt`} tone="ink" content={() => proofText(answer, cluster, head)}>
+        <SaveButton name={`${name}.txt`} tone="ink" content={() => verifyReportText(result, cluster, head)}>
           Download report
         </SaveButton>
-        <SaveButton name={`${name}.json`} content={() => JSON.stringify({ cluster, ...answer }, null, 2)}>
+        <SaveButton name={`${name}.json`} content={() => JSON.stringify({ cluster, ...result }, null, 2)}>
           As JSON
         </SaveButton>
         <Button icon="print" onClick={() => window.print()}>
@@ -147,16 +154,16 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyResp
       <dl className="kv">
         <dt>Head</dt>
         <dd className="proof-value">
-          <code>{answer.chain.head}</code>
-          <CopyButton label="Copy" text={() => answer.chain.head} />
+          <code>{result.chain.head}</code>
+          <CopyButton label="Copy" text={() => result.chain.head} />
         </dd>
         <dt>Links</dt>
         <dd>
-          <Count value={answer.chain.links} />
+          <Count value={result.chain.links} />
         </dd>
         <dt>Took</dt>
         <dd>
-          <Duration ms={answer.tookMs} />
+          <Duration ms={result.tookMs} />
         </dd>
       </dl>
       <p className="mid">

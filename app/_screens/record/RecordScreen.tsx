@@ -5,9 +5,9 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { CoveragePanel } from './CoveragePanel'
-import { NothingYet } from './NothingYet'
-import { ProofPanel } from './ProofPanel'
-import { recordSentence } from './prepareRecord'
+import { NoHistoryPanel } from './NothingYet'
+import { VerifyPanel } from './ProofPanel'
+import { coverageHeadline } from './prepareRecord'
 import './record.css'
 
 /** Shows what is recorded and what is missing, and verifies that the history was not altered. */
@@ -19,7 +19,7 @@ export function RecordScreen({ cluster: name }: { cluster: string }) {
     )
   }
   if (cluster === undefined) return <LoadingState />
-  const { tone, sentence } = recordSentence(cluster)
+  const { tone, sentence } = coverageHeadline(cluster)
   const [oldest] = cluster.coverage
   return (
     <div className="stack">
@@ -41,10 +41,10 @@ export function RecordScreen({ cluster: name }: { cluster: string }) {
         }
       />
       {oldest === undefined ? (
-        <NothingYet cluster={cluster} />
+        <NoHistoryPanel cluster={cluster} />
       ) : (
         <>
-          <ProofPanel cluster={name} />
+          <VerifyPanel cluster={name} />
           <CoveragePanel cluster={cluster} />
         </>
       )}

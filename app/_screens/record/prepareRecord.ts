@@ -4,13 +4,13 @@ import type { Cluster, VerifyResponse } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/recordingScope'
 
-export interface Sentence {
+export interface StatusMessage {
   readonly tone: StatusTone
   readonly sentence: string
 }
 
 /** "Complete" means that every revision between the first and the last is stored. It does not imply integrity. */
-export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): Sentence {
+export function coverageHeadline(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): StatusMessage {
   if (cluster.coverage.length === 0) return { tone: 'unknown', sentence: 'Nothing recorded yet' }
   const gaps = gapsWithin(cluster).length
   return gaps === 0
@@ -22,8 +22,8 @@ export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epo
 }
 
 /** Summarizes a verification. `hasExpectedHead` means that a previously saved head hash had to be in the chain. */
-export function proofSentence(answer: VerifyResponse, asked: boolean): Sentence {
-  const { firstBad, chain, audit } = answer
+export function verifyOutcome(result: VerifyResponse, hasExpectedHead: boolean): StatusMessage {
+  const { firstBad, chain, audit } = result
   if (firstBad !== null) {
     const where =
       firstBad.toRevision === firstBad.revision
@@ -38,15 +38,15 @@ export function proofSentence(answer: VerifyResponse, asked: boolean): Sentence 
   if (audit !== undefined && audit.firstBad !== null) {
     return { tone: 'critical', sentence: `The audit log was modified, from its page ${audit.firstBad} on` }
   }
-  if (asked && chain.holdsHead === false) {
+  if (hasExpectedHead && chain.holdsHead === false) {
     return {
       tone: 'critical',
       sentence:
         'The chain is consistent, but does not contain the previous head hash. It was rebuilt after that hash was saved.',
     }
   }
-  const checked = `${exactNumber(answer.checkedChanges)} changes and ${exactNumber(answer.checkedValues)} values`
-  const head = asked ? ', and the previous head hash is in the chain' : ''
+  const checked = `${exactNumber(result.checkedChanges)} changes and ${exactNumber(result.checkedValues)} values`
+  const head = hasExpectedHead ? ', and the previous head hash is in the chain' : ''
   return { tone: 'ok', sentence: `The history is intact: ${checked} match the hash chain${head}` }
 }
 
@@ -64,22 +64,22 @@ export interface EpochLine {
 export function epochLines({ epochs, coverage }: Pick<Cluster, 'epochs' | 'coverage'>): EpochLine[] {
   return epochs
     .map((own) => {
-      const stretches = coverage.filter(({ epoch }) => epoch === own.epoch)
-      const from = stretches.map(({ fromRevision }) => fromRevision)
-      const to = stretches.map(({ toRevision }) => toRevision)
+      const ranges = coverage.filter(({ epoch }) => epoch === own.epoch)
+      const from = ranges.map(({ fromRevision }) => fromRevision)
+      const to = ranges.map(({ toRevision }) => toRevision)
       return {
         ...own,
-        fromRevision: from.length === 0 ? null : from.reduce(lesser),
-        toRevision: to.length === 0 ? null : to.reduce(greater),
+        fromRevision: from.length === 0 ? null : from.reduce(minRevision),
+        toRevision: to.length === 0 ? null : to.reduce(maxRevision),
       }
     })
     .sort((a, b) => b.epoch - a.epoch)
 }
 
-const lesser = (a: string, b: string): string => (BigInt(a) <= BigInt(b) ? a : b)
-const greater = (a: string, b: string): string => (BigInt(a) >= BigInt(b) ? a : b)
+const minRevision = (a: string, b: string): string => (BigInt(a) <= BigInt(b) ? a : b)
+const maxRevision = (a: string, b: string): string => (BigInt(a) >= BigInt(b) ? a : b)
 
 /** Whether the text has the format of a chain head hash. */
-export function isHead(text: string): boolean {
+export function isHeadHash(text: string): boolean {
   return /^[0-9a-f]{64}$/.test(text)
 }

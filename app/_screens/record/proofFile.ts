@@ -1,18 +1,18 @@
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { VerifyResponse } from '@/lib/contract'
-import { proofSentence } from './prepareRecord'
+import { verifyOutcome } from './prepareRecord'
 
 /** Formats a verification result as a text report for long-term storage. The output is deterministic. */
-export function proofText(answer: VerifyResponse, cluster: string, askedHead: string): string {
-  const { range, chain, checkedAt } = answer
+export function verifyReportText(result: VerifyResponse, cluster: string, expectedHead: string): string {
+  const { range, chain, checkedAt } = result
   const lines = [
     `Record of the etcd cluster ${cluster}`,
     `Checked ${checkedAt}`,
     '',
-    proofSentence(answer, askedHead !== '').sentence,
+    verifyOutcome(result, expectedHead !== '').sentence,
   ]
   if (range !== undefined) {
-    lines.push('', `From ${range.from}`, `To   ${range.to}`, rangeSentence(range))
+    lines.push('', `From ${range.from}`, `To   ${range.to}`, describeRangeCoverage(range))
     for (const { from, to, reason } of range.missing) lines.push(`  not recorded: ${from} to ${to}: ${reason}`)
     for (const { class: name, at } of range.thinned)
       lines.push(`  pruned by retention: ${name}, incomplete up to ${at}`)
@@ -21,13 +21,13 @@ export function proofText(answer: VerifyResponse, cluster: string, askedHead: st
   }
   lines.push(
     '',
-    `Changes checked: ${answer.checkedChanges}`,
-    `Values checked:  ${answer.checkedValues}`,
+    `Changes checked: ${result.checkedChanges}`,
+    `Values checked:  ${result.checkedValues}`,
     `Links:           ${chain.links}`,
     `Head:            ${chain.head}`,
-    ...(askedHead === ''
+    ...(expectedHead === ''
       ? []
-      : [`Earlier head:    ${askedHead}, ${chain.holdsHead ? 'still in the chain' : 'NOT in the chain'}`]),
+      : [`Earlier head:    ${expectedHead}, ${chain.holdsHead ? 'still in the chain' : 'NOT in the chain'}`]),
     '',
     'To prove later that nothing up to here was changed or removed, keep this file elsewhere and run:',
     `  etcdscope verify --head=${chain.head}`,
@@ -38,27 +38,27 @@ export function proofText(answer: VerifyResponse, cluster: string, askedHead: st
 
 type Range = NonNullable<VerifyResponse['range']>
 
-export function isWhole({ missing, thinned }: Range): boolean {
+export function isRangeComplete({ missing, thinned }: Range): boolean {
   return missing.length === 0 && thinned.length === 0
 }
 
-export function rangeSentence(range: Range): string {
-  if (isWhole(range)) return 'Nothing is missing: every change of this time is recorded.'
+export function describeRangeCoverage(range: Range): string {
+  if (isRangeComplete(range)) return 'Nothing is missing: every change of this time is recorded.'
   if (range.missing.length === 0) return 'Every change was recorded; retention has removed some since.'
   const count = range.missing.length
   return `${count === 1 ? 'One interval' : `${count} intervals`} of this time ${count === 1 ? 'is' : 'are'} not recorded.`
 }
 
-export const proofSpans = [
+export const verifySpans = [
   { value: 'all', label: 'since recording started' },
   { value: 'monday', label: 'since Monday' },
   { value: 'month', label: 'since the first of the month' },
   { value: 'from', label: 'since …' },
 ] as const
-export type ProofSpan = (typeof proofSpans)[number]['value']
+export type VerifySpan = (typeof verifySpans)[number]['value']
 
 /** Returns the start of the current week or month, or null for the other options. */
-export function startOfSpan(span: ProofSpan, nowMs: number): Date | null {
+export function startOfSpan(span: VerifySpan, nowMs: number): Date | null {
   if (span !== 'monday' && span !== 'month') return null
   const day = new Date(`${dateTimeField(nowMs)}Z`)
   day.setUTCDate(span === 'month' ? 1 : day.getUTCDate() - ((day.getUTCDay() + 6) % 7))

@@ -8,23 +8,23 @@ type State =
   | { readonly state: 'idle' }
   | { readonly state: 'running'; readonly elapsedMs: number }
   | { readonly state: 'failed'; readonly error: unknown }
-  | { readonly state: 'done'; readonly answer: VerifyResponse; readonly head: string }
+  | { readonly state: 'done'; readonly result: VerifyResponse; readonly head: string }
 
-interface Asked {
+interface VerifyParams {
   readonly head: string
   readonly from: string
 }
 
-export type Check = State & {
+export type Verification = State & {
   /** `head` is a previously saved head hash, or empty. `from` is the start of the range to check for gaps. */
-  readonly start: (asked: Asked) => void
+  readonly start: (params: VerifyParams) => void
   readonly cancel: () => void
 }
 
 const TICK_MS = 500
 
 /** Runs one verification at a time. Leaving the page cancels it, on the server too. */
-export function useCheck(cluster: string): Check {
+export function useVerification(cluster: string): Verification {
   const [state, setState] = useState<State>({ state: 'idle' })
   const running = useRef<AbortController | null>(null)
   useEffect(() => () => running.current?.abort(), [])
@@ -46,16 +46,16 @@ export function useCheck(cluster: string): Check {
     running.current?.abort()
     setState({ state: 'idle' })
   }
-  const start = ({ head, from }: Asked) => {
+  const start = ({ head, from }: VerifyParams) => {
     running.current?.abort()
-    const own = new AbortController()
-    running.current = own
+    const controller = new AbortController()
+    running.current = controller
     setState({ state: 'running', elapsedMs: 0 })
     const settle = (next: State) => {
-      if (!own.signal.aborted) setState(next)
+      if (!controller.signal.aborted) setState(next)
     }
-    request('verify', { cluster, head, from }, own.signal).then(
-      (answer) => settle({ state: 'done', answer, head }),
+    request('verify', { cluster, head, from }, controller.signal).then(
+      (result) => settle({ state: 'done', result, head }),
       (error: unknown) => settle({ state: 'failed', error }),
     )
   }

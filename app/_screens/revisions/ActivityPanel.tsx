@@ -10,7 +10,7 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
 import { ActivityTable } from './ActivityTable'
-import { prepareActivity, shownWords } from './prepareActivity'
+import { formatShownCount, prepareActivity } from './prepareActivity'
 import { byOptions, metricOptions, topOptions, useActivityChoice } from './useActivityChoice'
 
 /** Charts writes over time, stacked by the selected dimension, next to a table of the values under the cursor. */
@@ -35,7 +35,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
           onChange={setBy}
         />
         <span className="activity-shown">
-          {shownWords(series, query.data)}
+          {formatShownCount(series, query.data)}
           <Select label="Number of series" value={top} options={topOptions} onChange={setTop} />
         </span>
       </div>

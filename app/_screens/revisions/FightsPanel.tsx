@@ -12,7 +12,7 @@ import { objectHref } from '@/lib/contract/plain'
 const examined = 'the newest changes of this range'
 
 /** Lists field manager conflicts, which are fields that keep returning to an earlier value. */
-export function FightsPanel({ cluster }: { cluster: string }) {
+export function ConflictsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
   const { data } = useQuery(

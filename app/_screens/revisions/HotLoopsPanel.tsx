@@ -7,7 +7,7 @@ import { EmptyState } from '@/app/_ui/States'
 import { objectHref } from '@/lib/contract/plain'
 import type { HotLoop } from './prepareVerdict'
 
-const mostShown = 12
+const maxRows = 12
 
 /** Lists objects that are rewritten repeatedly without a meaningful change. */
 export function HotLoopsPanel({ cluster, loops }: { cluster: string; loops: readonly HotLoop[] }) {
@@ -35,7 +35,7 @@ export function HotLoopsPanel({ cluster, loops }: { cluster: string; loops: read
             </tr>
           </thead>
           <tbody>
-            {loops.slice(0, mostShown).map((loop) => (
+            {loops.slice(0, maxRows).map((loop) => (
               <tr key={loop.key}>
                 <td className="loop-key">
                   <a className="link mono" title={loop.key} href={objectHref(cluster, { key: loop.key }, {}, shared)}>

@@ -8,26 +8,26 @@ import { Below } from '@/app/_ui/Below'
 import { EmptyState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { ActivityPanel } from './ActivityPanel'
-import { FightsPanel } from './FightsPanel'
+import { ConflictsPanel } from './FightsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
 import { KeysHeatPanel } from './KeysHeatPanel'
-import { hotLoops, revisionsVerdict } from './prepareVerdict'
+import { hotLoops, revisionsSummary } from './prepareVerdict'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
 /** Shows the write volume, the top writers and redundant writes. */
 export function RevisionsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
-  const known = useCluster(cluster)
+  const clusterQuery = useCluster(cluster)
   const spanMs = span.toMs - span.fromMs
-  const recordedMs = recordedSpan(spanMs, span.toMs, known.data?.firstTime ?? null)
+  const recordedMs = recordedSpan(spanMs, span.toMs, clusterQuery.data?.firstTime ?? null)
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
   const keys = useTopWriters(cluster, { by: 'key', limit: 200, ...params })
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
-  const verdict = revisionsVerdict({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
-  if (known.unknown) {
+  const headline = revisionsSummary({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
+  if (clusterQuery.unknown) {
     return (
       <EmptyState title={`No cluster named ${cluster} is watched`}>
         Choose a cluster at the top of the sidebar.
@@ -36,7 +36,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   }
   return (
     <div className="stack">
-      <Verdict {...(verdict ?? { sentence: 'Writes' })} />
+      <Verdict {...(headline ?? { sentence: 'Writes' })} />
       <ActivityPanel cluster={cluster} />
       <div className="grid-12">
         <div className="col-span-12 lg:col-span-7">
@@ -44,7 +44,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
         </div>
         <div className="stack col-span-12 lg:col-span-5">
           <HotLoopsPanel cluster={cluster} loops={loops} />
-          <FightsPanel cluster={cluster} />
+          <ConflictsPanel cluster={cluster} />
         </div>
       </div>
       <Below>

@@ -12,7 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
 import { useActivityChoice } from './useActivityChoice'
 
-const heads = { resource: 'Resource', namespace: 'Namespace', manager: 'Manager', key: 'Key' } as const
+const columnTitles = { resource: 'Resource', namespace: 'Namespace', manager: 'Manager', key: 'Key' } as const
 
 /** Lists the top writers and their bytes per day, grouped by the same dimension as the activity chart. */
 export function WritersPanel({ cluster }: { cluster: string }) {
@@ -43,14 +43,14 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   )
 }
 
-const meaningful = (row: LedgerRow) => (row.changes === 0 ? 0 : 1 - row.meaningless / row.changes)
+const meaningfulShare = (row: LedgerRow) => (row.changes === 0 ? 0 : 1 - row.meaningless / row.changes)
 
-function columnsBy(by: keyof typeof heads): readonly Column<LedgerRow>[] {
+function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] {
   return [
     {
       id: 'label',
       narrow: 'title',
-      head: heads[by],
+      head: columnTitles[by],
       sort: (row) => row.label,
       cell: (row) =>
         row.label === '' ? (
@@ -95,8 +95,8 @@ function columnsBy(by: keyof typeof heads): readonly Column<LedgerRow>[] {
       id: 'meaningful',
       head: 'Meaningful',
       align: 'end',
-      sort: meaningful,
-      cell: (row) => formatShare(meaningful(row)),
+      sort: meaningfulShare,
+      cell: (row) => formatShare(meaningfulShare(row)),
       width: '92px',
     },
   ]

@@ -18,18 +18,18 @@ const unnamed: Readonly<Record<string, string>> = {
 
 /** Converts counts per bucket to rates per second. The newest bucket is incomplete, so it has no rate yet. */
 export function prepareActivity(
-  answer: SeriesResponse | undefined,
+  response: SeriesResponse | undefined,
   by: string,
   nowMs: number,
 ): readonly ActivitySeries[] {
-  if (answer === undefined) return []
-  const { stepMs } = answer
-  const rows = answer.series.map((one): ActivitySeries => {
+  if (response === undefined) return []
+  const { stepMs } = response
+  const rows = response.series.map((one): ActivitySeries => {
     const isOther = one.labels.other === 'true'
     const label = one.labels[by] ?? ''
     return {
       id: isOther ? '__other' : label,
-      name: isOther ? otherName(answer) : label === '' ? (unnamed[by] ?? 'none') : label,
+      name: isOther ? otherName(response) : label === '' ? (unnamed[by] ?? 'none') : label,
       isOther,
       total: one.points.reduce((sum, [, value]) => sum + (value ?? 0), 0),
       color: '',
@@ -46,14 +46,14 @@ export function prepareActivity(
   return [...coloured, ...rest.map((row) => ({ ...row, color: 'var(--chart-other)' }))]
 }
 
-function otherName(answer: SeriesResponse): string {
-  const hidden = (answer.total ?? 0) - answer.series.filter((one) => one.labels.other !== 'true').length
+function otherName(response: SeriesResponse): string {
+  const hidden = (response.total ?? 0) - response.series.filter((one) => one.labels.other !== 'true').length
   return hidden > 0 ? `other, ${hidden}` : 'other'
 }
 
 /** Formats "8 of 64 shown, the rest as other". */
-export function shownWords(series: readonly ActivitySeries[], answer: SeriesResponse | undefined): string {
+export function formatShownCount(series: readonly ActivitySeries[], response: SeriesResponse | undefined): string {
   const named = series.filter((row) => !row.isOther).length
-  const total = answer?.total ?? named
+  const total = response?.total ?? named
   return total > named ? `${named} of ${total} shown, the rest as other` : `all ${total} shown`
 }

@@ -9,29 +9,29 @@ export interface HotLoop {
   readonly everyMs: number
 }
 
-const leastRewrites = 20
+const minRewrites = 20
 /** A key counts as a loop if at least this fraction of its changes is meaningless. */
-const meaninglessShare = 0.9
+const minMeaninglessShare = 0.9
 
 /** Keys that are rewritten by design, because they are renewed or track Pods. */
-const renewsByDesign = /\/(leases|masterleases|peerserverleases|events|endpointslices|services\/endpoints)\//
+const rewrittenByDesign = /\/(leases|masterleases|peerserverleases|events|endpointslices|services\/endpoints)\//
 
 export function hotLoops(rows: readonly LedgerRow[], spanMs: number): readonly HotLoop[] {
   return rows
-    .filter((row) => row.changes >= leastRewrites && row.meaningless / row.changes >= meaninglessShare)
-    .filter((row) => !renewsByDesign.test(row.label))
+    .filter((row) => row.changes >= minRewrites && row.meaningless / row.changes >= minMeaninglessShare)
+    .filter((row) => !rewrittenByDesign.test(row.label))
     .map((row) => ({ key: row.label, rewrites: row.meaningless, bytes: row.bytes, everyMs: spanMs / row.changes }))
     .sort((a, b) => b.bytes - a.bytes)
 }
 
-const sum = (answer: SeriesResponse, only: (label: string) => boolean) =>
-  answer.series
+const sum = (response: SeriesResponse, only: (label: string) => boolean) =>
+  response.series
     .filter((one) => only(one.labels.significance ?? ''))
     .flatMap((one) => one.points)
     .reduce((total, [, value]) => total + (value ?? 0), 0)
 
 /** Summarizes the write rate, the share of configuration changes and the hot loops. */
-export function revisionsVerdict(input: {
+export function revisionsSummary(input: {
   readonly changes: SeriesResponse | undefined
   readonly bytes: SeriesResponse | undefined
   readonly loops: readonly HotLoop[]
@@ -45,12 +45,12 @@ export function revisionsVerdict(input: {
   const totalBytes = sum(bytes, () => true)
   const configuration = sum(changes, (label) => label === 'spec' || label === 'metadata')
   const loopBytes = loops.reduce((n, loop) => n + loop.bytes, 0)
-  const loopWords =
+  const loopText =
     loops.length === 0
       ? 'No object is rewritten in a loop.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopBytes / Math.max(1, totalBytes))} of all bytes.`
   return {
     sentence: `${formatCount(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s`,
-    reasons: `${formatShare(configuration / total)} change configuration. ${loopWords}`,
+    reasons: `${formatShare(configuration / total)} change configuration. ${loopText}`,
   }
 }

@@ -4,11 +4,18 @@ import { Bytes, Count, Time } from '@/app/_ui/Figures'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { Select } from '@/app/_ui/Select'
 import type { RetentionPreview, RetentionResponse } from '@/lib/contract'
-import { ageOptions, ageWords, type ClassWords, choiceOf, limitOf, wholeSince } from './prepareRetention'
+import {
+  ageOptions,
+  completeSince,
+  formatRetentionAge,
+  limitOf,
+  optionValueOf,
+  type RetentionClassInfo,
+} from './prepareRetention'
 
-export interface ClassRowProps {
-  readonly words: ClassWords
-  readonly answer: RetentionResponse
+export interface RetentionClassRowProps {
+  readonly info: RetentionClassInfo
+  readonly retention: RetentionResponse
   readonly totalBytes: number
   readonly keptMs: number | null
   /** What the draft policy would free in this class. Undefined without a draft or a preview. */
@@ -18,23 +25,23 @@ export interface ClassRowProps {
 }
 
 /** Shows one retention class with its retention period and size. */
-export function ClassRow({ words, answer, totalBytes, keptMs, freed, onChange }: ClassRowProps) {
-  const cost = answer.classes.find((each) => each.class === words.class)
-  const since = wholeSince(answer.horizons, words.class)
+export function RetentionClassRow({ info, retention, totalBytes, keptMs, freed, onChange }: RetentionClassRowProps) {
+  const cost = retention.classes.find((each) => each.class === info.class)
+  const since = completeSince(retention.horizons, info.class)
   return (
     <tr>
       <th scope="row">
-        {words.title}
-        <small>{words.what}</small>
+        {info.title}
+        <small>{info.what}</small>
       </th>
       <td data-label="Kept">
         {onChange === null ? (
-          ageWords(keptMs)
+          formatRetentionAge(keptMs)
         ) : (
           <Select
-            label={`Keep ${words.title.toLowerCase()}`}
-            value={choiceOf(keptMs)}
-            options={ageOptions(answer.policy[words.field])}
+            label={`Keep ${info.title.toLowerCase()}`}
+            value={optionValueOf(keptMs)}
+            options={ageOptions(retention.policy[info.field])}
             onChange={(value) => onChange(limitOf(value))}
           />
         )}

@@ -10,7 +10,7 @@ import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
 
 const DAY_MS = 86_400_000
-const SHOWN = 8
+const MAX_RESOURCES = 8
 
 /** Shows the daily growth of the history: by resource for this cluster, and in total for the others. */
 export function CostPanel({ cluster }: { cluster: string }) {
@@ -19,7 +19,7 @@ export function CostPanel({ cluster }: { cluster: string }) {
   if (refusal !== null) return null
   const own = query.data?.find((one) => one.cluster === cluster)
   const others = (query.data ?? []).filter((one) => one.cluster !== cluster)
-  const most = Math.max(1, own?.resources[0]?.bytesPerDay ?? 0)
+  const maxBytesPerDay = Math.max(1, own?.resources[0]?.bytesPerDay ?? 0)
   return (
     <Panel
       title="Storage growth"
@@ -46,8 +46,8 @@ export function CostPanel({ cluster }: { cluster: string }) {
             </tr>
           </thead>
           <tbody>
-            {own?.resources.slice(0, SHOWN).map((one) => (
-              <CostRow key={one.resource} {...one} share={one.bytesPerDay / most}>
+            {own?.resources.slice(0, MAX_RESOURCES).map((one) => (
+              <CostRow key={one.resource} {...one} share={one.bytesPerDay / maxBytesPerDay}>
                 <a className="link" href={screenHref(cluster, 'history', { resource: one.resource, noise: '1' })}>
                   {one.resource === '' ? 'no resource' : one.resource}
                 </a>

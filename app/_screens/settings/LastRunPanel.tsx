@@ -7,8 +7,8 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RetentionResponse } from '@/lib/contract'
 
 /** Shows the result of the last retention run. */
-export function LastRunPanel({ answer }: { answer: RetentionResponse }) {
-  const run = answer.lastRun
+export function LastRunPanel({ retention }: { retention: RetentionResponse }) {
+  const run = retention.lastRun
   return (
     <Panel title="Last run" note="runs hourly and after the policy changes" className="col-span-12 lg:col-span-5">
       {run === null ? (

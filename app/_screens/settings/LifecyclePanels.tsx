@@ -44,10 +44,10 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
   const [typed, setTyped] = useState('')
   const rename = useMutation({
     mutationFn: () => request('renameCluster', { cluster: name, body: { name: typed } }),
-    async onSuccess(answer) {
-      lastRename = answer
+    async onSuccess(response) {
+      lastRename = response
       await client.invalidateQueries({ queryKey: ['state', '*'] })
-      goTo(screenHref(answer.name, 'settings'))
+      goTo(screenHref(response.name, 'settings'))
     },
   })
   const [notes] = useState(() => (lastRename?.name === name ? lastRename.notes : []))

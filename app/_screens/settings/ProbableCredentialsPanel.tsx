@@ -8,7 +8,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
-import { ruleOf } from './prepareRedaction'
+import { suggestedRule } from './prepareRedaction'
 
 /** The scan reads every current value, so it starts only on request. */
 export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
@@ -57,7 +57,7 @@ export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
           </thead>
           <tbody>
             {data.items.map((item) => {
-              const rule = ruleOf(item)
+              const rule = suggestedRule(item)
               return (
                 <tr key={rule}>
                   <th scope="row">

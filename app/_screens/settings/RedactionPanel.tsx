@@ -6,7 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RedactionRuleItem } from '@/lib/contract'
-import { clearSentence, defaultsSentence, meaningOf } from './prepareRedaction'
+import { describeDefaultRedaction, describeRedactionRule, unpurgedWarning } from './prepareRedaction'
 
 /** Lists the redaction rules with their current matches, so that a rule that matches nothing stands out. */
 export function RedactionPanel({ cluster }: { cluster: string }) {
@@ -20,7 +20,7 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
       foot={
         hasRules ? (
           <p>
-            {clearSentence(data)} {defaultsSentence(data)}
+            {unpurgedWarning(data)} {describeDefaultRedaction(data)}
           </p>
         ) : undefined
       }
@@ -32,7 +32,7 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
           <LoadingState />
         )
       ) : data.rules.length === 0 ? (
-        <p>{defaultsSentence(data)}</p>
+        <p>{describeDefaultRedaction(data)}</p>
       ) : (
         <table className="plain-table settings-table">
           <thead>
@@ -73,7 +73,7 @@ function RuleRow({ rule }: { rule: RedactionRuleItem }) {
         )}
       </th>
       <td data-label="Redacted" className="redaction-meaning">
-        {meaningOf(rule)}
+        {describeRedactionRule(rule)}
       </td>
       <td className="num" data-label="Current keys">
         <span>

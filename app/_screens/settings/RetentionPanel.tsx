@@ -9,31 +9,31 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import type { RetentionPolicy, RetentionResponse } from '@/lib/contract'
 import { recommendedRetention } from '@/lib/contract/plain'
-import { ClassRow } from './ClassRow'
-import { choiceOf, classWords, keepsAll, limitOf, samePolicy, sizeOptions } from './prepareRetention'
+import { RetentionClassRow } from './ClassRow'
+import { keepsAll, limitOf, optionValueOf, retentionClassInfos, samePolicy, sizeOptions } from './prepareRetention'
 import { SaveRetention } from './SaveRetention'
 
 /** Edits the retention period of each class, and previews how much space the draft would free. */
-export function RetentionPanel({ cluster, answer }: { cluster: string; answer: RetentionResponse }) {
-  const [draft, setDraft] = useState<RetentionPolicy>(answer.policy)
+export function RetentionPanel({ cluster, retention }: { cluster: string; retention: RetentionResponse }) {
+  const [draft, setDraft] = useState<RetentionPolicy>(retention.policy)
   const refusal = useDenialReason('setRetention')
-  const fixed = answer.source === 'file' || refusal !== null
-  const changed = !samePolicy(draft, answer.policy)
+  const isReadOnly = retention.source === 'file' || refusal !== null
+  const changed = !samePolicy(draft, retention.policy)
   const preview = useRetentionPreview(cluster, changed ? draft : null)
   const freed = changed ? preview.data : undefined
-  const total = answer.classes.reduce((sum, { bytes }) => sum + bytes, 0)
+  const total = retention.classes.reduce((sum, { bytes }) => sum + bytes, 0)
   return (
     <Panel
       title="Retention"
-      note={noteOf(answer)}
+      note={noteOf(retention)}
       flush
       actions={
-        !fixed && keepsAll(draft) ? (
+        !isReadOnly && keepsAll(draft) ? (
           <Button onClick={() => setDraft(recommendedRetention)}>Use the recommended policy</Button>
         ) : undefined
       }
       foot={
-        fixed ? (
+        isReadOnly ? (
           <p>{refusal ?? 'This policy is set in the configuration file.'}</p>
         ) : (
           <SaveRetention
@@ -41,7 +41,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
             draft={draft}
             changed={changed}
             preview={preview}
-            onDiscard={() => setDraft(answer.policy)}
+            onDiscard={() => setDraft(retention.policy)}
           />
         )
       }
@@ -66,15 +66,15 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
           </tr>
         </thead>
         <tbody>
-          {classWords.map((words) => (
-            <ClassRow
-              key={words.class}
-              words={words}
-              answer={answer}
+          {retentionClassInfos.map((info) => (
+            <RetentionClassRow
+              key={info.class}
+              info={info}
+              retention={retention}
               totalBytes={total}
-              keptMs={draft[words.field]}
-              freed={freed?.classes.find((each) => each.class === words.class)}
-              onChange={fixed ? null : (keptMs) => setDraft({ ...draft, [words.field]: keptMs })}
+              keptMs={draft[info.field]}
+              freed={freed?.classes.find((each) => each.class === info.class)}
+              onChange={isReadOnly ? null : (keptMs) => setDraft({ ...draft, [info.field]: keptMs })}
             />
           ))}
           <tr>
@@ -83,14 +83,15 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
               <small>above this size, the oldest changes are removed first, by class from the top</small>
             </th>
             <td data-label="At most">
-              {fixed ? (
-                (sizeOptions(draft.maxDatabaseBytes).find(({ value }) => value === choiceOf(draft.maxDatabaseBytes))
-                  ?.label ?? 'no limit')
+              {isReadOnly ? (
+                (sizeOptions(draft.maxDatabaseBytes).find(
+                  ({ value }) => value === optionValueOf(draft.maxDatabaseBytes),
+                )?.label ?? 'no limit')
               ) : (
                 <Select
                   label="Maximum database size"
-                  value={choiceOf(draft.maxDatabaseBytes)}
-                  options={sizeOptions(answer.policy.maxDatabaseBytes)}
+                  value={optionValueOf(draft.maxDatabaseBytes)}
+                  options={sizeOptions(retention.policy.maxDatabaseBytes)}
                   onChange={(value) => setDraft({ ...draft, maxDatabaseBytes: limitOf(value) })}
                 />
               )}
@@ -98,11 +99,11 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
             <td className="num" data-label="Would free" />
             <td className="num" data-label="Changes" />
             <td className="num" data-label="In use">
-              <Bytes value={answer.usedBytes} />
+              <Bytes value={retention.usedBytes} />
             </td>
             <td className="retention-since" data-label="File">
               <span>
-                file <Bytes value={answer.databaseBytes} />, of all clusters
+                file <Bytes value={retention.databaseBytes} />, of all clusters
               </span>
             </td>
           </tr>

@@ -6,7 +6,7 @@ import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import type { RetentionPolicy, RetentionPreview } from '@/lib/contract'
-import { previewSentence } from './prepareRetention'
+import { describeRetentionPreview } from './prepareRetention'
 
 export interface SaveRetentionProps {
   readonly cluster: string
@@ -19,23 +19,23 @@ export interface SaveRetentionProps {
 /** Previews and saves a draft policy. Asks for confirmation if it removes changes, because that cannot be undone. */
 export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: SaveRetentionProps) {
   const client = useQueryClient()
-  const [asked, setAsked] = useState<RetentionPolicy | null>(null)
+  const [draftToConfirm, setDraftToConfirm] = useState<RetentionPolicy | null>(null)
   const save = useMutation({
     mutationFn: () => request('setRetention', { cluster, body: draft }),
-    onSuccess: (answer) => client.setQueryData(['retention', cluster], answer),
+    onSuccess: (response) => client.setQueryData(['retention', cluster], response),
   })
   if (!changed) return <p className="mid">Change a retention period to preview how much space it frees.</p>
-  const told = preview.isPlaceholderData ? undefined : preview.data
-  const removes = told !== undefined && told.changes > 0
-  const confirming = asked === draft && removes
+  const estimate = preview.isPlaceholderData ? undefined : preview.data
+  const removes = estimate !== undefined && estimate.changes > 0
+  const confirming = draftToConfirm === draft && removes
   return (
     <div className="retention-save">
       <p role="status">
-        {told === undefined
+        {estimate === undefined
           ? preview.isError
             ? problemMessage(preview.error)
             : 'Estimating the space to free …'
-          : `${previewSentence(told)}${told.note === null ? '' : ` ${told.note}`}`}
+          : `${describeRetentionPreview(estimate)}${estimate.note === null ? '' : ` ${estimate.note}`}`}
         {confirming && ' This cannot be undone.'}
       </p>
       <div className="retention-buttons">
@@ -47,8 +47,8 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
         ) : (
           <Button
             tone="ink"
-            disabled={told === undefined || save.isPending}
-            onClick={() => (removes ? setAsked(draft) : save.mutate())}
+            disabled={estimate === undefined || save.isPending}
+            onClick={() => (removes ? setDraftToConfirm(draft) : save.mutate())}
           >
             Save
           </Button>

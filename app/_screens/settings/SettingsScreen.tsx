@@ -8,7 +8,7 @@ import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
 import { LifecyclePanels } from './LifecyclePanels'
 import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
-import { retentionSentence } from './prepareRetention'
+import { retentionHeadline } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
 import './settings.css'
@@ -26,8 +26,8 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
     if (!retention.isError) return <LoadingState />
     return <FailedState title="The settings could not be loaded" error={retention.error} onRetry={retention.refetch} />
   }
-  const answer = retention.data
-  const { tone, sentence } = retentionSentence(answer)
+  const status = retention.data
+  const { tone, sentence } = retentionHeadline(status)
   return (
     <div className="stack">
       <Verdict
@@ -36,12 +36,12 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
         reasons="The current version of a key is never removed. Every removal is logged in the hash chain."
       />
       {/* The key resets the draft when the saved policy is changed elsewhere. */}
-      <RetentionPanel key={JSON.stringify(answer.policy)} cluster={name} answer={answer} />
+      <RetentionPanel key={JSON.stringify(status.policy)} cluster={name} retention={status} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
       <ProbableCredentialsPanel cluster={name} />
       <div className="grid-12">
-        <LastRunPanel answer={answer} />
+        <LastRunPanel retention={status} />
         <AboutPanel />
       </div>
       <LifecyclePanels cluster={name} />

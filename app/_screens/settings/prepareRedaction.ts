@@ -1,20 +1,20 @@
 import { formatCount } from '@/app/_client/format'
 import type { ProbableCredential, RedactionResponse, RedactionRuleItem } from '@/lib/contract'
 
-const maxNamed = 3
+const maxResourcesNamed = 3
 
 /** Describes what a rule redacts, such as "whole values of tokens.example.io". */
-export function meaningOf({ resources, keyPrefix, path }: RedactionRuleItem): string {
+export function describeRedactionRule({ resources, keyPrefix, path }: RedactionRuleItem): string {
   const what = path ?? 'whole values'
   if (keyPrefix === '') return `${what} of every key`
   if (keyPrefix !== null) return `${what} of keys that begin with ${keyPrefix} or /${keyPrefix}`
   if (resources.length === 0) return 'nothing yet'
-  const named = resources.slice(0, maxNamed).join(', ')
-  return `${what} of ${named}${resources.length > maxNamed ? ` and ${resources.length - maxNamed} more` : ''}`
+  const named = resources.slice(0, maxResourcesNamed).join(', ')
+  return `${what} of ${named}${resources.length > maxResourcesNamed ? ` and ${resources.length - maxResourcesNamed} more` : ''}`
 }
 
 /** Warns about versions that were stored before their rule was added. Returns null if there are none. */
-export function clearSentence({ rules }: RedactionResponse): string | null {
+export function unpurgedWarning({ rules }: RedactionResponse): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
   if (versions === 0) return null
   const stored = versions === 1 ? 'One version was' : `${formatCount(versions)} versions were`
@@ -22,13 +22,13 @@ export function clearSentence({ rules }: RedactionResponse): string | null {
 }
 
 /** The line to add under `redact`. JSON strings are valid YAML, whatever they contain. */
-export function ruleOf({ resource, keyPrefix, path }: ProbableCredential): string {
+export function suggestedRule({ resource, keyPrefix, path }: ProbableCredential): string {
   const target = JSON.stringify(resource ?? keyPrefix)
   if (path === null) return `keyPrefixes: [${target}]`
   return `paths: [{ ${resource === null ? 'keyPrefix' : 'resource'}: ${target}, path: ${JSON.stringify(path)} }]`
 }
 
-export function defaultsSentence({ credentialConfigMaps, disabledDefaults }: RedactionResponse): string {
+export function describeDefaultRedaction({ credentialConfigMaps, disabledDefaults }: RedactionResponse): string {
   return [
     `Values of Secrets${credentialConfigMaps ? ' and of ConfigMaps with probable credentials' : ''} are never stored.`,
     'Built-in rules redact private keys, passwords in URLs and the credentials of known applications.',

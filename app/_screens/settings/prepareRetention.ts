@@ -12,14 +12,14 @@ import type {
 
 type AgeField = Exclude<keyof RetentionPolicy, 'maxDatabaseBytes'>
 
-export interface ClassWords {
+export interface RetentionClassInfo {
   readonly class: RetentionClass
   readonly field: AgeField
   readonly title: string
   readonly what: string
 }
 
-export const classWords: readonly ClassWords[] = [
+export const retentionClassInfos: readonly RetentionClassInfo[] = [
   {
     class: 'heartbeats',
     field: 'heartbeatsMs',
@@ -72,20 +72,25 @@ export interface Option {
 }
 
 /** Returns the standard periods, plus the current one if it is not among them. Values are in milliseconds. */
-export function ageOptions(set: number | null): Option[] {
-  const offered = ages.some(({ ms }) => ms === set) ? ages : [{ ms: set, label: ageWords(set) }, ...ages]
-  return offered.map(({ ms, label }) => ({ value: choiceOf(ms), label }))
+export function ageOptions(current: number | null): Option[] {
+  const offered = ages.some(({ ms }) => ms === current)
+    ? ages
+    : [{ ms: current, label: formatRetentionAge(current) }, ...ages]
+  return offered.map(({ ms, label }) => ({ value: optionValueOf(ms), label }))
 }
 
-export function sizeOptions(set: number | null): Option[] {
-  const offered = sizes.includes(set) ? sizes : [set, ...sizes]
-  return offered.map((bytes) => ({ value: choiceOf(bytes), label: bytes === null ? 'no limit' : formatBytes(bytes) }))
+export function sizeOptions(current: number | null): Option[] {
+  const offered = sizes.includes(current) ? sizes : [current, ...sizes]
+  return offered.map((bytes) => ({
+    value: optionValueOf(bytes),
+    label: bytes === null ? 'no limit' : formatBytes(bytes),
+  }))
 }
 
 /** A select option cannot have an empty value. */
 const unlimited = 'unlimited'
 
-export function choiceOf(limit: number | null): string {
+export function optionValueOf(limit: number | null): string {
   return limit === null ? unlimited : String(limit)
 }
 
@@ -93,7 +98,7 @@ export function limitOf(value: string): number | null {
   return value === unlimited ? null : Number(value)
 }
 
-export function ageWords(ms: number | null): string {
+export function formatRetentionAge(ms: number | null): string {
   const known = ages.find((age) => age.ms === ms)
   if (known !== undefined) return known.label
   if (ms === null) return 'forever'
@@ -103,31 +108,31 @@ export function ageWords(ms: number | null): string {
 }
 
 export function samePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {
-  return a.maxDatabaseBytes === b.maxDatabaseBytes && classWords.every(({ field }) => a[field] === b[field])
+  return a.maxDatabaseBytes === b.maxDatabaseBytes && retentionClassInfos.every(({ field }) => a[field] === b[field])
 }
 
 export const keepsAll = (policy: RetentionPolicy): boolean => Object.values(policy).every((limit) => limit === null)
 
-export function retentionSentence(answer: RetentionResponse): { tone: StatusTone; sentence: string } {
-  const { policy, lastRun, usedBytes } = answer
+export function retentionHeadline(retention: RetentionResponse): { tone: StatusTone; sentence: string } {
+  const { policy, lastRun, usedBytes } = retention
   const size = `the database uses ${formatBytes(usedBytes)}`
   if (lastRun?.problem != null) return { tone: 'warn', sentence: `Retention is incomplete; ${size}` }
   if (keepsAll(policy)) return { tone: 'ok', sentence: `Everything is kept; ${size}` }
-  const limited = classWords.filter(({ field }) => policy[field] !== null)
-  const parts = limited.map(({ title, field }) => `${title.toLowerCase()} ${ageWords(policy[field])}`)
+  const limited = retentionClassInfos.filter(({ field }) => policy[field] !== null)
+  const parts = limited.map(({ title, field }) => `${title.toLowerCase()} ${formatRetentionAge(policy[field])}`)
   const ageSentence = parts.length === 0 ? 'The database is limited by size' : `Kept: ${parts.join(', ')}`
-  const rest = limited.length > 0 && limited.length < classWords.length ? ', the rest forever' : ''
+  const rest = limited.length > 0 && limited.length < retentionClassInfos.length ? ', the rest forever' : ''
   return { tone: 'ok', sentence: `${ageSentence}${rest}; ${size}` }
 }
 
 /** Formats "312,400 changes, about 24.1 MiB, would be removed." */
-export function previewSentence(preview: RetentionPreview): string {
+export function describeRetentionPreview(preview: RetentionPreview): string {
   if (preview.changes === 0) return 'Nothing would be removed now.'
   const changes = preview.changes === 1 ? '1 change' : `${formatCount(preview.changes)} changes`
   return `${changes}, about ${formatBytes(preview.bytes)}, would be removed.`
 }
 
 /** Returns the time since which a class is complete, according to the horizon of the newest epoch that has one. */
-export function wholeSince(horizons: readonly RetentionHorizon[], name: RetentionClass): string | null {
+export function completeSince(horizons: readonly RetentionHorizon[], name: RetentionClass): string | null {
   return horizons.findLast((horizon) => horizon.class === name)?.at ?? null
 }

@@ -13,17 +13,17 @@ import type { KeyName, ResponseOf } from '@/lib/contract'
 import { CodeView } from './CodeView'
 import { HexView } from './HexView'
 import {
+  countManagers,
   decodedLines,
   decodedText,
-  managersOf,
   needsRaw,
   rawBytes,
   rawCopy,
   rawLines,
-  redactedSentence,
+  redactedNote,
   tabOf,
   tabsOf,
-  truncatedSentence,
+  truncatedNote,
   type ValueTab,
 } from './prepareValue'
 import './value.css'
@@ -38,15 +38,15 @@ interface ValueViewProps {
   readonly value: ResponseOf<'value'>
 }
 
-const encodingWords = {
+const encodingLabels = {
   kubernetes: 'YAML',
   json: 'JSON',
   text: 'Text',
   encrypted: 'Encrypted',
   binary: 'Binary',
 } as const
-const tabWords = { json: 'JSON', raw: 'Raw', hex: 'Hex' } as const
-const isRead = (tab: ValueTab) => tab === 'decoded' || tab === 'json'
+const tabLabels = { json: 'JSON', raw: 'Raw', hex: 'Hex' } as const
+const isDecodedTab = (tab: ValueTab) => tab === 'decoded' || tab === 'json'
 
 /** Shows a value in decoded, raw and hex tabs, or only its fingerprint if it is redacted. */
 export function ValueView(props: ValueViewProps) {
@@ -55,7 +55,7 @@ export function ValueView(props: ValueViewProps) {
     return (
       <div className="value-body">
         <p className="value-redacted" title={value.redacted.fingerprint}>
-          {redactedSentence(value.redacted)}
+          {redactedNote(value.redacted)}
         </p>
         {value.note !== null && <p className="mid value-note">{value.note}</p>}
         {value.redacted.entries !== null && <SecretEntries entries={value.redacted.entries} />}
@@ -69,18 +69,18 @@ export function ValueView(props: ValueViewProps) {
 }
 
 function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
-  const [wanted, setWanted] = useUrlParam(param)
+  const [tabParam, setTabParam] = useUrlParam(param)
   const [managed, setManaged] = useUrlParam('managed')
-  const managers = managersOf(value)
-  const tab = tabOf(value.encoding, wanted)
+  const managers = countManagers(value)
+  const tab = tabOf(value.encoding, tabParam)
   const tabs = tabsOf(value.encoding)
-  const asksRaw = needsRaw(value, tab)
+  const fetchesRaw = needsRaw(value, tab)
   const raw = useQuery({
     ...valueQuery(cluster, name, { at, epoch, raw: true }),
-    enabled: asksRaw,
+    enabled: fetchesRaw,
   })
-  const shown = asksRaw ? raw.data : value
-  const choose = (next: ValueTab) => setWanted(next === tabs[0] ? null : next, 'replace')
+  const shown = fetchesRaw ? raw.data : value
+  const choose = (next: ValueTab) => setTabParam(next === tabs[0] ? null : next, 'replace')
   return (
     <div className="value-body">
       <div className="value-tools">
@@ -89,22 +89,22 @@ function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
           value={tab}
           options={tabs.map((one) => ({
             value: one,
-            label: one === 'decoded' ? encodingWords[value.encoding] : tabWords[one],
+            label: one === 'decoded' ? encodingLabels[value.encoding] : tabLabels[one],
           }))}
           onChange={choose}
         />
-        {isRead(tab) && managers > 0 ? (
+        {isDecodedTab(tab) && managers > 0 ? (
           <ToggleChip on={managed !== null} onChange={(on) => setManaged(on ? '1' : null, 'replace')}>
             managedFields, {managers}
           </ToggleChip>
         ) : (
-          tabs[0] !== 'decoded' && <span className="dim">{encodingWords[value.encoding]}</span>
+          tabs[0] !== 'decoded' && <span className="dim">{encodingLabels[value.encoding]}</span>
         )}
         {shown !== undefined && <CopyValue value={shown} tab={tab} managers={managed !== null} />}
       </div>
       {value.note !== null && <p className="mid value-note">{value.note}</p>}
-      {shown?.truncated === true && <p className="mid value-note">{truncatedSentence(shown)}</p>}
-      {asksRaw && shown === undefined ? (
+      {shown?.truncated === true && <p className="mid value-note">{truncatedNote(shown)}</p>}
+      {fetchesRaw && shown === undefined ? (
         queryState(raw, { failed: 'The stored bytes could not be loaded' })
       ) : shown === undefined ? null : tab === 'hex' ? (
         <Hex value={shown} />
@@ -122,13 +122,13 @@ interface ShownProps {
 }
 
 function CopyValue({ value, tab, managers }: ShownProps) {
-  if (!isRead(tab)) {
+  if (!isDecodedTab(tab)) {
     const { label, text } = rawCopy(value)
     return <CopyButton label={label} text={() => text} />
   }
   return (
     <CopyButton
-      label={`Copy ${tab === 'json' ? 'JSON' : encodingWords[value.encoding]}`}
+      label={`Copy ${tab === 'json' ? 'JSON' : encodingLabels[value.encoding]}`}
       text={() => decodedText(value, tab, managers)}
     />
   )
@@ -136,10 +136,10 @@ function CopyValue({ value, tab, managers }: ShownProps) {
 
 function Code({ value, tab, managers }: ShownProps) {
   const lines = useMemo(
-    () => (isRead(tab) ? decodedLines(value, tab, managers) : rawLines(value)),
+    () => (isDecodedTab(tab) ? decodedLines(value, tab, managers) : rawLines(value)),
     [value, tab, managers],
   )
-  return <CodeView lines={lines} label={isRead(tab) ? 'Decoded value' : 'Raw value'} />
+  return <CodeView lines={lines} label={isDecodedTab(tab) ? 'Decoded value' : 'Raw value'} />
 }
 
 function Hex({ value }: { value: ResponseOf<'value'> }) {

@@ -5,31 +5,31 @@ export function textLines(text: string): readonly CodeLine[] {
 }
 
 /** Browsers cannot lay out a line of a megabyte, so longer lines are split into continuation lines. */
-export const LONGEST_LINE = 1000
+export const MAX_LINE_LENGTH = 1000
 
-export function breakLong(lines: readonly CodeLine[], longest = LONGEST_LINE): readonly CodeLine[] {
-  return lines.flatMap((line) => (isLong(line, longest) ? pieces(line, longest) : [line]))
+export function splitLongLines(lines: readonly CodeLine[], maxLength = MAX_LINE_LENGTH): readonly CodeLine[] {
+  return lines.flatMap((line) => (isLong(line, maxLength) ? splitLine(line, maxLength) : [line]))
 }
 
-const isLong = (line: CodeLine, longest: number) =>
-  line.tokens.reduce((length, [, text]) => length + text.length, 0) > longest
+const isLong = (line: CodeLine, maxLength: number) =>
+  line.tokens.reduce((length, [, text]) => length + text.length, 0) > maxLength
 
-function pieces(line: CodeLine, longest: number): CodeLine[] {
+function splitLine(line: CodeLine, maxLength: number): CodeLine[] {
   const found: CodeLine[] = []
   let tokens: Token[] = []
-  let room = longest
+  let remaining = maxLength
   const close = () => {
     found.push(found.length === 0 ? { indent: line.indent, tokens } : { indent: 0, tokens, isContinuation: true })
     tokens = []
-    room = longest
+    remaining = maxLength
   }
   for (const [kind, text] of line.tokens) {
     for (let at = 0; at < text.length; ) {
-      if (room === 0) close()
-      const piece = text.slice(at, at + cut(text, at, room))
+      if (remaining === 0) close()
+      const piece = text.slice(at, at + pieceLength(text, at, remaining))
       tokens.push([kind, piece])
       at += piece.length
-      room = Math.max(0, room - piece.length)
+      remaining = Math.max(0, remaining - piece.length)
     }
   }
   close()
@@ -37,7 +37,7 @@ function pieces(line: CodeLine, longest: number): CodeLine[] {
 }
 
 /** Returns the length of the next piece, extended by one if it would split a surrogate pair. */
-function cut(text: string, at: number, room: number): number {
-  const last = text.charCodeAt(at + room - 1)
-  return last >= 0xd800 && last <= 0xdbff && at + room < text.length ? room + 1 : room
+function pieceLength(text: string, at: number, remaining: number): number {
+  const last = text.charCodeAt(at + remaining - 1)
+  return last >= 0xd800 && last <= 0xdbff && at + remaining < text.length ? remaining + 1 : remaining
 }

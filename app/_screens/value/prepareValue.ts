@@ -5,7 +5,7 @@ import { type CodeLine, codeText } from '@/lib/core/codeLine'
 import { stringifyExactJson } from '@/lib/core/exactJson'
 import { printJson } from '@/lib/core/printJson'
 import { yamlLines } from '@/lib/core/printYaml'
-import { breakLong, textLines } from './codeLines'
+import { splitLongLines, textLines } from './codeLines'
 
 export type ValueTab = 'decoded' | 'json' | 'raw' | 'hex'
 
@@ -17,12 +17,12 @@ export function tabsOf(encoding: ResponseOf<'value'>['encoding']): readonly Valu
 }
 
 /** Tab names that links from earlier versions use. */
-const earlierNames: Readonly<Record<string, ValueTab>> = { yaml: 'decoded', json: 'decoded', text: 'raw' }
+const legacyTabNames: Readonly<Record<string, ValueTab>> = { yaml: 'decoded', json: 'decoded', text: 'raw' }
 
-export function tabOf(encoding: ResponseOf<'value'>['encoding'], wanted: string | null): ValueTab {
+export function tabOf(encoding: ResponseOf<'value'>['encoding'], requested: string | null): ValueTab {
   const tabs = tabsOf(encoding)
-  const meant = earlierNames[wanted ?? '']
-  return tabs.find((tab) => tab === wanted) ?? tabs.find((tab) => tab === meant) ?? tabs[0] ?? 'hex'
+  const legacyTab = legacyTabNames[requested ?? '']
+  return tabs.find((tab) => tab === requested) ?? tabs.find((tab) => tab === legacyTab) ?? tabs[0] ?? 'hex'
 }
 
 /** The stored bytes need a separate request only if the response does not already contain them. */
@@ -31,7 +31,7 @@ export function needsRaw(value: ResponseOf<'value'>, tab: ValueTab): boolean {
 }
 
 /** Counts the entries in metadata.managedFields, which is often longer than the rest of the object. */
-export function managersOf(value: ResponseOf<'value'>): number {
+export function countManagers(value: ResponseOf<'value'>): number {
   const fields = isObject(value.object) && isObject(value.object.metadata) ? value.object.metadata.managedFields : null
   return value.encoding === 'kubernetes' && Array.isArray(fields) ? fields.length : 0
 }
@@ -47,9 +47,9 @@ function withoutManagers(object: unknown): unknown {
 
 /** Prints a decoded value. Kubernetes objects are printed as YAML, or as JSON in the `json` tab. */
 export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
-  if (value.encoding !== 'kubernetes') return breakLong(printJson(value.text ?? ''))
+  if (value.encoding !== 'kubernetes') return splitLongLines(printJson(value.text ?? ''))
   const object = managers ? value.object : withoutManagers(value.object)
-  return breakLong(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
+  return splitLongLines(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
 /** Returns the decoded value as file content. YAML block scalars depend on the final line break. */
@@ -58,7 +58,7 @@ export const decodedText = (value: ResponseOf<'value'>, tab: ValueTab, managers:
 
 /** Prints the stored value as text, with escapes for bytes that are not text. */
 export function rawLines(value: ResponseOf<'value'>): readonly CodeLine[] {
-  return breakLong(textLines(value.text ?? showBytes(bytesOfBase64(value.base64 ?? '')).text))
+  return splitLongLines(textLines(value.text ?? showBytes(bytesOfBase64(value.base64 ?? '')).text))
 }
 
 export function rawBytes(value: ResponseOf<'value'>): Uint8Array {
@@ -72,10 +72,10 @@ export function rawCopy(value: ResponseOf<'value'>): { readonly label: string; r
   return { label: 'Copy base64', text: value.base64 ?? '' }
 }
 
-export function redactedSentence(redacted: { readonly fingerprint: string; readonly valueBytes: number }): string {
+export function redactedNote(redacted: { readonly fingerprint: string; readonly valueBytes: number }): string {
   return `Value redacted, ${formatBytes(redacted.valueBytes)}, fingerprint ${redacted.fingerprint.slice(0, 16)}`
 }
 
-export function truncatedSentence(value: ResponseOf<'value'>): string {
+export function truncatedNote(value: ResponseOf<'value'>): string {
   return `Only the first 2 MiB of ${formatBytes(value.valueBytes)} (${exactBytes(value.valueBytes)}) are shown.`
 }

@@ -10,7 +10,7 @@ import type { PendingDeletion } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
 /** A deletion counts as stuck after this time. */
-const HANGS_MS = 60_000
+const STUCK_AFTER_MS = 60_000
 
 /** Lists objects that are stuck in deletion, with the finalizers that block them. Renders nothing if there are none. */
 export function DeletionsPanel({ cluster }: { cluster: string }) {
@@ -21,8 +21,8 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
     queryFn: async ({ signal }) => (await request('deletions', { cluster }, signal)).items,
     meta: { everyMs: 30_000 },
   })
-  const hanging = (data ?? []).filter(({ since }) => nowMs - Date.parse(since) > HANGS_MS)
-  if (hanging.length === 0) return null
+  const stuck = (data ?? []).filter(({ since }) => nowMs - Date.parse(since) > STUCK_AFTER_MS)
+  if (stuck.length === 0) return null
   return (
     <Panel title="Stuck in deletion" flush>
       <table className="plain-table deletions">
@@ -34,7 +34,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
           </tr>
         </thead>
         <tbody>
-          {hanging.map((one) => (
+          {stuck.map((one) => (
             <tr key={one.key}>
               <td>
                 <a href={screenHref(cluster, 'history/object', { key: one.key }, shared)}>
@@ -44,7 +44,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
               </td>
               <td>{formatDuration(nowMs - Date.parse(one.since))}</td>
               <td>
-                <Holders of={one} />
+                <Blockers of={one} />
               </td>
             </tr>
           ))}
@@ -54,7 +54,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function Holders({ of: { waitsFor, remarks } }: { of: PendingDeletion }) {
+function Blockers({ of: { waitsFor, remarks } }: { of: PendingDeletion }) {
   if (waitsFor.length + remarks.length === 0) return <span className="mid">its grace period</span>
   return (
     <>

@@ -14,10 +14,10 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadGroup } from '@/lib/contract'
 import { notConverged } from '@/lib/words/clusterWords'
-import { convergeWords, notCurrentSeries, outcomeParts } from './prepareSummary'
-import { useEnd } from './useEnd'
+import { describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
+import { useRangeEnd } from './useEnd'
 import type { FilterActions } from './useWorkloadFilters'
-import { outcomeWords } from './workloadWords'
+import { outcomeLabels } from './workloadWords'
 
 const byOptions = [
   { value: 'namespace', label: 'By namespace' },
@@ -27,12 +27,12 @@ const byOptions = [
 /** Shows unconverged workloads over time, rollout durations and outcomes, for the cluster and by namespace or kind. */
 export function SummaryPanel({ cluster, actions }: { cluster: string; actions: FilterActions }) {
   const { params, span, zoomTo } = useRange()
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   const [param, setParam] = useUrlParam('by')
   const by = param === 'kind' ? 'kind' : 'namespace'
   const query = useWorkloadSummary(cluster, { by, ...params })
-  const whole = query.data?.cluster
-  const series = useMemo(() => notCurrentSeries(whole?.unhealthy ?? []), [whole?.unhealthy])
+  const totals = query.data?.cluster
+  const series = useMemo(() => notCurrentSeries(totals?.unhealthy ?? []), [totals?.unhealthy])
   const columns = useMemo(() => groupColumns(by), [by])
   return (
     <Panel
@@ -61,8 +61,8 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: F
           options={byOptions}
           onChange={(value) => setParam(value === 'namespace' ? null : value)}
         />
-        {whole !== undefined && <Outcomes outcomes={whole.outcomes} />}
-        {whole !== undefined && <span className="summary-converge">{convergeWords(whole.converge)}</span>}
+        {totals !== undefined && <Outcomes outcomes={totals.outcomes} />}
+        {totals !== undefined && <span className="summary-converge">{describeConvergeTimes(totals.converge)}</span>}
       </div>
       {query.data !== undefined && (
         <DataTable
@@ -158,7 +158,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
 }
 
 function GroupSpark({ group }: { group: WorkloadGroup }) {
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   return (
     <StepSpark
       label={`Not converged in ${labelOf(group)}: ${notConverged(group.healthCounts)} at the end`}
@@ -177,7 +177,7 @@ function Outcomes({ outcomes, isBrief = false }: { outcomes: WorkloadGroup['outc
     <span className="outcomes" title={parts.map(({ words }) => words).join(', ')}>
       {parts.map(({ outcome, count, words }) => (
         <span key={outcome}>
-          <StatusMark tone={outcomeWords[outcome].tone} size={8} />
+          <StatusMark tone={outcomeLabels[outcome].tone} size={8} />
           {isBrief ? (
             <>
               <span aria-hidden="true">{formatCount(count)}</span>

@@ -25,10 +25,10 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const { filters, setList, setQuery, setView, clear } = actions
   const active = activeFilters(filters)
   const count = (value: number | undefined) => (value === undefined ? '' : ` ${formatCount(value)}`)
-  const bad = list === undefined ? undefined : notConverged(list.healthCounts)
+  const notConvergedCount = list === undefined ? undefined : notConverged(list.healthCounts)
   const views: readonly { readonly value: View; readonly label: string }[] = [
     { value: 'all', label: `All${count(list?.counts.total)}` },
-    { value: 'notConverged', label: `Not converged${count(bad)}` },
+    { value: 'notConverged', label: `Not converged${count(notConvergedCount)}` },
     { value: 'insight', label: `With findings${count(list?.withInsight)}` },
   ]
   return (
@@ -50,14 +50,22 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
       ))}
       <FilterMenu
         dimensions={[
-          { id: 'namespace', words: 'namespace', body: () => <Counted {...{ cluster, actions }} name="namespace" /> },
-          { id: 'kind', words: 'kind', body: () => <Counted {...{ cluster, actions }} name="kind" /> },
+          {
+            id: 'namespace',
+            words: 'namespace',
+            body: () => <CountedValues {...{ cluster, actions }} name="namespace" />,
+          },
+          { id: 'kind', words: 'kind', body: () => <CountedValues {...{ cluster, actions }} name="kind" /> },
           {
             id: 'health',
             words: 'health',
-            body: () => <Fixed actions={actions} name="health" values={healthStatuses} />,
+            body: () => <FixedValues actions={actions} name="health" values={healthStatuses} />,
           },
-          { id: 'status', words: 'kstatus', body: () => <Fixed actions={actions} name="status" values={statuses} /> },
+          {
+            id: 'status',
+            words: 'kstatus',
+            body: () => <FixedValues actions={actions} name="status" values={statuses} />,
+          },
         ]}
       />
       <LinkButton href={screenHref(cluster, 'workloads/releases')}>Helm releases</LinkButton>
@@ -71,13 +79,13 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   )
 }
 
-interface CountedProps {
+interface CountedValuesProps {
   readonly cluster: string
   readonly actions: FilterActions
   readonly name: 'kind' | 'namespace'
 }
 
-function Counted({ cluster, actions, name }: CountedProps) {
+function CountedValues({ cluster, actions, name }: CountedValuesProps) {
   const { params } = useRange()
   const summary = useWorkloadSummary(cluster, { by: name, ...params })
   const values = (summary.data?.groups ?? [])
@@ -94,7 +102,15 @@ function Counted({ cluster, actions, name }: CountedProps) {
   )
 }
 
-function Fixed({ actions, name, values }: { actions: FilterActions; name: ListFilter; values: readonly string[] }) {
+function FixedValues({
+  actions,
+  name,
+  values,
+}: {
+  actions: FilterActions
+  name: ListFilter
+  values: readonly string[]
+}) {
   return (
     <FilterValues
       words={name}

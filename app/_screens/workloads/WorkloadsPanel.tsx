@@ -13,21 +13,21 @@ import { queryState, StaleNote } from '@/app/_ui/States'
 import { workloadHref } from '@/lib/contract/plain'
 import { DerivedNote } from './DerivedNote'
 import { isNotCovered, NotCovered } from './NotCovered'
-import { groupWords, type ListRow, prepareListRows, rowRank } from './prepareList'
+import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
 import { workloadColumns } from './workloadColumns'
 
 interface WorkloadsPanelProps {
   readonly cluster: string
   readonly query: UseQueryResult<WorkloadList>
   /** Identifies the filters and the time range. Rows keep their positions only while it stays the same. */
-  readonly listed: string
+  readonly listKey: string
   readonly onClear: (() => void) | undefined
 }
 
 const keyOf = (row: ListRow) => row.id
 
 /** Lists the matching workloads: unconverged ones first, then those with findings. */
-export function WorkloadsPanel({ cluster, query, listed, onClear }: WorkloadsPanelProps) {
+export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPanelProps) {
   const shared = useSharedSearch()
   const { span } = useRange()
   const { data } = query
@@ -72,14 +72,14 @@ export function WorkloadsPanel({ cluster, query, listed, onClear }: WorkloadsPan
             rowKey={keyOf}
             rank={rowRank}
             twoLines
-            holdPlaces={query.isPlaceholderData ? `${listed} reading` : listed}
+            holdPlaces={query.isPlaceholderData ? `${listKey} reading` : listKey}
             onOpen={(row) => {
               if (row.kind === 'workload') goTo(workloadHref(cluster, row.item, shared))
             }}
             spanning={(row) =>
               row.kind === 'group' ? (
                 <span className="workloads-group">
-                  {groupWords[row.group]} <span className="dim">{formatCount(row.count)}</span>
+                  {groupTitles[row.group]} <span className="dim">{formatCount(row.count)}</span>
                 </span>
               ) : null
             }

@@ -9,13 +9,13 @@ import { Verdict } from '@/app/_ui/Verdict'
 import { ApplicationPanels } from '../applications/ApplicationPanels'
 import { DeletionsPanel } from './DeletionsPanel'
 import { isNotCovered } from './NotCovered'
-import { listVerdict } from './prepareList'
+import { summarizeWorkloadList } from './prepareList'
 import { SummaryPanel } from './SummaryPanel'
-import { useEnd } from './useEnd'
+import { useRangeEnd } from './useEnd'
 import { useWorkloadFilters } from './useWorkloadFilters'
 import { WorkloadFilterBar } from './WorkloadFilterBar'
 import { WorkloadsPanel } from './WorkloadsPanel'
-import { narrows, requestParams, viewOf } from './workloadFilters'
+import { limitsCounts, requestParams, viewOf } from './workloadFilters'
 import './workloads.css'
 
 /** Desired and actual state of workloads and applications at any recorded time. */
@@ -32,32 +32,32 @@ export function WorkloadsScreen({ cluster }: { cluster: string }) {
 function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const hasApplications = useHasApplications(cluster)
   const range = useRange()
-  const { at, endMs, live, known } = useEnd()
+  const { at, endMs, live, known } = useRangeEnd()
   const actions = useWorkloadFilters()
   const { filters } = actions
   const { from } = range.params
   const params = useMemo(() => ({ ...requestParams(filters), at, from }), [filters, at, from])
   const query = useWorkloads(cluster, params, known)
-  const verdict =
+  const summary =
     query.data === undefined
       ? null
-      : listVerdict({
+      : summarizeWorkloadList({
           list: query.data,
           endMs,
           when: live ? '' : `at ${formatTimestamp(endMs, range.nowMs)}`,
-          filtered: narrows(filters),
+          filtered: limitsCounts(filters),
         })
   const uncovered = query.data === undefined && isNotCovered(query.error)
-  const narrowed = narrows(filters) || viewOf(filters) !== 'all'
+  const isFiltered = limitsCounts(filters) || viewOf(filters) !== 'all'
   return (
     <div className="stack workloads">
       {uncovered && <Verdict keepsLine tone="unknown" sentence="Not recorded at this time" />}
-      {verdict !== null ? (
+      {summary !== null ? (
         <Verdict
           keepsLine
-          tone={verdict.tone}
-          sentence={verdict.sentence}
-          reasons={verdict.reasons === '' ? undefined : verdict.reasons}
+          tone={summary.tone}
+          sentence={summary.sentence}
+          reasons={summary.reasons === '' ? undefined : summary.reasons}
         />
       ) : (
         !uncovered && <Verdict keepsLine sentence="Workloads" />
@@ -67,8 +67,8 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
         <WorkloadsPanel
           cluster={cluster}
           query={query}
-          listed={JSON.stringify(params)}
-          onClear={narrowed ? actions.clear : undefined}
+          listKey={JSON.stringify(params)}
+          onClear={isFiltered ? actions.clear : undefined}
         />
         {/* Wait for the list, because its height is unknown and the panels below it would shift. */}
         {!uncovered && !query.isPending && <SummaryPanel cluster={cluster} actions={actions} />}

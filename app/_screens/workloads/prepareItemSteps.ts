@@ -3,7 +3,7 @@ import type { WorkloadHealth, WorkloadItem } from '@/lib/contract'
 
 /** A shaded chart interval in which a workload was not healthy. */
 
-export interface Wash {
+export interface UnhealthyInterval {
   readonly fromMs: number
   readonly toMs: number
   readonly tone: 'info' | 'critical' | 'unknown'
@@ -19,25 +19,29 @@ interface StatusStep {
 }
 
 /** Returns the intervals in which a workload was not healthy, merging neighbours of the same tone. */
-export function statusWashes(steps: readonly StatusStep[], endMs: number): readonly Wash[] {
-  const washes: Wash[] = []
+export function unhealthyIntervals(steps: readonly StatusStep[], endMs: number): readonly UnhealthyInterval[] {
+  const intervals: UnhealthyInterval[] = []
   steps.forEach(({ ms, status }, index) => {
     const toMs = Math.min(endMs, steps[index + 1]?.ms ?? endMs)
     if (status === null || status === 'Healthy' || toMs <= ms) return
     const tone = tones[status]
-    const last = washes[washes.length - 1]
+    const last = intervals[intervals.length - 1]
     if (last !== undefined && last.toMs === ms && last.tone === tone) {
-      const known = last.statuses.includes(status)
-      washes[washes.length - 1] = { ...last, toMs, statuses: known ? last.statuses : [...last.statuses, status] }
-    } else washes.push({ fromMs: ms, toMs, tone, statuses: [status] })
+      const isListed = last.statuses.includes(status)
+      intervals[intervals.length - 1] = {
+        ...last,
+        toMs,
+        statuses: isListed ? last.statuses : [...last.statuses, status],
+      }
+    } else intervals.push({ fromMs: ms, toMs, tone, statuses: [status] })
   })
-  return washes
+  return intervals
 }
 
 export interface ItemLines {
   readonly desired: readonly StepPoint[]
   readonly actual: readonly StepPoint[]
-  readonly washes: readonly Wash[]
+  readonly washes: readonly UnhealthyInterval[]
 }
 
 export function itemLines(item: Pick<WorkloadItem, 'steps'>, endMs: number): ItemLines | null {
@@ -45,7 +49,7 @@ export function itemLines(item: Pick<WorkloadItem, 'steps'>, endMs: number): Ite
   return {
     desired: item.steps.map(({ t, desired }) => [t, desired] as const),
     actual: item.steps.map(({ t, available }) => [t, available] as const),
-    washes: statusWashes(
+    washes: unhealthyIntervals(
       item.steps.map(({ t, health }) => ({ ms: t, status: health })),
       endMs,
     ),

@@ -3,14 +3,22 @@ import type { WorkloadList } from '@/app/_client/workloadQueries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { InsightKind, WorkloadItem } from '@/lib/contract'
 import { notConverged, workloadsStatus } from '@/lib/words/clusterWords'
-import { healthForMs, healthTone, insightWords, isLong, isUnhealthy, placeName, worstTone } from './workloadWords'
+import {
+  healthForMs,
+  healthTone,
+  insightLabels,
+  isOverdue,
+  isUnhealthy,
+  namespacedName,
+  worstTone,
+} from './workloadWords'
 
 /** Builds the grouped rows and the headline of the workload list. */
 
 export const groups = ['notCurrent', 'other', 'insight', 'current'] as const
 export type Group = (typeof groups)[number]
 
-export const groupWords: Readonly<Record<Group, string>> = {
+export const groupTitles: Readonly<Record<Group, string>> = {
   notCurrent: 'Not converged',
   other: 'Suspended or unknown',
   insight: 'Converged, with findings',
@@ -41,16 +49,16 @@ export function prepareListRows(items: readonly WorkloadItem[]): readonly ListRo
 /** Keeps the groups in order, and each header above its rows, regardless of the sort column. */
 export const rowRank = (row: ListRow): number => groups.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)
 
-export interface ListVerdict {
+export interface ListSummary {
   readonly tone: StatusTone
   readonly sentence: string
   readonly reasons: string
 }
 
 /** The headline names at most this many workloads, worst first. */
-const NAMED = 3
+const MAX_NAMED = 3
 
-export interface VerdictInput {
+export interface ListSummaryInput {
   readonly list: WorkloadList
   /** The time at which the workloads are shown. */
   readonly endMs: number
@@ -60,7 +68,7 @@ export interface VerdictInput {
   readonly filtered: boolean
 }
 
-export function listVerdict({ list, endMs, when, filtered }: VerdictInput): ListVerdict {
+export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSummaryInput): ListSummary {
   const { healthCounts: counts, withInsight } = list
   const then = when === '' ? '' : ` ${when}`
   const are = when === '' ? 'are' : 'were'
@@ -69,9 +77,9 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
     const sentence = filtered ? `No workload matches${then}` : `No workloads${then}`
     return { tone: 'unknown', sentence, reasons: '' }
   }
-  const bad = notConverged(counts)
-  const calm = list.items.filter((item) => item.health === 'Healthy' && item.insights.length > 0).length
-  if (bad === 0 && counts.Healthy < counts.total) {
+  const notConvergedCount = notConverged(counts)
+  const healthyWithFindings = list.items.filter((item) => item.health === 'Healthy' && item.insights.length > 0).length
+  if (notConvergedCount === 0 && counts.Healthy < counts.total) {
     const { tone, detail } = workloadsStatus(list)
     return {
       tone: tone ?? 'unknown',
@@ -79,7 +87,7 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
       reasons: `${detail}.`,
     }
   }
-  if (bad === 0) {
+  if (notConvergedCount === 0) {
     const all =
       counts.total === 1
         ? `The one workload${match} ${when === '' ? 'is' : 'was'}`
@@ -88,14 +96,17 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
     return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
   const worst = list.items.filter(isUnhealthy).sort((a, b) => byWorst(a, b, endMs))
-  const named = worst.slice(0, NAMED).map((item) => standing(item, endMs))
-  const rest = bad - named.length
+  const named = worst.slice(0, MAX_NAMED).map((item) => describeHealth(item, endMs))
+  const rest = notConvergedCount - named.length
   const more = rest > 0 && named.length > 0 ? ` ${plural(rest, 'more', 'more')}.` : ''
-  const insights = calm === 0 ? '' : ` ${calm} ${calm === 1 ? 'other has' : 'others have'} findings.`
+  const insights =
+    healthyWithFindings === 0
+      ? ''
+      : ` ${healthyWithFindings} ${healthyWithFindings === 1 ? 'other has' : 'others have'} findings.`
   const shared = nodeFailures(list.items) || sharedInsight(list.items)
   return {
     tone: worstTone(worst.map((item) => healthTone(item, endMs))),
-    sentence: `${bad} of ${plural(counts.total, 'workload')}${match} ${bad === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
+    sentence: `${notConvergedCount} of ${plural(counts.total, 'workload')}${match} ${notConvergedCount === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
     reasons: `${shared}${named.length === 0 ? '' : `${named.join('; ')}.`}${more}${insights}`.trim(),
   }
 }
@@ -105,16 +116,16 @@ function nodeFailures(items: readonly WorkloadItem[]): string {
   const byNode = new Map<string, string[]>()
   for (const item of items) {
     const nodes = item.insights.find(({ kind }) => kind === 'NodeNotReady')?.message.split(': ')[1]
-    for (const node of nodes?.split(', ') ?? []) byNode.set(node, [...(byNode.get(node) ?? []), placeName(item)])
+    for (const node of nodes?.split(', ') ?? []) byNode.set(node, [...(byNode.get(node) ?? []), namespacedName(item)])
   }
-  if (byNode.size > NAMED) return ''
+  if (byNode.size > MAX_NAMED) return ''
   const listed = (names: string[]) =>
-    `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`
+    `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''}`
   return [...byNode].map(([node, names]) => `Node ${node} is not ready, which affects ${listed(names)}. `).join('')
 }
 
 /** The same warning on this many workloads suggests a common cause, such as a failed node or registry. */
-const SHARED = 3
+const MIN_SHARED_WARNINGS = 3
 
 /** Formats the most common warning, such as "Node not ready: 12 workloads.", or returns "" if none is shared. */
 function sharedInsight(items: readonly WorkloadItem[]): string {
@@ -123,8 +134,10 @@ function sharedInsight(items: readonly WorkloadItem[]): string {
     const kinds = new Set(insights.filter(({ severity }) => severity === 'warning').map(({ kind }) => kind))
     for (const kind of kinds) counts.set(kind, (counts.get(kind) ?? 0) + 1)
   }
-  const [most] = [...counts].sort(([, a], [, b]) => b - a)
-  return most === undefined || most[1] < SHARED ? '' : `${insightWords[most[0]]}: ${most[1]} workloads. `
+  const [mostCommon] = [...counts].sort(([, a], [, b]) => b - a)
+  return mostCommon === undefined || mostCommon[1] < MIN_SHARED_WARNINGS
+    ? ''
+    : `${insightLabels[mostCommon[0]]}: ${mostCommon[1]} workloads. `
 }
 
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']
@@ -137,11 +150,11 @@ function byWorst(a: WorkloadItem, b: WorkloadItem, endMs: number): number {
   return rank === 0 ? healthForMs(a, endMs) - healthForMs(b, endMs) : rank
 }
 
-function standing(item: WorkloadItem, endMs: number): string {
+function describeHealth(item: WorkloadItem, endMs: number): string {
   const sinceMs = healthForMs(item, endMs)
   const usual =
-    item.health === 'Progressing' && item.usualConvergeMs !== null && isLong(sinceMs, item.usualConvergeMs)
+    item.health === 'Progressing' && item.usualConvergeMs !== null && isOverdue(sinceMs, item.usualConvergeMs)
       ? `, usually ${formatSpan(item.usualConvergeMs)}`
       : ''
-  return `${placeName(item)} ${item.health} for ${formatSpan(sinceMs)}${usual}`
+  return `${namespacedName(item)} ${item.health} for ${formatSpan(sinceMs)}${usual}`
 }

@@ -1,7 +1,7 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatDuration, plural } from '@/app/_client/format'
 import type { RolloutOutcome, WorkloadGroup } from '@/lib/contract'
-import { outcomeWords } from './workloadWords'
+import { outcomeLabels } from './workloadWords'
 
 /** Worst first, as in the workload list. */
 export const outcomeOrder: readonly RolloutOutcome[] = [
@@ -22,16 +22,16 @@ export interface OutcomePart {
 export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly OutcomePart[] {
   return outcomeOrder.flatMap((outcome) => {
     const count = outcomes[outcome]
-    return count === 0 ? [] : [{ outcome, count, words: `${count} ${outcomeWords[outcome].words}` }]
+    return count === 0 ? [] : [{ outcome, count, words: `${count} ${outcomeLabels[outcome].words}` }]
   })
 }
 
 /** Formats "41 pod templates converged, median 48 s, p90 1 min 12 s". Scaling is excluded, as its durations differ. */
-export function convergeWords({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
+export function describeConvergeTimes({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
   if (count === 0 || p50Ms === null) return 'No pod template converged in this range'
   if (count === 1) return `1 pod template converged, in ${formatDuration(p50Ms)}`
-  const most = p90Ms === null || count < 10 ? '' : `, p90 ${formatDuration(p90Ms)}`
-  return `${plural(count, 'pod template')} converged, median ${formatDuration(p50Ms)}${most}`
+  const p90Text = p90Ms === null || count < 10 ? '' : `, p90 ${formatDuration(p90Ms)}`
+  return `${plural(count, 'pod template')} converged, median ${formatDuration(p50Ms)}${p90Text}`
 }
 
 export function notCurrentSeries(points: WorkloadGroup['notCurrent']): readonly ChartSeries[] {

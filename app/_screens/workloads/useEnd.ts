@@ -4,7 +4,7 @@ import { useChartScope } from '@/app/_charts/ChartScope'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 
-export interface End {
+export interface RangeEnd {
   /** The time at which workloads are shown: the end of the range, capped at now or at an archive's last change. */
   readonly endMs: number
   /** True if the range ends now, so that text uses the present tense. */
@@ -15,14 +15,14 @@ export interface End {
   readonly known: boolean
 }
 
-export function useEnd(): End {
+export function useRangeEnd(): RangeEnd {
   const { cluster } = useChartScope()
   const { span, nowMs, params } = useRange()
-  const known = useCluster(cluster ?? '').data
-  const lastMs = known?.state === 'archived' ? Date.parse(known.since) : nowMs
+  const clusterInfo = useCluster(cluster ?? '').data
+  const lastMs = clusterInfo?.state === 'archived' ? Date.parse(clusterInfo.since) : nowMs
   return {
     endMs: Math.min(span.toMs, lastMs),
-    known: known !== undefined,
+    known: clusterInfo !== undefined,
     live: params.to === 'now',
     at: params.to === 'now' ? 'now' : new Date(Math.min(span.toMs, lastMs)).toISOString(),
   }

@@ -12,11 +12,11 @@ import type { WorkloadItem } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
-import { useEnd } from './useEnd'
-import { healthTone, isShort, outcomeWords, reached, reachedWords } from './workloadWords'
+import { useRangeEnd } from './useEnd'
+import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadWords'
 
 /** Adapts a column of workloads to list rows. Group headers span all columns and have no cells. */
-function of(column: {
+function workloadColumn(column: {
   readonly id: string
   readonly head: string
   readonly cell: (item: WorkloadItem) => React.ReactNode
@@ -45,7 +45,7 @@ const healthOrder = ['Degraded', 'Progressing', 'Unknown', 'Suspended', 'Healthy
 const digits = (value: number | null) => (value === null ? '' : String(value))
 
 export const workloadColumns: readonly Column<ListRow>[] = [
-  of({
+  workloadColumn({
     id: 'status',
     head: 'Health',
     cell: (item) => <StatusCell item={item} />,
@@ -53,7 +53,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => healthOrder.indexOf(item.health),
     rest: { narrow: 'side', width: '120px' },
   }),
-  of({
+  workloadColumn({
     id: 'name',
     head: 'Workload',
     cell: (item) => <NameCell item={item} />,
@@ -61,7 +61,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => item.name,
     rest: { narrow: 'title', width: 'minmax(150px, 1.2fr)' },
   }),
-  of({
+  workloadColumn({
     id: 'namespace',
     head: 'Namespace',
     cell: (item) => (
@@ -71,25 +71,27 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => item.namespace,
     rest: { width: 'minmax(116px, 0.8fr)' },
   }),
-  of({
+  workloadColumn({
     id: 'actual',
     head: 'Actual',
     cell: (item) => <ActualCell item={item} />,
-    text: (item) => reachedWords(item) ?? '',
+    text: (item) => formatReplicaProgress(item) ?? '',
     sort: (item) => {
-      const figure = reached(item)
-      return figure === null || figure.have === null || figure.want === null ? null : figure.want - figure.have
+      const progress = replicaProgress(item)
+      return progress === null || progress.have === null || progress.want === null
+        ? null
+        : progress.want - progress.have
     },
     rest: { align: 'end', width: '86px' },
   }),
-  of({
+  workloadColumn({
     id: 'steps',
     head: 'Replicas',
     cell: (item) => <StepsCell item={item} />,
     text: () => '',
     rest: { width: 'minmax(100px, 0.8fr)', narrow: 'off' },
   }),
-  of({
+  workloadColumn({
     id: 'reason',
     head: 'Reason and findings',
     cell: (item) => <ReasonCell item={item} />,
@@ -100,7 +102,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => item.healthReason,
     rest: { narrow: 'line', width: 'minmax(220px, 2.6fr)' },
   }),
-  of({
+  workloadColumn({
     id: 'insights',
     head: 'Findings',
     cell: (item) => <InsightsCell item={item} />,
@@ -108,7 +110,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => (item.insights.length === 0 ? null : -item.insights.length),
     rest: { narrow: 'line', width: 'minmax(130px, 1.6fr)', optional: true },
   }),
-  of({
+  workloadColumn({
     id: 'since',
     head: 'Since',
     cell: (item) => <SinceCell item={item} />,
@@ -116,7 +118,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => -Date.parse(item.healthSince),
     rest: { width: '100px' },
   }),
-  of({
+  workloadColumn({
     id: 'usual',
     head: 'Usual duration',
     cell: (item) => <UsualCell item={item} />,
@@ -124,7 +126,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => item.usualConvergeMs,
     rest: { width: '92px', align: 'end', optional: true },
   }),
-  of({
+  workloadColumn({
     id: 'rollout',
     head: 'Last rollout',
     cell: (item) => <RolloutCell item={item} />,
@@ -132,7 +134,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     sort: (item) => (item.lastRollout === null ? null : -Date.parse(item.lastRollout.startedAt)),
     rest: { narrow: 'off', width: '124px' },
   }),
-  of({
+  workloadColumn({
     id: 'generation',
     head: 'Generation, observed',
     cell: (item) => (
@@ -143,7 +145,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     text: (item) => `${item.generation ?? ''} ${item.observedGeneration ?? ''}`,
     rest: { width: '96px', optional: true },
   }),
-  of({
+  workloadColumn({
     id: 'figures',
     head: 'Updated, ready',
     cell: (item) => (
@@ -155,7 +157,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     text: (item) => `${digits(item.updated)} ${digits(item.ready)}`,
     rest: { width: '96px', optional: true },
   }),
-  of({
+  workloadColumn({
     id: 'revision',
     head: 'Revision',
     cell: (item) => <Revision value={item.revision} />,
@@ -170,7 +172,7 @@ interface CellProps {
 }
 
 function StatusCell({ item }: CellProps) {
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   return <Status tone={healthTone(item, endMs)}>{item.health}</Status>
 }
 
@@ -188,23 +190,27 @@ function NameCell({ item }: CellProps) {
 }
 
 function ActualCell({ item }: CellProps) {
-  const figure = reached(item)
-  if (figure === null) return <span className="dim">no count</span>
+  const progress = replicaProgress(item)
+  if (progress === null) return <span className="dim">no count</span>
   return (
     <>
-      <b className={isShort(figure) ? 'tone-warn' : undefined}>{figure.have ?? '?'}</b>
-      {figure.want !== null && <span className="mid"> of {formatCount(figure.want)}</span>}
-      <small>{figure.word}</small>
+      <b className={isBelowTarget(progress) ? 'tone-warn' : undefined}>{progress.have ?? '?'}</b>
+      {progress.want !== null && <span className="mid"> of {formatCount(progress.want)}</span>}
+      <small>{progress.word}</small>
     </>
   )
 }
 
 function StepsCell({ item }: CellProps) {
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   const lines = useMemo(() => itemLines(item, endMs), [item, endMs])
   if (lines === null) return null
   return (
-    <StepSpark label={`Desired and available: now ${reachedWords(item) ?? 'not counted'}`} {...lines} endMs={endMs} />
+    <StepSpark
+      label={`Desired and available: now ${formatReplicaProgress(item) ?? 'not counted'}`}
+      {...lines}
+      endMs={endMs}
+    />
   )
 }
 
@@ -234,7 +240,7 @@ function InsightsCell({ item }: CellProps) {
 }
 
 function SinceCell({ item }: CellProps) {
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   const sinceMs = Math.max(0, endMs - Date.parse(item.healthSince))
   return (
     <>
@@ -252,10 +258,10 @@ function UsualCell({ item }: CellProps) {
 }
 
 function RolloutCell({ item }: CellProps) {
-  const { endMs } = useEnd()
+  const { endMs } = useRangeEnd()
   const rollout = item.lastRollout
   if (rollout === null) return <span className="dim">none</span>
-  const { tone, words } = outcomeWords[rollout.outcome]
+  const { tone, words } = outcomeLabels[rollout.outcome]
   const took = rollout.convergedMs === null ? words : formatDuration(rollout.convergedMs)
   const usual = item.usualConvergeMs === null ? undefined : `Usually ${formatDuration(item.usualConvergeMs)}`
   return (

@@ -64,7 +64,7 @@ export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'statu
 }
 
 /** Kind, namespace and text filters limit what the headline counts. The others only limit what is listed. */
-export function narrows({ q, lists }: WorkloadFilters): boolean {
+export function limitsCounts({ q, lists }: WorkloadFilters): boolean {
   return q !== '' || lists.kind.length > 0 || lists.namespace.length > 0
 }
 
@@ -77,11 +77,11 @@ export interface ActiveFilter {
 export function activeFilters(filters: WorkloadFilters): readonly ActiveFilter[] {
   return listFilters
     .filter((filter) => filter !== 'health' || viewOf(filters) === null)
-    .map((filter) => ({ filter, value: filters.lists[filter].map(valueWords).join(', ') }))
+    .map((filter) => ({ filter, value: filters.lists[filter].map(valueLabel).join(', ') }))
     .filter(({ value }) => value !== '')
 }
 
-function valueWords(value: string): string {
+function valueLabel(value: string): string {
   if (value === NOT_CURRENT) return 'not Current'
   return value.startsWith('-') ? `not ${value.slice(1)}` : value
 }

@@ -6,18 +6,18 @@ import { needsAttention } from '@/lib/core/healthRule'
 /** Labels and tones for the state of a workload. */
 
 /** A rollout is overdue once it takes this multiple of its usual duration. */
-const LONG_RATIO = 2
+const OVERDUE_RATIO = 2
 /** Without an earlier rollout to compare with, Kubernetes' default progress deadline applies. */
-const LONG_MS = 600_000
+const DEFAULT_DEADLINE_MS = 600_000
 
-export function isLong(sinceMs: number, usualMs: number | null): boolean {
-  return sinceMs > (usualMs === null ? LONG_MS : Math.max(usualMs * LONG_RATIO, 10_000))
+export function isOverdue(sinceMs: number, usualMs: number | null): boolean {
+  return sinceMs > (usualMs === null ? DEFAULT_DEADLINE_MS : Math.max(usualMs * OVERDUE_RATIO, 10_000))
 }
 
-type Standing = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs'>
+type HealthState = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs'>
 
 export const isUnhealthy = ({ health }: Pick<WorkloadItem, 'health'>): boolean => needsAttention(health)
-export const healthForMs = ({ healthSince }: Standing, endMs: number): number =>
+export const healthForMs = ({ healthSince }: HealthState, endMs: number): number =>
   Math.max(0, endMs - Date.parse(healthSince))
 
 const tones = {
@@ -29,8 +29,8 @@ const tones = {
 } as const
 
 /** `endMs` is now, or the end of a range in the past. */
-export function healthTone(item: Standing, endMs: number): StatusTone {
-  return item.health === 'Progressing' && isLong(healthForMs(item, endMs), item.usualConvergeMs)
+export function healthTone(item: HealthState, endMs: number): StatusTone {
+  return item.health === 'Progressing' && isOverdue(healthForMs(item, endMs), item.usualConvergeMs)
     ? 'warn'
     : tones[item.health]
 }
@@ -40,7 +40,7 @@ const ranks: Readonly<Record<StatusTone, number>> = { critical: 0, warn: 1, unkn
 export const worstTone = (tones: readonly StatusTone[]): StatusTone =>
   tones.reduce<StatusTone>((worst, tone) => (ranks[tone] < ranks[worst] ? tone : worst), 'ok')
 
-export const insightWords: Readonly<Record<InsightKind, string>> = {
+export const insightLabels: Readonly<Record<InsightKind, string>> = {
   PodsImage: 'Image pull failed',
   PodsCrashing: 'Pods crashing',
   PodsUnschedulable: 'Pods not scheduled',
@@ -62,7 +62,7 @@ export const insightWords: Readonly<Record<InsightKind, string>> = {
   StaleConfig: 'Outdated configuration',
 }
 
-export const outcomeWords: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {
+export const outcomeLabels: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {
   'in-progress': { tone: 'progress', words: 'running' },
   converged: { tone: 'ok', words: 'converged' },
   superseded: { tone: 'info', words: 'superseded' },
@@ -71,7 +71,7 @@ export const outcomeWords: Readonly<Record<RolloutOutcome, { readonly tone: Stat
   deleted: { tone: 'info', words: 'deleted' },
 }
 
-export interface Figures {
+export interface WorkloadReplicas {
   readonly kind: string
   readonly desired: number | null
   readonly current: number | null
@@ -80,13 +80,13 @@ export interface Figures {
 }
 
 /** The count that shows whether a workload is at its target: succeeded for a Job, otherwise available or ready. */
-export interface Reached {
+export interface ReplicaProgress {
   readonly have: number | null
   readonly want: number | null
   readonly word: 'available' | 'ready' | 'succeeded' | 'running'
 }
 
-export function reached(item: Figures): Reached | null {
+export function replicaProgress(item: WorkloadReplicas): ReplicaProgress | null {
   const { kind, desired, current, ready, available } = item
   if (kind === 'Job') return { have: available, want: desired, word: 'succeeded' }
   if (available !== null) return { have: available, want: desired, word: 'available' }
@@ -95,20 +95,22 @@ export function reached(item: Figures): Reached | null {
   return null
 }
 
-export function isShort({ have, want }: Reached): boolean {
+export function isBelowTarget({ have, want }: ReplicaProgress): boolean {
   return have !== null && want !== null && have < want
 }
 
 /** Formats "4 of 6 available", or returns null if the kind has no counts. */
-export function reachedWords(item: Figures): string | null {
-  const figure = reached(item)
-  if (figure === null) return null
-  const have = figure.have === null ? 'unknown' : formatCount(figure.have)
-  return figure.want === null ? `${have} ${figure.word}` : `${have} of ${formatCount(figure.want)} ${figure.word}`
+export function formatReplicaProgress(item: WorkloadReplicas): string | null {
+  const progress = replicaProgress(item)
+  if (progress === null) return null
+  const have = progress.have === null ? 'unknown' : formatCount(progress.have)
+  return progress.want === null
+    ? `${have} ${progress.word}`
+    : `${have} of ${formatCount(progress.want)} ${progress.word}`
 }
 
 /** Formats "shop/checkout", or only the name for a cluster-scoped object. */
-export const placeName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): string =>
+export const namespacedName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): string =>
   item.namespace === null ? item.name : `${item.namespace}/${item.name}`
 
 /** The user if the audit log names one, otherwise the field manager. */

@@ -1,7 +1,7 @@
 import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
-import { objectWords } from '@/app/_screens/history/objectWords'
+import { objectNameParts } from '@/app/_screens/history/objectWords'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
 import { incidentHref, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
@@ -60,7 +60,7 @@ export function foundGroups(
     return (one.search?.objects ?? [])
       .filter((item) => item.isLive === isLive && !known.has(item.key ?? ''))
       .map((item): Item => {
-        const { kind, name, where } = objectWords(item)
+        const { kind, name, where } = objectNameParts(item)
         return {
           id: `object ${one.cluster} ${keyText(item)}`,
           icon: 'keys',
@@ -78,7 +78,7 @@ export function foundGroups(
         (search?.changes ?? []).map((change) => ({
           id: `change ${cluster} ${change.revision} ${change.ordinal}`,
           icon: 'history',
-          label: objectWords(change).name,
+          label: objectNameParts(change).name,
           note: note(cluster, [formatTimestamp(Date.parse(change.at), nowMs)]),
           href: objectHref(cluster, change, { to: change.revision }),
         })),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { describeGrantScope } from '@/app/_client/limitWords'
-import { changedFields, gistOf, verbOf } from '@/app/_screens/settings/log/prepareLog'
+import { changedFields, summarizeEntry, verbOf } from '@/app/_screens/settings/log/prepareLog'
 import { draftOfGrant, grantOfDraft } from '@/app/_screens/settings/people/grantDraft'
 import { placesOf } from '@/app/_ui/frame/places'
 import { readSignInAddress, signInHref } from '@/app/sign-in/signInAddress'
@@ -11,10 +11,10 @@ describe('grant form', () => {
     ['', null, 'all clusters'],
     ['prod, other', ['prod', 'other'], 'prod, other'],
     [' prod;other ', ['prod', 'other'], 'prod, other'],
-  ])('parses and formats the cluster list %j', (clusters, names, words) => {
+  ])('parses and formats the cluster list %j', (clusters, names, label) => {
     const grant = grantOfDraft({ role: 'editor', clusters, namespaces: '' })
     expect(grant).toEqual({ role: 'editor', clusters: names, namespaces: null })
-    expect(describeGrantScope(grant)).toBe(words)
+    expect(describeGrantScope(grant)).toBe(label)
     expect(grantOfDraft(draftOfGrant(grant))).toEqual(grant)
   })
 })
@@ -25,9 +25,9 @@ describe('navigation', () => {
     [{ clusters: ['prod'] }, 'overview members metrics revisions workloads history keys alerts settings'],
     [{ namespaces: ['shop'] }, 'overview workloads history keys alerts'],
   ])('shows only the sections that the grant %j permits', (limits, ids) => {
-    const who: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
+    const grant: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
-      placesOf(who)
+      placesOf(grant)
         .map(({ id }) => id)
         .join(' '),
     ).toBe(ids)
@@ -36,8 +36,8 @@ describe('navigation', () => {
 
 describe('sign-in URL', () => {
   it('returns to the requested page and never to another site', () => {
-    const there = new URL(signInHref('/c/prod/history?op=delete'), 'http://localhost')
-    expect(readSignInAddress(there.search, there.hash)).toMatchObject({ to: '/c/prod/history?op=delete', link: null })
+    const url = new URL(signInHref('/c/prod/history?op=delete'), 'http://localhost')
+    expect(readSignInAddress(url.search, url.hash)).toMatchObject({ to: '/c/prod/history?op=delete', link: null })
     expect(readSignInAddress('?to=//evil.example', '').to).toBe('/')
     expect(readSignInAddress('?failed=<b>', '').failed).toBe(null)
   })
@@ -47,7 +47,7 @@ describe('sign-in URL', () => {
 })
 
 describe('operator log entry', () => {
-  const entry = (given: Partial<OperatorLogEntry>): OperatorLogEntry => ({
+  const entry = (overrides: Partial<OperatorLogEntry>): OperatorLogEntry => ({
     seq: 1,
     at: '2026-01-01T00:00:00.000Z',
     by: 'ada',
@@ -56,7 +56,7 @@ describe('operator log entry', () => {
     note: null,
     before: null,
     after: null,
-    ...given,
+    ...overrides,
   })
   it('lists the changed fields with their old and new values', () => {
     const changed = entry({
@@ -66,11 +66,11 @@ describe('operator log entry', () => {
     })
     expect(verbOf(changed)).toBe('changed')
     expect(changedFields(changed)).toEqual([{ field: 'role', from: 'viewer', to: 'admin' }])
-    expect(gistOf(changed)).toBe('role viewer → admin; a new password')
+    expect(summarizeEntry(changed)).toBe('role viewer → admin; a new password')
   })
   it('shows a removed limit as not set', () => {
     const lifted = entry({ before: { clusters: ['prod'] }, after: { clusters: null } })
-    expect(gistOf(lifted)).toBe('clusters ["prod"] → not set')
+    expect(summarizeEntry(lifted)).toBe('clusters ["prod"] → not set')
   })
   it('labels creations and deletions', () => {
     expect([entry({ after: { name: 'bob' } }), entry({ before: { name: 'bob' } })].map(verbOf)).toEqual([

@@ -1,13 +1,25 @@
 import { describe, expect, it } from 'vitest'
-import { sentWords, stateOf, troubleWords, wantedWords } from '@/app/_screens/alerts/channels/channelColumns'
-import { bodyOf, draftOf, newChannel, spanMs, spanText, targetWords } from '@/app/_screens/alerts/channels/channelDraft'
-import { verdictOf } from '@/app/_screens/alerts/channels/channelsVerdict'
-import { heldWords, timeWords } from '@/app/_screens/alerts/silences/silenceColumns'
+import {
+  channelFilterText,
+  channelState,
+  deliveryProblemText,
+  lastSentText,
+} from '@/app/_screens/alerts/channels/channelColumns'
+import {
+  bodyOf,
+  destinationText,
+  draftOf,
+  formatInterval,
+  newChannel,
+  parseIntervalMs,
+} from '@/app/_screens/alerts/channels/channelDraft'
+import { channelsSummary } from '@/app/_screens/alerts/channels/channelsVerdict'
+import { silencedCountText, silenceTimeText } from '@/app/_screens/alerts/silences/silenceColumns'
 import {
   bodyOf as bodyOfSilence,
   draftOf as draftOfSilence,
   labelsOfParam,
-  matcherWords,
+  matchersText,
   newSilence,
 } from '@/app/_screens/alerts/silences/silenceDraft'
 import { wrongAt } from '@/app/_ui/FormParts'
@@ -15,7 +27,7 @@ import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/co
 
 const nowMs = Date.parse('2026-11-28T12:00:00.000Z')
 
-function channel(given: Partial<Channel> = {}, health: Partial<Channel['health']> = {}): Channel {
+function channel(overrides: Partial<Channel> = {}, health: Partial<Channel['health']> = {}): Channel {
   return {
     ...channelInput.parse({ name: 'ops', target: { kind: 'webhook', url: 'https://a.example/hook' } }),
     id: 'channel-1',
@@ -34,7 +46,7 @@ function channel(given: Partial<Channel> = {}, health: Partial<Channel['health']
     },
     createdAt: '2026-11-28T11:00:00.000Z',
     updatedAt: '2026-11-28T11:00:00.000Z',
-    ...given,
+    ...overrides,
   }
 }
 
@@ -78,11 +90,11 @@ describe('the channel form', () => {
     ['5', null],
     ['soon', null],
   ])('parses %s as %s milliseconds', (text, ms) => {
-    expect(spanMs(text)).toBe(ms)
+    expect(parseIntervalMs(text)).toBe(ms)
   })
 
   it.each([0, 1_000, 90_000, 300_000, 14_400_000, 172_800_000])('round-trips an interval of %s ms', (ms) => {
-    expect(spanMs(spanText(ms))).toBe(ms)
+    expect(parseIntervalMs(formatInterval(ms))).toBe(ms)
   })
 
   it('shows an error at its field and at the parents of that field', () => {
@@ -116,26 +128,26 @@ describe('a channel in the list', () => {
       'Failing',
       'a.example refuses, 2 messages queued, retry in 9 s, 1 message dropped',
     ],
-  ])('shows the state when it is %s', (_what, one, word, trouble) => {
-    expect(stateOf(one).word).toBe(word)
-    if (one.enabled) expect(troubleWords(one, nowMs)).toBe(trouble)
+  ])('shows the state when it is %s', (_what, one, label, problemText) => {
+    expect(channelState(one).label).toBe(label)
+    if (one.enabled) expect(deliveryProblemText(one, nowMs)).toBe(problemText)
   })
 
   it('shows its filters and destination', () => {
-    expect(wantedWords(channel())).toBe('warning and up')
-    expect(wantedWords(channel({ minSeverity: 'critical', quietHours: [newHoursOf()] }))).toBe(
+    expect(channelFilterText(channel())).toBe('warning and up')
+    expect(channelFilterText(channel({ minSeverity: 'critical', quietHours: [newHoursOf()] }))).toBe(
       'critical only, quiet hours',
     )
-    expect(targetWords(channel())).toBe('https://a.example/hook')
-    expect(targetWords(channel({ target: { kind: 'email', to: ['a@b.org', 'c@d.org'] } }))).toBe('a@b.org, c@d.org')
-    expect(sentWords(channel({}, { lastSentAt: null }), nowMs)).toBe('nothing sent yet')
+    expect(destinationText(channel())).toBe('https://a.example/hook')
+    expect(destinationText(channel({ target: { kind: 'email', to: ['a@b.org', 'c@d.org'] } }))).toBe('a@b.org, c@d.org')
+    expect(lastSentText(channel({}, { lastSentAt: null }), nowMs)).toBe('nothing sent yet')
   })
 
   it('is named in the summary if it is failing', () => {
-    expect(verdictOf([])).toMatchObject({ tone: 'warn', sentence: 'No channel is enabled' })
-    expect(verdictOf([channel()])).toMatchObject({ tone: 'ok', sentence: '1 channel is enabled', reasons: '' })
+    expect(channelsSummary([])).toMatchObject({ tone: 'warn', sentence: 'No channel is enabled' })
+    expect(channelsSummary([channel()])).toMatchObject({ tone: 'ok', sentence: '1 channel is enabled', reasons: '' })
     const failing = channel({}, { state: 'failing', lastError: 'a.example refuses.', waiting: 1 })
-    expect(verdictOf([channel(), failing])).toMatchObject({
+    expect(channelsSummary([channel(), failing])).toMatchObject({
       tone: 'critical',
       sentence: '1 channel cannot be reached',
       reasons: 'ops: a.example refuses. 1 message queued. ',
@@ -173,7 +185,7 @@ describe('a silence', () => {
 
   it('matches the labels of an alert, except for empty ones and member_id', () => {
     const draft = newSilence({ alertname: 'etcdNoLeader', member: 'etcd-1', member_id: 'abc', zone: '' })
-    expect(matcherWords(draft.matchers)).toBe('alertname="etcdNoLeader" member="etcd-1"')
+    expect(matchersText(draft.matchers)).toBe('alertname="etcdNoLeader" member="etcd-1"')
     expect(bodyOfSilence(draft)).toMatchObject({ endsAt: '+1h' })
     expect(bodyOfSilence(draft)).not.toHaveProperty('startsAt')
   })
@@ -188,9 +200,9 @@ describe('a silence', () => {
   })
 
   it('shows the remaining time and the number of silenced alerts', () => {
-    expect(timeWords(silence, nowMs)).toBe('1 h left')
-    expect(timeWords({ ...silence, state: 'expired' }, nowMs)).toBe('')
-    expect(heldWords(0)).toBe('none')
-    expect(heldWords(1)).toBe('1 alert now')
+    expect(silenceTimeText(silence, nowMs)).toBe('1 h left')
+    expect(silenceTimeText({ ...silence, state: 'expired' }, nowMs)).toBe('')
+    expect(silencedCountText(0)).toBe('none')
+    expect(silencedCountText(1)).toBe('1 alert now')
   })
 })

@@ -13,13 +13,21 @@ const failed = (name: string, startsAt: string) =>
   })
 
 it('groups alerts by rule, most severe group first', () => {
-  const places = ['cart', 'checkout', 'search', 'web', 'admin'].map((name, i) =>
+  const workloads = ['cart', 'checkout', 'search', 'web', 'admin'].map((name, i) =>
     failed(name, `2026-11-28T12:0${i}:00.000Z`),
   )
-  const grave = alertOf({ id: 'x', rule: 'NoLeader', ruleId: 'l', severity: 'critical', summary: 'prod: nobody leads' })
-  const groups = groupAlerts([...places, { ...grave, cluster: 'prod' }])
-  expect(groups.map(({ rule, words, since, alerts }) => [rule, words, since.slice(11, 16), alerts.length])).toEqual([
-    ['NoLeader', 'Nobody leads', grave.startsAt.slice(11, 16), 1],
+  const critical = alertOf({
+    id: 'x',
+    rule: 'NoLeader',
+    ruleId: 'l',
+    severity: 'critical',
+    summary: 'prod: nobody leads',
+  })
+  const groups = groupAlerts([...workloads, { ...critical, cluster: 'prod' }])
+  expect(
+    groups.map(({ rule, description: words, since, alerts }) => [rule, words, since.slice(11, 16), alerts.length]),
+  ).toEqual([
+    ['NoLeader', 'Nobody leads', critical.startsAt.slice(11, 16), 1],
     ['WorkloadFailed', 'admin, web, search and 2 more', '12:00', 5],
   ])
 })

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { draftOf, freeSeverity, isSame, listOf, newRule, pairsOf, pairsText } from '@/app/_screens/alerts/rules/draft'
-import { figureText, parseFigure } from '@/app/_screens/alerts/rules/figure'
-import { measureWords, templateWords, thresholdWords } from '@/app/_screens/alerts/rules/measureWords'
+import { formatThreshold, parseThreshold } from '@/app/_screens/alerts/rules/figure'
+import { measureText, templatePreview, thresholdsText } from '@/app/_screens/alerts/rules/measureWords'
 import {
-  backtestQuestion,
+  backtestRequest,
   backtestSeries,
-  backtestWords,
+  backtestSummary,
   firingBands,
   firingRows,
   lookbackSpan,
@@ -34,7 +34,7 @@ describe('a threshold as text', () => {
     ['1e400', 'count', null],
     ['NaN', 'count', null],
   ])('parses %j in %s as %j', (text, unit, value) => {
-    expect(parseFigure(text, unit)).toBe(value)
+    expect(parseThreshold(text, unit)).toBe(value)
   })
 
   it.each<[number, string, string]>([
@@ -46,8 +46,8 @@ describe('a threshold as text', () => {
     [90, 'seconds', '1 min 30 s'],
     [4, 'count', '4'],
   ])('formats %d %s as %j and parses it back', (value, unit, text) => {
-    expect(figureText(value, unit)).toBe(text)
-    expect(parseFigure(text, unit)).toBe(value)
+    expect(formatThreshold(value, unit)).toBe(text)
+    expect(parseThreshold(text, unit)).toBe(value)
   })
 })
 
@@ -85,23 +85,23 @@ function threshold(severity: string) {
 
 describe('the text of a rule', () => {
   it('describes the measure', () => {
-    expect(measureWords(ruleOf().measure, '')).toBe('etcd_disk_wal_fsync_duration_seconds p99 over 5 min, each member')
+    expect(measureText(ruleOf().measure, '')).toBe('etcd_disk_wal_fsync_duration_seconds p99 over 5 min, each member')
     const changes = {
       kind: 'changes' as const,
       where: { resources: ['secrets'], namespaces: ['shop'] },
       windowMs: 60_000,
       by: [],
     }
-    expect(measureWords(changes, '')).toBe('Changes of secrets in shop over 1 min')
-    expect(measureWords({ kind: 'state', state: 'alarm' }, '')).toBe('Alarm raised by etcd')
+    expect(measureText(changes, '')).toBe('Changes of secrets in shop over 1 min')
+    expect(measureText({ kind: 'state', state: 'alarm' }, '')).toBe('Alarm raised by etcd')
   })
 
   it('marks the placeholders of a template', () => {
-    expect(templateWords('{{ labels.member }}: {{value}} of {{ cluster }}')).toBe('‹member›: ‹value› of ‹cluster›')
+    expect(templatePreview('{{ labels.member }}: {{value}} of {{ cluster }}')).toBe('‹member›: ‹value› of ‹cluster›')
   })
 
   it('describes the thresholds', () => {
-    expect(thresholdWords(ruleOf())).toBe('> 500 ms for 10 min (warning), > 1 s for 10 min (critical)')
+    expect(thresholdsText(ruleOf())).toBe('> 500 ms for 10 min (warning), > 1 s for 10 min (critical)')
   })
 })
 
@@ -118,10 +118,10 @@ describe('a backtest', () => {
   })
 
   it('runs on the current cluster even if the draft is unnamed, disabled or limited to others', () => {
-    const asked = backtestQuestion({ ...newRule, enabled: false, clusters: ['other'] }, 'prod', span)
-    expect(asked.rule).toMatchObject({ name: 'New rule', enabled: true, clusters: [] })
-    expect(asked.intervalMs).toBe(30_000)
-    expect(backtestQuestion(newRule, 'prod', lookbackSpan('30d', span.toMs)).intervalMs).toBe(60_000)
+    const request = backtestRequest({ ...newRule, enabled: false, clusters: ['other'] }, 'prod', span)
+    expect(request.rule).toMatchObject({ name: 'New rule', enabled: true, clusters: [] })
+    expect(request.intervalMs).toBe(30_000)
+    expect(backtestRequest(newRule, 'prod', lookbackSpan('30d', span.toMs)).intervalMs).toBe(60_000)
   })
 
   it('compares round thresholds around the current one', () => {
@@ -135,7 +135,7 @@ describe('a backtest', () => {
     [3, 'Would have fired 3 times in the last 7 days'],
   ])('summarizes %d firings', (count, sentence) => {
     const firings = Array.from({ length: count }, () => firing('2026-11-28T01:00:00.000Z', '2026-11-28T01:05:00.000Z'))
-    expect(backtestWords(backtestOf({ firings }), '7d').sentence).toBe(sentence)
+    expect(backtestSummary(backtestOf({ firings }), '7d').sentence).toBe(sentence)
   })
 
   it('notes when the data starts later than the range', () => {
@@ -151,9 +151,11 @@ describe('a backtest', () => {
           },
         ],
       })
-    expect(backtestWords(from(span.toMs - 60_000), '24h').note).toMatch(/; nothing was measured before \d\d:\d\d:\d\d$/)
-    expect(backtestWords(from(span.fromMs + 60_000), '24h').note).not.toContain('measured')
-    expect(backtestWords(backtestOf(), '24h').note).not.toContain('measured')
+    expect(backtestSummary(from(span.toMs - 60_000), '24h').note).toMatch(
+      /; nothing was measured before \d\d:\d\d:\d\d$/,
+    )
+    expect(backtestSummary(from(span.fromMs + 60_000), '24h').note).not.toContain('measured')
+    expect(backtestSummary(backtestOf(), '24h').note).not.toContain('measured')
   })
 
   it('draws one line per series, or only the values closest to firing if there are too many', () => {
@@ -175,14 +177,14 @@ describe('a backtest', () => {
   })
 
   it('extends an ongoing firing to the end of the range', () => {
-    const answer = backtestOf({ firings: [firing('2026-11-28T11:00:00.000Z', null, { severity: 'critical' })] })
-    expect(firingBands(answer, span)).toEqual([
+    const result = backtestOf({ firings: [firing('2026-11-28T11:00:00.000Z', null, { severity: 'critical' })] })
+    expect(firingBands(result, span)).toEqual([
       { fromMs: Date.parse('2026-11-28T11:00:00.000Z'), toMs: span.toMs, tone: 'critical' },
     ])
   })
 
   it('lists firings newest first, numbered chronologically, with their leader change', () => {
-    const answer = backtestOf({
+    const result = backtestOf({
       firings: [
         firing('2026-11-28T05:00:00.000Z', '2026-11-28T05:10:00.000Z'),
         firing('2026-11-28T02:00:00.000Z', '2026-11-28T02:01:00.000Z', { peak: null }),
@@ -202,7 +204,7 @@ describe('a backtest', () => {
       revision: null,
       causes: [],
     })
-    const rows = firingRows(answer, [
+    const rows = firingRows(result, [
       change('2026-11-28T04:59:00.000Z', true),
       change('2026-11-28T05:01:00.000Z', false),
     ])

@@ -1,43 +1,43 @@
 import { describe, expect, it } from 'vitest'
 import { alertSeries, chartSpan } from '@/app/_screens/alerts/prepareAlertChart'
 import {
-  inOrder,
-  notifiedWords,
-  openWords,
-  prepareVerdict,
-  subjectWords,
-  summaryWords,
+  alertDurationText,
+  alertLabelsText,
+  alertSummaryText,
+  alertsSummary,
+  notifiedText,
+  sortAlerts,
 } from '@/app/_screens/alerts/prepareAlerts'
 import { causeHref } from '@/lib/contract/plain'
 import { alertOf, backtestOf } from './alertFixtures'
 
 const nowMs = Date.parse('2026-11-28T12:20:00.000Z')
-const verdictOf = (input: Partial<Parameters<typeof prepareVerdict>[0]>) =>
-  prepareVerdict({ cluster: 'prod', firing: [], pending: 0, silences: [], channels: undefined, nowMs, ...input })
+const summaryOf = (input: Partial<Parameters<typeof alertsSummary>[0]>) =>
+  alertsSummary({ cluster: 'prod', firing: [], pending: 0, silences: [], channels: undefined, nowMs, ...input })
 
 describe('the alerts summary', () => {
   it('is ok when nothing fires', () => {
-    expect(verdictOf({})).toEqual({ tone: 'ok', sentence: 'No alerts are firing on prod', reasons: '' })
+    expect(summaryOf({})).toEqual({ tone: 'ok', sentence: 'No alerts are firing on prod', reasons: '' })
   })
 
   it('takes the tone of the most severe alert and counts each severity', () => {
-    const verdict = verdictOf({ firing: [alertOf(), alertOf({ id: 'a2', severity: 'critical' })] })
-    expect(verdict.tone).toBe('critical')
-    expect(verdict.sentence).toBe('2 alerts fire on prod')
-    expect(verdict.reasons).toMatch(/1 critical since .*, 1 warning since /)
+    const summary = summaryOf({ firing: [alertOf(), alertOf({ id: 'a2', severity: 'critical' })] })
+    expect(summary.tone).toBe('critical')
+    expect(summary.sentence).toBe('2 alerts fire on prod')
+    expect(summary.reasons).toMatch(/1 critical since .*, 1 warning since /)
   })
 
   it('does not count silenced or inhibited alerts as firing', () => {
-    const verdict = verdictOf({
+    const summary = summaryOf({
       firing: [alertOf({ silencedBy: 's1' }), alertOf({ id: 'a2', supersededBy: 'a3' })],
     })
-    expect(verdict).toMatchObject({ tone: 'ok', sentence: 'No alerts are firing on prod' })
-    expect(verdict.reasons).toContain('1 silenced')
+    expect(summary).toMatchObject({ tone: 'ok', sentence: 'No alerts are firing on prod' })
+    expect(summary.reasons).toContain('1 silenced')
   })
 
   it('notes when no channel is enabled', () => {
-    expect(verdictOf({ channels: [] }).reasons).toContain('No notification channel is enabled')
-    expect(verdictOf({ channels: undefined }).reasons).not.toContain('Nobody')
+    expect(summaryOf({ channels: [] }).reasons).toContain('No notification channel is enabled')
+    expect(summaryOf({ channels: undefined }).reasons).not.toContain('Nobody')
   })
 })
 
@@ -50,7 +50,7 @@ describe('the order of alerts', () => {
       alertOf({ id: 'critical', severity: 'critical', startsAt: '2026-11-28T09:00:00.000Z' }),
       alertOf({ id: 'info', severity: 'info' }),
     ]
-    expect(inOrder(alerts).map(({ id }) => id)).toEqual(['critical', 'new', 'old', 'info', 'silenced'])
+    expect(sortAlerts(alerts).map(({ id }) => id)).toEqual(['critical', 'new', 'old', 'info', 'silenced'])
   })
 })
 
@@ -79,17 +79,17 @@ describe('the texts of an alert', () => {
       },
       /^could not be sent to pager$/,
     ],
-  ])('describe the delivery status: %s', (_what, overrides, words) => {
-    expect(notifiedWords(alertOf(overrides))).toMatch(words)
+  ])('describe the delivery status: %s', (_what, overrides, expected) => {
+    expect(notifiedText(alertOf(overrides))).toMatch(expected)
   })
 
   it('give the firing duration', () => {
-    expect(openWords(alertOf(), nowMs)).toBe('10 min')
-    expect(openWords(alertOf({ endsAt: '2026-11-28T12:12:30.000Z' }), nowMs)).toBe('2 min 30 s')
+    expect(alertDurationText(alertOf(), nowMs)).toBe('10 min')
+    expect(alertDurationText(alertOf({ endsAt: '2026-11-28T12:12:30.000Z' }), nowMs)).toBe('2 min 30 s')
   })
 
   it('omit the labels that are shown elsewhere', () => {
-    expect(subjectWords({ alertname: 'x', cluster: 'prod', severity: 'warning', member: 'etcd-1', To: '8f' })).toBe(
+    expect(alertLabelsText({ alertname: 'x', cluster: 'prod', severity: 'warning', member: 'etcd-1', To: '8f' })).toBe(
       'etcd-1, To 8f',
     )
   })
@@ -117,14 +117,14 @@ describe('the chart of an alert', () => {
   })
 
   it('draws only the series of the alert', () => {
-    const answer = backtestOf({
+    const result = backtestOf({
       series: [
         { labels: { member: 'etcd-1' }, points: [[1, 2]] },
         { labels: { member: 'etcd-2' }, points: [[1, 3]] },
       ],
     })
-    expect(alertSeries(alertOf(), answer).map(({ name }) => name)).toEqual(['etcd-1'])
-    expect(alertSeries(alertOf({ labels: {} }), answer)).toEqual([])
+    expect(alertSeries(alertOf(), result).map(({ name }) => name)).toEqual(['etcd-1'])
+    expect(alertSeries(alertOf({ labels: {} }), result)).toEqual([])
   })
 })
 
@@ -133,5 +133,5 @@ it.each([
   ['prod: m1 has no leader', 'm1 has no leader'],
   ['prod: alpha has no leader', 'alpha has no leader'],
 ])('shows the summary %j as %j', (summary, shown) => {
-  expect(summaryWords(alertOf({ summary, labels: { member: 'alpha' } }))).toBe(shown)
+  expect(alertSummaryText(alertOf({ summary, labels: { member: 'alpha' } }))).toBe(shown)
 })

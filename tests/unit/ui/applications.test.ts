@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { convergence, holderLanes, withoutLeader } from '@/app/_screens/applications/prepareApplications'
+import { convergence, formatLeaderlessTime, holderLanes } from '@/app/_screens/applications/prepareApplications'
 import { etcdFindings, windowBefore } from '@/app/_screens/applications/prepareEtcdBefore'
-import { latelyChanged, sortOut } from '@/app/_screens/overview/latelyChanged'
+import { recentConfigChanges, separateConfiguration } from '@/app/_screens/overview/latelyChanged'
 
 const at = '2026-01-01T00:10:00.000Z'
 const p99 = (...values) => ({ series: [{ points: values.map((value, time) => [time, value]) }] })
@@ -24,10 +24,10 @@ it('does not report etcd as healthy if it was not observed', () => {
 it('looks back from the start of the outage, and formats the leaderless time as bounds', () => {
   const change = { at, leaderlessMs: 200, unavailableAtMostMs: 30_000 }
   expect(Date.parse(at) - windowBefore(change).fromMs).toBe(120_000)
-  expect([withoutLeader(change), withoutLeader({ leaderlessMs: null, unavailableAtMostMs: null })]).toEqual([
-    '200 ms to 30 s',
-    'unknown',
-  ])
+  expect([
+    formatLeaderlessTime(change),
+    formatLeaderlessTime({ leaderlessMs: null, unavailableAtMostMs: null }),
+  ]).toEqual(['200 ms to 30 s', 'unknown'])
 })
 
 it('draws a missing leader as a problem, but not a free lock', () => {
@@ -55,13 +55,13 @@ it('lists frequently changed configuration, and only counts new data keys and co
     resource: null,
     leaseId: null,
   })
-  const changes = Array.from({ length: 60 }, (_, turn) => [
-    change('/service/pg/config', 'update', `ttl ${turn} → ${turn + 1}`),
-    change(`/service/pg/${turn}`, 'create', 'created, 1 B'),
-    change('/counter', 'update', `${turn} → ${turn + 1}`),
+  const changes = Array.from({ length: 60 }, (_, i) => [
+    change('/service/pg/config', 'update', `ttl ${i} → ${i + 1}`),
+    change(`/service/pg/${i}`, 'create', 'created, 1 B'),
+    change('/counter', 'update', `${i} → ${i + 1}`),
   ]).flat()
-  expect(latelyChanged([{ cluster: 'a', changes }], 8).map(({ change, times }) => [change.key, times])).toEqual([
+  expect(recentConfigChanges([{ cluster: 'a', changes }], 8).map(({ change, times }) => [change.key, times])).toEqual([
     ['/service/pg/config', 60],
   ])
-  expect(sortOut(changes).data).toBe(120)
+  expect(separateConfiguration(changes).data).toBe(120)
 })

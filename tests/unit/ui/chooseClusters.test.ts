@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest'
-import { chosenOf, groupClusters, labelsOf, withChosen, withLabels } from '@/app/_screens/overview/chooseClusters'
+import {
+  groupClusters,
+  labelsOf,
+  selectedLabelValues,
+  withLabels,
+  withLabelValues,
+} from '@/app/_screens/overview/chooseClusters'
 import type { Cluster } from '@/lib/contract'
 
 const named = (name: string, labels: Record<string, string>) => ({ name, labels }) as unknown as Cluster
@@ -30,14 +36,14 @@ it.each([
   [['environment=production', 'environment=staging'], 'abc'],
   [['environment=production', 'region=eu'], 'a'],
   [['region'], 'ab'],
-])('filters by %j to clusters %s', (wanted, left) => {
-  expect(names(withLabels(clusters, wanted))).toBe(left)
+])('filters by %j to clusters %s', (filters, expected) => {
+  expect(names(withLabels(clusters, filters))).toBe(expected)
 })
 
 it('keeps the filters of other labels when one label changes', () => {
-  const wanted = withChosen(['region=eu', 'environment=staging'], 'environment', ['production', 'a=b'])
-  expect(wanted).toEqual(['region=eu', 'environment=production', 'environment=a=b'])
-  expect(chosenOf('environment', wanted)).toEqual(['production', 'a=b'])
+  const filters = withLabelValues(['region=eu', 'environment=staging'], 'environment', ['production', 'a=b'])
+  expect(filters).toEqual(['region=eu', 'environment=production', 'environment=a=b'])
+  expect(selectedLabelValues('environment', filters)).toEqual(['production', 'a=b'])
 })
 
 it('sorts groups by label value, with unlabelled clusters last', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { countsSentence, isNoise, itemHref } from '@/app/_screens/compare/prepareCompare'
+import { formatCounts, isNoise, itemHref } from '@/app/_screens/compare/prepareCompare'
 import type { CompareItem } from '@/lib/contract'
 import { compareHref } from '@/lib/contract/plain'
 
-const item = (given: Partial<CompareItem> = {}): CompareItem => ({
+const item = (overrides: Partial<CompareItem> = {}): CompareItem => ({
   key: '/app/a b',
   op: 'update',
   fromRevision: '7',
@@ -14,7 +14,7 @@ const item = (given: Partial<CompareItem> = {}): CompareItem => ({
   significance: 'spec',
   redacted: false,
   summary: '1 → 2',
-  ...given,
+  ...overrides,
 })
 const many = (op: CompareItem['op'], count: number) => Array.from({ length: count }, () => item({ op }))
 
@@ -26,7 +26,7 @@ describe('comparison summary', () => {
     [many('create', 1200), true, 'At least 1,200 created'],
     [[], true, 'No difference so far'],
   ])('counts the differences and marks partial counts', (items, more, sentence) => {
-    expect(countsSentence(items, more)).toBe(sentence)
+    expect(formatCounts(items, more)).toBe(sentence)
   })
   it.each([
     ['spec', false],

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { findScreen } from '@/app/_screens/screenPaths'
-import { connectionSentence, startCommand } from '@/app/_screens/settings/connect/prepareConnection'
+import { startCommand, summarizeConnectionTest } from '@/app/_screens/settings/connect/prepareConnection'
 import { tourStops, tourWords } from '@/app/_ui/frame/tourStops'
 
 const endpoint = (outcome: 'passed' | 'failed') => ({
@@ -13,10 +13,10 @@ describe('connection test', () => {
     [['passed', 'passed'], true, 'All checks passed'],
     [['passed', 'failed'], true, 'but one endpoint does not pass'],
     [['failed', 'failed'], false, 'cannot be recorded yet'],
-  ] as const)('summarizes the endpoint outcomes %j', (outcomes, works, words) => {
-    const told = connectionSentence({ endpoints: outcomes.map(endpoint) })
-    expect(told.works).toBe(works)
-    expect(told.sentence).toContain(words)
+  ] as const)('summarizes the endpoint outcomes %j', (outcomes, works, expected) => {
+    const summary = summarizeConnectionTest({ endpoints: outcomes.map(endpoint) })
+    expect(summary.works).toBe(works)
+    expect(summary.sentence).toContain(expected)
   })
 
   it('builds a shell-quoted start command without the password', () => {
@@ -37,7 +37,7 @@ describe('connection test', () => {
 })
 
 describe('demo tour', () => {
-  const known = {
+  const state = {
     cluster: { storedRevision: '4200', leader: null },
     changes: [],
     workloads: { total: 6, Healthy: 5, Degraded: 1 },
@@ -48,9 +48,9 @@ describe('demo tour', () => {
   })
 
   it('describes the current state of the cluster and omits what is unknown', () => {
-    expect(tourWords('revision', known as never)).toContain('4')
-    expect(tourWords('leader', known as never)).toBe('There is no leader now.')
-    expect(tourWords('drift', known as never)).toBe('1 of 6 workloads have not converged.')
-    expect(tourWords('drift', { ...known, workloads: undefined } as never)).toBe('')
+    expect(tourWords('revision', state as never)).toContain('4')
+    expect(tourWords('leader', state as never)).toBe('There is no leader now.')
+    expect(tourWords('drift', state as never)).toBe('1 of 6 workloads have not converged.')
+    expect(tourWords('drift', { ...state, workloads: undefined } as never)).toBe('')
   })
 })

@@ -1,10 +1,10 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
 import { describe, expect, it } from 'vitest'
-import { foldWords, inlineItems, prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
+import { foldLabel, inlineItems, prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
 import { countLines, type LineRow, parseUnified } from '@/app/_screens/history/object/prepareLines'
 import { prepareEntries } from '@/app/_screens/history/prepareEntries'
-import { prepareFields, redactedWords } from '@/app/_screens/history/prepareFields'
-import { lineWords, wordDiff } from '@/app/_screens/history/wordDiff'
+import { prepareFields, redactedSizes } from '@/app/_screens/history/prepareFields'
+import { lineWordDiff, wordDiff } from '@/app/_screens/history/wordDiff'
 import { plainDiff } from '@/lib/query/values/unifiedDiff'
 import { seededRandom } from '../../support/seededRandom'
 
@@ -103,10 +103,10 @@ const manifest = (replicas: number, revision: number, ready: number) =>
     '  conditions:',
     '    - type: Available',
   ])
-const shown = (rows: readonly LineRow[], given: Partial<Parameters<typeof prepareDiffItems>[1]> = {}) =>
-  prepareDiffItems(rows, { language: 'yaml', foldUnimportant: true, opened: new Set(), ...given })
+const shown = (rows: readonly LineRow[], overrides: Partial<Parameters<typeof prepareDiffItems>[1]> = {}) =>
+  prepareDiffItems(rows, { language: 'yaml', foldUnimportant: true, opened: new Set(), ...overrides })
 const foldsOf = (items: ReturnType<typeof prepareDiffItems>) =>
-  items.flatMap((item) => (item.kind === 'fold' ? [`${item.fold.names.join(', ')}: ${foldWords(item.fold)}`] : []))
+  items.flatMap((item) => (item.kind === 'fold' ? [`${item.fold.names.join(', ')}: ${foldLabel(item.fold)}`] : []))
 
 describe('diff folding', () => {
   const rows = rowsOf(manifest(4, 100, 4), manifest(6, 101, 4))
@@ -225,7 +225,7 @@ describe('word diff', () => {
 
   it('shows only a window around the difference in a one-megabyte line', () => {
     const long = 'x'.repeat(1_000_000)
-    const words = lineWords(`${long} old ${long}`, `${long} new ${long}`)
+    const words = lineWordDiff(`${long} old ${long}`, `${long} new ${long}`)
     expect(marked(words.before)).toContain('[old]')
     expect(marked(words.after)).toContain('[new]')
     expect(marked(words.after).length).toBeLessThan(3000)
@@ -258,13 +258,13 @@ describe('changed fields', () => {
 
   it('reports the size of a redacted value and whether it changed', () => {
     const line = (fingerprint: string) => `redacted, 14.2 KiB, fingerprint ${fingerprint}\n`
-    expect(redactedWords({ before: line('a'), after: line('b') })).toEqual({
+    expect(redactedSizes({ before: line('a'), after: line('b') })).toEqual({
       before: '14.2 KiB',
       after: '14.2 KiB',
       changed: true,
     })
-    expect(redactedWords({ before: line('a'), after: line('a') }).changed).toBe(false)
-    expect(redactedWords({ before: '', after: line('a') }).before).toBeNull()
+    expect(redactedSizes({ before: line('a'), after: line('a') }).changed).toBe(false)
+    expect(redactedSizes({ before: '', after: line('a') }).before).toBeNull()
   })
 })
 

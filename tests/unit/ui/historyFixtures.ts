@@ -3,7 +3,7 @@ import type { Change } from '@/lib/contract'
 export const startMs = Date.parse('2026-11-22T13:00:00.000Z')
 
 /** Builds a change at revision `n`, `n` seconds after the start. */
-export function changeAt(n: number, given: Partial<Change> = {}): Change {
+export function changeAt(n: number, overrides: Partial<Change> = {}): Change {
   return {
     revision: String(n),
     ordinal: 0,
@@ -24,10 +24,10 @@ export function changeAt(n: number, given: Partial<Change> = {}): Change {
     valueBytes: 100,
     redacted: false,
     summary: 'replicas 4 → 6',
-    ...given,
+    ...overrides,
   }
 }
 
 /** Builds the changes of a revision range, newest first, as the API returns them. */
-export const changesDown = (from: number, to: number): Change[] =>
+export const changesNewestFirst = (from: number, to: number): Change[] =>
   Array.from({ length: from - to + 1 }, (_, i) => changeAt(from - i))

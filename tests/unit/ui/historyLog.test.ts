@@ -1,22 +1,27 @@
 import { describe, expect, it } from 'vitest'
-import { changeIdText, isNamed, parseChangeId } from '@/app/_screens/history/changeId'
+import { formatChangeId, matchesChangeId, parseChangeId } from '@/app/_screens/history/changeId'
 import {
   activeFilters,
   hidesNoise,
-  isWhole,
+  isClusterWide,
   joinList,
   parseFilters,
   requestParams,
   shownSignificances,
   splitList,
 } from '@/app/_screens/history/historyFilters'
-import { joinHead, joinOlder } from '@/app/_screens/history/mergePages'
+import { appendOlderPage, mergeNewestPage } from '@/app/_screens/history/mergePages'
 import { objectTitle } from '@/app/_screens/history/objectWords'
-import { censusOf, censusOfActivity, hiddenNoise, totalWords } from '@/app/_screens/history/prepareCensus'
+import {
+  countHiddenNoise,
+  formatTotal,
+  histogramOfActivity,
+  histogramOfChanges,
+} from '@/app/_screens/history/prepareCensus'
 import { prepareRows } from '@/app/_screens/history/prepareRows'
 import type { LeaderChange } from '@/lib/contract'
 import { summaryParts } from '@/lib/words/summaryParts'
-import { changeAt, changesDown, startMs } from './historyFixtures'
+import { changeAt, changesNewestFirst, startMs } from './historyFixtures'
 
 const filtersOf = (search: string) => parseFilters(new URLSearchParams(search))
 
@@ -68,10 +73,10 @@ describe('noise filtering', () => {
   })
 
   it('uses cluster-wide totals only for an unfiltered log', () => {
-    expect(isWhole(filtersOf('noise=1'))).toBe(true)
-    expect(isWhole(filtersOf('significance=spec'))).toBe(true)
-    for (const narrowed of ['q=x', 'prefix=x', 'name=x', 'resource=x', 'op=create'])
-      expect(isWhole(filtersOf(narrowed))).toBe(false)
+    expect(isClusterWide(filtersOf('noise=1'))).toBe(true)
+    expect(isClusterWide(filtersOf('significance=spec'))).toBe(true)
+    for (const search of ['q=x', 'prefix=x', 'name=x', 'resource=x', 'op=create'])
+      expect(isClusterWide(filtersOf(search))).toBe(false)
   })
 })
 
@@ -88,38 +93,38 @@ describe('change ID', () => {
   })
 
   it('round-trips for any epoch and ordinal', () => {
-    for (const given of [{}, { ordinal: 3 }, { epoch: 2 }]) {
-      const change = changeAt(9, given)
-      const id = parseChangeId(changeIdText(change, 2))
-      expect(id !== null && isNamed(change, id, 2)).toBe(true)
+    for (const overrides of [{}, { ordinal: 3 }, { epoch: 2 }]) {
+      const change = changeAt(9, overrides)
+      const id = parseChangeId(formatChangeId(change, 2))
+      expect(id !== null && matchesChangeId(change, id, 2)).toBe(true)
     }
   })
 })
 
 describe('page merging', () => {
-  const known = { items: changesDown(20, 1), nextCursor: 'older' }
+  const loaded = { items: changesNewestFirst(20, 1), nextCursor: 'older' }
 
   it('keeps older pages when the newest page is refetched', () => {
-    const joined = joinHead(known, { items: changesDown(23, 14), nextCursor: 'head' })
-    expect(joined.items.map((item) => item.revision)).toEqual(changesDown(23, 1).map((item) => item.revision))
+    const joined = mergeNewestPage(loaded, { items: changesNewestFirst(23, 14), nextCursor: 'head' })
+    expect(joined.items.map((item) => item.revision)).toEqual(changesNewestFirst(23, 1).map((item) => item.revision))
     expect(joined.nextCursor).toBe('older')
-    expect(joined.items[5]).toBe(known.items[2])
+    expect(joined.items[5]).toBe(loaded.items[2])
   })
 
   it('drops the loaded items if the newest page does not overlap them', () => {
-    const head = { items: changesDown(50, 41), nextCursor: 'head' }
-    expect(joinHead(known, head)).toBe(head)
+    const head = { items: changesNewestFirst(50, 41), nextCursor: 'head' }
+    expect(mergeNewestPage(loaded, head)).toBe(head)
   })
 
   it('uses only the newest page if it contains the whole log', () => {
-    const head = { items: changesDown(3, 1), nextCursor: null }
-    expect(joinHead(known, head)).toBe(head)
+    const head = { items: changesNewestFirst(3, 1), nextCursor: null }
+    expect(mergeNewestPage(loaded, head)).toBe(head)
   })
 
   it('ignores an older page that was fetched with an outdated cursor', () => {
-    const page = { items: changesDown(5, 1), nextCursor: null }
-    expect(joinOlder(known, 'another', page)).toBe(known)
-    expect(joinOlder({ items: changesDown(9, 6), nextCursor: 'x' }, 'x', page).items).toHaveLength(9)
+    const page = { items: changesNewestFirst(5, 1), nextCursor: null }
+    expect(appendOlderPage(loaded, 'another', page)).toBe(loaded)
+    expect(appendOlderPage({ items: changesNewestFirst(9, 6), nextCursor: 'x' }, 'x', page).items).toHaveLength(9)
   })
 })
 
@@ -180,13 +185,13 @@ describe('change histogram', () => {
   const buckets = { stepMs: 10_000, fromMs: startMs }
 
   it('counts deletions separately and other changes by significance, per bucket', () => {
-    const census = censusOf(
+    const histogram = histogramOfChanges(
       [changeAt(21, { op: 'delete' }), changeAt(12, { significance: 'metadata' }), changeAt(11)],
       buckets,
       true,
     )
-    expect(census.counts).toMatchObject({ spec: 1, metadata: 1, delete: 1 })
-    expect(census.series.map(({ id, points }) => [id, points])).toEqual([
+    expect(histogram.counts).toMatchObject({ spec: 1, metadata: 1, delete: 1 })
+    expect(histogram.series.map(({ id, points }) => [id, points])).toEqual([
       [
         'spec',
         [
@@ -209,13 +214,13 @@ describe('change histogram', () => {
         ],
       ],
     ])
-    expect(totalWords(census)).toBe('3 changes')
+    expect(formatTotal(histogram)).toBe('3 changes')
   })
 
   it('marks a partial count and reports where it ends', () => {
-    const census = censusOf(changesDown(30, 21), buckets, false)
-    expect(totalWords(census)).toBe('10+ changes')
-    expect(census.fromMs).toBe(startMs + 21_000)
+    const histogram = histogramOfChanges(changesNewestFirst(30, 21), buckets, false)
+    expect(formatTotal(histogram)).toBe('10+ changes')
+    expect(histogram.fromMs).toBe(startMs + 21_000)
   })
 
   it('sums the server’s totals for the significances that are shown', () => {
@@ -223,16 +228,16 @@ describe('change histogram', () => {
       labels: { significance },
       points: [[startMs, value] as [number, number], [startMs + 1, null] as [number, null]],
     })
-    const answer = {
+    const activity = {
       metric: 'changes',
       unit: 'count' as const,
       stepMs: 10_000,
       series: [one('spec', 4), one('metadata', 2), one('status', 30), one('heartbeat', 500), one('none', 1)],
     }
-    expect(censusOfActivity(answer, ['spec', 'metadata'], 0).total).toBe(6)
-    expect(censusOfActivity(answer, null, 0).total).toBe(537)
-    expect(hiddenNoise(answer)).toBe(531)
-    expect(hiddenNoise(undefined)).toBeNull()
+    expect(histogramOfActivity(activity, ['spec', 'metadata'], 0).total).toBe(6)
+    expect(histogramOfActivity(activity, null, 0).total).toBe(537)
+    expect(countHiddenNoise(activity)).toBe(531)
+    expect(countHiddenNoise(undefined)).toBeNull()
   })
 })
 
@@ -244,8 +249,8 @@ describe('object names and summaries', () => {
     [{ resource: 'nodes', namespace: null, name: 'w1' }, 'Node w1'],
     [{ resource: 'certificates.cert-manager.io', name: 'web' }, 'certificates shop/web'],
     [{ resource: '/app', namespace: null, name: null, key: '/app/a' }, '/app/a'],
-  ])('formats %j as %s', (given, title) => {
-    expect(objectTitle(changeAt(1, given))).toBe(title)
+  ])('formats %j as %s', (overrides, title) => {
+    expect(objectTitle(changeAt(1, overrides))).toBe(title)
   })
 
   it('highlights new values in a summary without losing characters', () => {

@@ -3,9 +3,9 @@ import { timeScale } from '@/app/_charts/xScale'
 import { nearbyRows } from '@/app/_screens/history/object/prepareNearby'
 import { labelSides, nearestVersion, prepareTrack, trackSpan } from '@/app/_screens/history/object/prepareTrack'
 import {
-  chosenEnds,
-  lifeStretches,
+  keyLifetimes,
   prepareVersionRows,
+  selectVersionPair,
   stepSpec,
   stepVersion,
 } from '@/app/_screens/history/object/prepareVersions'
@@ -35,25 +35,25 @@ describe('version pair selection', () => {
     [null, '1', [null, '1']],
     ['8', '2', ['2', '8']],
   ])('resolves from %s and to %s', (from, to, expected) => {
-    expect(revisionsOf(chosenEnds(versions, from, to, 1))).toEqual(expected)
+    expect(revisionsOf(selectVersionPair(versions, from, to, 1))).toEqual(expected)
   })
 
   it('defaults to the newest configuration change and its predecessor, ignoring later status writes', () => {
     const busy = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'metadata' }), ...versions]
-    expect(revisionsOf(chosenEnds(busy, null, null, 1))).toEqual(['8', '10'])
+    expect(revisionsOf(selectVersionPair(busy, null, null, 1))).toEqual(['8', '10'])
     const onlyStatus = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'status' })]
-    expect(revisionsOf(chosenEnds(onlyStatus, null, null, 1))).toEqual(['11', '12'])
+    expect(revisionsOf(selectVersionPair(onlyStatus, null, null, 1))).toEqual(['11', '12'])
   })
 
   it('reports a version in the URL that is not loaded as missing', () => {
-    expect(chosenEnds(versions, '0', '4', 1).missing).toBe(true)
-    expect(chosenEnds(versions, '2', '4', 1).missing).toBe(false)
-    expect(chosenEnds([], null, null, 1)).toEqual({ from: null, to: null, missing: false })
+    expect(selectVersionPair(versions, '0', '4', 1).missing).toBe(true)
+    expect(selectVersionPair(versions, '2', '4', 1).missing).toBe(false)
+    expect(selectVersionPair([], null, null, 1)).toEqual({ from: null, to: null, missing: false })
   })
 })
 
 describe('timeline handles', () => {
-  const ends = chosenEnds(versions, '4', '8', 1)
+  const ends = selectVersionPair(versions, '4', '8', 1)
   it.each([
     ['to', 'older', false, '6'],
     ['to', 'newer', false, '10'],
@@ -72,20 +72,20 @@ describe('timeline handles', () => {
   })
 
   it('never lets From reach To', () => {
-    const close = chosenEnds(versions, '6', '8', 1)
+    const close = selectVersionPair(versions, '6', '8', 1)
     expect(stepVersion(versions, close, 'from', 'newer', false)).toBeNull()
     expect(stepVersion(versions, close, 'to', 'older', false)).toBeNull()
   })
 
   it('moves the pair to the next configuration change', () => {
-    const older = stepSpec(versions, chosenEnds(versions, null, null, 1), 'older')
+    const older = stepSpec(versions, selectVersionPair(versions, null, null, 1), 'older')
     expect(older === null ? null : revisionsOf(older)).toEqual(['2', '4'])
-    expect(stepSpec(versions, chosenEnds(versions, null, null, 1), 'newer')).toBeNull()
+    expect(stepSpec(versions, selectVersionPair(versions, null, null, 1), 'newer')).toBeNull()
   })
 })
 
 describe('key lifetimes', () => {
-  const reborn = [
+  const recreated = [
     changeAt(9),
     changeAt(8, { op: 'create' }),
     changeAt(5, { op: 'delete' }),
@@ -93,19 +93,19 @@ describe('key lifetimes', () => {
   ]
 
   it('returns one interval for each time that the key existed', () => {
-    expect(lifeStretches(reborn)).toEqual([
+    expect(keyLifetimes(recreated)).toEqual([
       { fromMs: startMs + 1000, toMs: startMs + 5000 },
       { fromMs: startMs + 8000, toMs: null },
     ])
   })
 
   it('returns an empty interval for a deletion without earlier versions', () => {
-    expect(lifeStretches([changeAt(5, { op: 'delete' })])).toEqual([{ fromMs: startMs + 5000, toMs: startMs + 5000 }])
+    expect(keyLifetimes([changeAt(5, { op: 'delete' })])).toEqual([{ fromMs: startMs + 5000, toMs: startMs + 5000 }])
   })
 
   it('lists how long the key did not exist', () => {
-    const ends = chosenEnds(reborn, null, null, 1)
-    const rows = prepareVersionRows({ versions: reborn, gaps: [], all: false, ends })
+    const ends = selectVersionPair(recreated, null, null, 1)
+    const rows = prepareVersionRows({ versions: recreated, gaps: [], all: false, ends })
     expect(rows.map((row) => (row.kind === 'absent' ? `gone ${row.forMs}` : row.kind))).toEqual([
       'version',
       'version',
@@ -117,7 +117,7 @@ describe('key lifetimes', () => {
 })
 
 describe('version list', () => {
-  const ends = chosenEnds(versions, '5', '6', 1)
+  const ends = selectVersionPair(versions, '5', '6', 1)
 
   it('hides status writes unless they are being compared', () => {
     const rows = prepareVersionRows({ versions, gaps: [], all: false, ends })
@@ -142,13 +142,13 @@ describe('version timeline', () => {
 
   it('draws bars for significant versions and ticks for status writes', () => {
     const track = prepareTrack(versions, scale, 1000)
-    expect(track.bars.map(({ place, shape }) => [place, shape])).toEqual([
+    expect(track.bars.map(({ position: place, shape }) => [place, shape])).toEqual([
       [0.6, 'metadata'],
       [0.1, 'spec'],
       [0.4, 'spec'],
       [1, 'spec'],
     ])
-    expect(track.hairs).toEqual([0.2, 0.5, 0.8])
+    expect(track.ticks).toEqual([0.2, 0.5, 0.8])
     expect(track.inside).toBe(7)
   })
 
@@ -160,7 +160,7 @@ describe('version timeline', () => {
       }),
     )
     const track = prepareTrack(many, scale, 1000)
-    expect(track.hairs.length).toBeLessThanOrEqual(1001)
+    expect(track.ticks.length).toBeLessThanOrEqual(1001)
     expect(track.bars.length).toBeLessThanOrEqual(400)
   })
 
@@ -168,7 +168,7 @@ describe('version timeline', () => {
     const narrow = timeScale({ fromMs: startMs + 4500, toMs: startMs + 7000 })
     const track = prepareTrack(versions, narrow, 1000)
     expect(track.inside).toBe(2)
-    expect(track.lives).toEqual([{ from: 0, to: 1 }])
+    expect(track.lifetimes).toEqual([{ from: 0, to: 1 }])
   })
 
   it('prefers a significant version to a status write next to it', () => {
@@ -192,10 +192,10 @@ describe('version timeline', () => {
 
   it('ends at the newest version of a key that has long been idle', () => {
     const [newest, oldest] = [versions[0], versions.at(-1)]
-    const told = Date.parse(newest?.at ?? '') - Date.parse(oldest?.at ?? '')
-    const { span } = trackSpan(versions, { fromMs: 0, toMs: 1 }, Date.parse(newest?.at ?? '') + 100 * told, 'all')
+    const activeMs = Date.parse(newest?.at ?? '') - Date.parse(oldest?.at ?? '')
+    const { span } = trackSpan(versions, { fromMs: 0, toMs: 1 }, Date.parse(newest?.at ?? '') + 100 * activeMs, 'all')
     expect(span.toMs).toBeGreaterThanOrEqual(Date.parse(newest?.at ?? ''))
-    expect(span.toMs - span.fromMs).toBeLessThan(1.5 * Math.max(told, 60_000))
+    expect(span.toMs - span.fromMs).toBeLessThan(1.5 * Math.max(activeMs, 60_000))
   })
 
   it.each([

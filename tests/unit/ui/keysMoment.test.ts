@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import {
   gapAt,
-  type Moment,
-  momentAt,
-  momentLabel,
-  nearestMoment,
-  parseMoment,
-  readMoment,
+  nearestRecordedPoint,
+  type PointInTime,
+  parsePointInTime,
+  parseTypedPointInTime,
+  pointInTimeLabel,
+  pointInTimeParam,
 } from '@/app/_screens/keys/prepareMoment'
 
 const nowMs = new Date(2025, 10, 22, 13, 20, 41).getTime()
-const revision = (text: string): Moment => ({ kind: 'revision', revision: text })
-const time = (ms: number): Moment => ({ kind: 'time', ms })
+const revision = (text: string): PointInTime => ({ kind: 'revision', revision: text })
+const time = (ms: number): PointInTime => ({ kind: 'time', ms })
 
 describe('point in time in the URL', () => {
   it.each([
@@ -24,18 +24,18 @@ describe('point in time in the URL', () => {
     ['2025-99-99T00:00', { kind: 'now' }],
     ['-5', { kind: 'now' }],
     ['12345678901234567890', { kind: 'now' }],
-  ] as const)('parses %s', (text, moment) => {
-    expect(parseMoment(text)).toEqual(moment)
+  ] as const)('parses %s', (text, point) => {
+    expect(parsePointInTime(text)).toEqual(point)
   })
   it('round-trips every kind of point', () => {
-    for (const moment of [revision('12001'), time(nowMs), { kind: 'now' } as const]) {
-      expect(parseMoment(momentAt(moment))).toEqual(moment)
+    for (const point of [revision('12001'), time(nowMs), { kind: 'now' } as const]) {
+      expect(parsePointInTime(pointInTimeParam(point))).toEqual(point)
     }
   })
   it('labels a revision with all digits and a time in the local zone', () => {
-    expect(momentLabel(revision('4387783251'), nowMs)).toBe('Revision 4387783251')
-    expect(momentLabel(time(nowMs), nowMs)).toBe('13:20:41')
-    expect(momentLabel({ kind: 'now' }, nowMs)).toBe('Now')
+    expect(pointInTimeLabel(revision('4387783251'), nowMs)).toBe('Revision 4387783251')
+    expect(pointInTimeLabel(time(nowMs), nowMs)).toBe('13:20:41')
+    expect(pointInTimeLabel({ kind: 'now' }, nowMs)).toBe('Now')
   })
 })
 
@@ -63,8 +63,8 @@ describe('typed point in time', () => {
     ['25:00', null],
     ['12 0', null],
     ['2025-13-45 99:99', null],
-  ] as const)('parses "%s"', (typed, moment) => {
-    expect(readMoment(typed, nowMs)).toEqual(moment)
+  ] as const)('parses "%s"', (typed, point) => {
+    expect(parseTypedPointInTime(typed, nowMs)).toEqual(point)
   })
 })
 
@@ -81,15 +81,15 @@ describe('nearest recorded point', () => {
     ['above the range', revision('300'), revision('200')],
     ['earlier', time(Date.parse(nearest.from) - 1000), time(Date.parse(nearest.from))],
     ['later', time(Date.parse(nearest.to) + 1000), time(Date.parse(nearest.to))],
-  ] as const)('returns the closer end for a point that is %s', (_, moment, expected) => {
-    expect(nearestMoment(moment, nearest, 2)).toEqual(expected)
+  ] as const)('returns the closer end for a point that is %s', (_, point, expected) => {
+    expect(nearestRecordedPoint(point, nearest, 2)).toEqual(expected)
   })
   it('identifies a point in an older epoch by time', () => {
-    expect(nearestMoment(revision('300'), nearest, 3)).toEqual(time(Date.parse(nearest.to)))
-    expect(nearestMoment(revision('300'), { ...nearest, to: null }, 3)).toBeNull()
+    expect(nearestRecordedPoint(revision('300'), nearest, 3)).toEqual(time(Date.parse(nearest.to)))
+    expect(nearestRecordedPoint(revision('300'), { ...nearest, to: null }, 3)).toBeNull()
   })
   it('returns null if nothing is recorded', () => {
-    expect(nearestMoment(revision('1'), null, 1)).toBeNull()
+    expect(nearestRecordedPoint(revision('1'), null, 1)).toBeNull()
   })
 })
 

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
-import { branchesToAsk } from '@/app/_screens/keys/branchesToAsk'
+import { branchesToFetch } from '@/app/_screens/keys/branchesToAsk'
 import { branchId, branchOfId, type Level } from '@/app/_screens/keys/keysQueries'
 import {
-  branchesOpenAtStart,
   byName,
   createLevelCache,
   flattenTree,
+  initiallyOpenBranches,
   levelTotals,
   prepareLevel,
   type TreeRow,
 } from '@/app/_screens/keys/prepareTree'
-import { keysSentence } from '@/app/_screens/keys/prepareVerdict'
-import { findTyped, parentIndex, treeAct } from '@/app/_screens/keys/treeKeys'
+import { keysHeadlineText } from '@/app/_screens/keys/prepareVerdict'
+import { findTyped, parentIndex, treeActionForKey } from '@/app/_screens/keys/treeKeys'
 import type { KeyItem } from '@/lib/contract'
 
 const leaf = (key: string, valueBytes: number, modRevision = '5'): KeyItem => ({
@@ -145,7 +145,7 @@ describe('branches to fetch', () => {
     [['/', '/registry/'], '/registry/', []],
     [['/app/', 'base64:L_8v'], '/registry/', ['base64:L_8v']],
   ] as const)('selects the visible branches of %j under %s', (open, base, expected) => {
-    expect(branchesToAsk(open, base)).toEqual(expected)
+    expect(branchesToFetch(open, base)).toEqual(expected)
   })
 })
 
@@ -161,7 +161,7 @@ describe('tree keyboard navigation', () => {
     ['app/', 'End', 'registry/'],
     ['app/', 'PageDown', 'registry/'],
   ])('moves from %s on %s to %s', (from, key, to) => {
-    expect(treeAct(rows, at(from), key)).toEqual({ kind: 'move', index: at(to) })
+    expect(treeActionForKey(rows, at(from), key)).toEqual({ kind: 'move', index: at(to) })
   })
   it.each([
     ['registry/', 'ArrowRight', 'open'],
@@ -169,7 +169,7 @@ describe('tree keyboard navigation', () => {
     ['lock', 'Enter', 'choose'],
     ['registry/', ' ', 'choose'],
   ])('maps the row %s and the key %s to the action %s', (from, key, kind) => {
-    expect(treeAct(rows, at(from), key)).toEqual({ kind, row: rows[at(from)] })
+    expect(treeActionForKey(rows, at(from), key)).toEqual({ kind, row: rows[at(from)] })
   })
   it.each([
     ['app/', 'ArrowUp'],
@@ -178,10 +178,10 @@ describe('tree keyboard navigation', () => {
     ['registry/', 'End'],
     ['app/', 'Tab'],
   ])('does nothing on row %s for %s', (from, key) => {
-    expect(treeAct(rows, at(from), key)).toBeNull()
+    expect(treeActionForKey(rows, at(from), key)).toBeNull()
   })
   it('does nothing in an empty tree', () => {
-    for (const key of ['ArrowDown', 'Home', 'Enter', 'ArrowLeft']) expect(treeAct([], 0, key)).toBeNull()
+    for (const key of ['ArrowDown', 'Home', 'Enter', 'ArrowLeft']) expect(treeActionForKey([], 0, key)).toBeNull()
   })
   it('finds the parent of a row', () => {
     expect(parentIndex(rows, at('.b'))).toBe(at('app/'))
@@ -211,12 +211,12 @@ describe('initial view of the keys screen', () => {
     [level('', []), '', 'No keys'],
     [level('/x', []), '/x', 'No key starts with /x'],
   ] as const)('formats the headline, case %#', (shown, prefix, sentence) => {
-    expect(keysSentence(shown, prefix)).toBe(sentence)
+    expect(keysHeadlineText(shown, prefix)).toBe(sentence)
   })
   it('opens the root branches only if there are few', () => {
-    expect(branchesOpenAtStart(root)).toEqual(['/app/', '/registry/'])
+    expect(initiallyOpenBranches(root)).toEqual(['/app/', '/registry/'])
     expect(
-      branchesOpenAtStart(
+      initiallyOpenBranches(
         level(
           '/',
           [...'abcde'].map((x) => branch(`/${x}/`, 1, 1)),

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { branchesOf, branchOf, bytesOfBase64, leaseHex, showBytes, showText } from '@/app/_client/keyName'
-import { breakLong, textLines } from '@/app/_screens/value/codeLines'
+import { splitLongLines, textLines } from '@/app/_screens/value/codeLines'
 import {
   needsRaw,
   rawBytes,
   rawCopy,
   rawLines,
-  redactedSentence,
+  redactedNote,
   tabOf,
   tabsOf,
-  truncatedSentence,
+  truncatedNote,
 } from '@/app/_screens/value/prepareValue'
 import type { ResponseOf } from '@/lib/contract/plain'
 import { objectHref } from '@/lib/contract/plain'
@@ -44,8 +44,8 @@ describe('key display', () => {
     [bytes(0x5c, 0xff), '\\\\\\xff', true],
     [bytes(0x5c, 0x6e), '\\n', false],
     [bytes(), '', false],
-  ])('displays the bytes %j', (given, shown, escaped) => {
-    expect(showBytes(given)).toEqual({ text: shown, escaped })
+  ])('displays the bytes %j', (input, shown, escaped) => {
+    expect(showBytes(input)).toEqual({ text: shown, escaped })
   })
   it('decodes both base64 alphabets', () => {
     expect(bytesOfBase64('+/8=')).toEqual(bytesOfBase64('-_8'))
@@ -97,7 +97,7 @@ describe('printJson', () => {
 describe('long lines', () => {
   it('splits long lines for display but copies them whole', () => {
     const text = `short\n${'x'.repeat(25)}\n`
-    const lines = breakLong(textLines(text), 10)
+    const lines = splitLongLines(textLines(text), 10)
     expect(lines.map((line) => [lineText(line), line.isContinuation ?? false])).toEqual([
       ['short', false],
       ['xxxxxxxxxx', false],
@@ -108,7 +108,7 @@ describe('long lines', () => {
     expect(codeText(lines)).toBe(text)
   })
   it('does not split a surrogate pair, and keeps the token kinds', () => {
-    const lines = breakLong(
+    const lines = splitLongLines(
       [
         {
           indent: 2,
@@ -149,7 +149,7 @@ describe('hex rows', () => {
 })
 
 describe('value tabs', () => {
-  const answer = (part: Partial<ResponseOf<'value'>>): ResponseOf<'value'> => ({
+  const valueResponse = (part: Partial<ResponseOf<'value'>>): ResponseOf<'value'> => ({
     key: '/a',
     modRevision: '2',
     createRevision: '2',
@@ -176,31 +176,31 @@ describe('value tabs', () => {
     ['kubernetes', 'yaml', 'decoded'],
     ['kubernetes', 'text', 'raw'],
     ['json', 'json', 'decoded'],
-  ] as const)('resolves the encoding %s and the requested tab %s to %s', (encoding, wanted, tab) => {
-    expect(tabOf(encoding, wanted)).toBe(tab)
+  ] as const)('resolves the encoding %s and the requested tab %s to %s', (encoding, requested, tab) => {
+    expect(tabOf(encoding, requested)).toBe(tab)
     expect(tabsOf(encoding)).toContain(tab)
   })
   it('requests the stored bytes only if the response lacks them', () => {
-    const object = answer({ encoding: 'kubernetes', object: {} })
+    const object = valueResponse({ encoding: 'kubernetes', object: {} })
     expect(needsRaw(object, 'decoded')).toBe(false)
     expect(needsRaw(object, 'hex')).toBe(true)
     expect(needsRaw({ ...object, base64: 'azhz' }, 'hex')).toBe(false)
-    expect(needsRaw(answer({ text: 'x' }), 'hex')).toBe(false)
+    expect(needsRaw(valueResponse({ text: 'x' }), 'hex')).toBe(false)
   })
   it('takes the bytes from base64, or otherwise from the text', () => {
-    expect([...rawBytes(answer({ base64: 'AP8=' }))]).toEqual([0, 255])
-    expect([...rawBytes(answer({ text: 'ü' }))]).toEqual([0xc3, 0xbc])
-    expect(codeText(rawLines(answer({ base64: Buffer.from('k8s\u0000\xff', 'latin1').toString('base64') })))).toBe(
-      'k8s\\x00\\xff',
-    )
-    expect(rawCopy(answer({ base64: 'AP8=' }))).toEqual({ label: 'Copy base64', text: 'AP8=' })
-    expect(rawCopy(answer({ text: 'a' }))).toEqual({ label: 'Copy text', text: 'a' })
+    expect([...rawBytes(valueResponse({ base64: 'AP8=' }))]).toEqual([0, 255])
+    expect([...rawBytes(valueResponse({ text: 'ü' }))]).toEqual([0xc3, 0xbc])
+    expect(
+      codeText(rawLines(valueResponse({ base64: Buffer.from('k8s\u0000\xff', 'latin1').toString('base64') }))),
+    ).toBe('k8s\\x00\\xff')
+    expect(rawCopy(valueResponse({ base64: 'AP8=' }))).toEqual({ label: 'Copy base64', text: 'AP8=' })
+    expect(rawCopy(valueResponse({ text: 'a' }))).toEqual({ label: 'Copy text', text: 'a' })
   })
   it('describes redacted and truncated values', () => {
-    expect(redactedSentence({ fingerprint: '0123456789abcdef0123', valueBytes: 470 })).toBe(
+    expect(redactedNote({ fingerprint: '0123456789abcdef0123', valueBytes: 470 })).toBe(
       'Value redacted, 470 B, fingerprint 0123456789abcdef',
     )
-    expect(truncatedSentence(answer({ valueBytes: 3 * 1024 * 1024 }))).toBe(
+    expect(truncatedNote(valueResponse({ valueBytes: 3 * 1024 * 1024 }))).toBe(
       'Only the first 2 MiB of 3 MiB (3,145,728 B) are shown.',
     )
   })

@@ -17,8 +17,8 @@ function fakeServer() {
       url,
       isClosed: false,
       tell: (type: string, data = '{}', lastEventId = '') => {
-        for (const [wanted, listener] of listeners) {
-          if (wanted === type) listener({ data, lastEventId } as MessageEvent<string>)
+        for (const [listenedType, listener] of listeners) {
+          if (listenedType === type) listener({ data, lastEventId } as MessageEvent<string>)
         }
       },
     }
@@ -33,7 +33,7 @@ function fakeServer() {
   return { tries, connect, last: () => tries[tries.length - 1] ?? expect.fail('no client has connected') }
 }
 
-function noted(): StreamEvents & { readonly log: string[] } {
+function eventRecorder(): StreamEvents & { readonly log: string[] } {
   const log: string[] = []
   return {
     log,
@@ -47,7 +47,7 @@ function noted(): StreamEvents & { readonly log: string[] } {
 describe('stream connection', () => {
   it('starts at the position of the page and resumes after the last event', () => {
     const server = fakeServer()
-    const events = noted()
+    const events = eventRecorder()
     openStream(events, '7', server.connect)
     expect(server.last().url).toBe('/api/v1/stream?lastEventId=7')
     server.last().tell('open')
@@ -61,7 +61,7 @@ describe('stream connection', () => {
 
   it('reconnects after any error, with backoff up to 10 s', () => {
     const server = fakeServer()
-    const events = noted()
+    const events = eventRecorder()
     openStream(events, '', server.connect)
     for (let i = 0; i < 8; i++) {
       server.last().tell('error')
@@ -79,7 +79,7 @@ describe('stream connection', () => {
 
   it('reconnects after 40 s without an event', () => {
     const server = fakeServer()
-    openStream(noted(), '', server.connect)
+    openStream(eventRecorder(), '', server.connect)
     server.last().tell('open')
     vi.advanceTimersByTime(30_000)
     server.last().tell('alive')
@@ -92,7 +92,7 @@ describe('stream connection', () => {
 
   it('reconnects immediately on request, and never after it is closed', () => {
     const server = fakeServer()
-    const stream = openStream(noted(), '', server.connect)
+    const stream = openStream(eventRecorder(), '', server.connect)
     for (let i = 0; i < 6; i++) {
       server.last().tell('error')
       vi.advanceTimersByTime(i < 5 ? 10_000 : 0)
@@ -126,11 +126,11 @@ describe('stream sharing between tabs', () => {
   it('shares one stream, and hands it over when the owning tab closes', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
-    const tabs = [noted(), noted(), noted()].map((events) => {
+    const tabs = [eventRecorder(), eventRecorder(), eventRecorder()].map((events) => {
       const stream = shareStream(events, {
         position: '7',
         channel: newChannel(),
-        open: (given, position) => openStream(given, position, server.connect),
+        open: (handlers, position) => openStream(handlers, position, server.connect),
       })
       vi.advanceTimersByTime(200)
       return { events, stream }
@@ -151,11 +151,11 @@ describe('stream sharing between tabs', () => {
   it('resyncs a new tab whose page is older than the shared stream', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
-    const open = (given: StreamEvents, position: string) => openStream(given, position, server.connect)
-    shareStream(noted(), { position: '7', channel: newChannel(), open })
+    const open = (handlers: StreamEvents, position: string) => openStream(handlers, position, server.connect)
+    shareStream(eventRecorder(), { position: '7', channel: newChannel(), open })
     vi.advanceTimersByTime(200)
     server.last().tell('open', '', '12')
-    const late = noted()
+    const late = eventRecorder()
     shareStream(late, { position: '11', channel: newChannel(), open })
     vi.advanceTimersByTime(200)
     expect(late.log).toContain('resync')
@@ -164,8 +164,8 @@ describe('stream sharing between tabs', () => {
   it('settles on one stream when several tabs open at once', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
-    const open = (given: StreamEvents, position: string) => openStream(given, position, server.connect)
-    for (let i = 0; i < 6; i++) shareStream(noted(), { position: '7', channel: newChannel(), open })
+    const open = (handlers: StreamEvents, position: string) => openStream(handlers, position, server.connect)
+    for (let i = 0; i < 6; i++) shareStream(eventRecorder(), { position: '7', channel: newChannel(), open })
     vi.advanceTimersByTime(1_000)
     expect(server.tries.filter(({ isClosed }) => !isClosed)).toHaveLength(1)
   })

@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { Cluster, Member } from '@/lib/contract'
 import { maintenanceProcedures } from '@/lib/words/maintenance'
-import { clusterOf, member, silent, threeMembers } from './membersFixtures'
+import { clusterOf, member, threeMembers, unreachableMember } from './membersFixtures'
 
-function proceduresOf(given: readonly Member[], cluster: Partial<Cluster> = {}) {
-  const members = given.map((one) => ({
+function proceduresOf(baseMembers: readonly Member[], cluster: Partial<Cluster> = {}) {
+  const members = baseMembers.map((one) => ({
     ...one,
     clientUrls: ['http://127.0.0.1:2379', `http://${one.id}`],
     peerUrls: ['http://[fd00::1]:2380'],
@@ -35,11 +35,11 @@ describe('maintenance procedures', () => {
   })
 
   it('does not defragment while a member is down, and offers nothing without quorum', () => {
-    expect(proceduresOf([member('a'), member('b'), silent('c')])).toContainEqual({
+    expect(proceduresOf([member('a'), member('b'), unreachableMember('c')])).toContainEqual({
       title: 'Compact and defragment',
       commands: [],
     })
-    expect(proceduresOf([silent('a'), member('b'), silent('c')])).toEqual([])
+    expect(proceduresOf([unreachableMember('a'), member('b'), unreachableMember('c')])).toEqual([])
   })
 
   it('replaces a diverged member without sending commands to it', () => {
@@ -54,17 +54,17 @@ describe('maintenance procedures', () => {
     ['http://elsewhere', 'Replace etcd-c if it cannot be restarted'],
   ])('titles the procedure for a foreign cluster at %s as "%s"', (endpoint, title) => {
     const foreign = [{ endpoint, clusterId: 'c2' }]
-    expect(proceduresOf([member('a'), member('b'), silent('c')], { foreign })[0]?.title).toBe(title)
+    expect(proceduresOf([member('a'), member('b'), unreachableMember('c')], { foreign })[0]?.title).toBe(title)
   })
 
   it('removes no member unless the others form a healthy majority', () => {
-    expect(proceduresOf([member('a', { agrees: false }), member('b'), silent('c')])[0]?.commands).toEqual([])
+    expect(proceduresOf([member('a', { agrees: false }), member('b'), unreachableMember('c')])[0]?.commands).toEqual([])
     const split = proceduresOf([member('a', { agrees: false }), member('b', { agrees: false })])
     expect(split.map(({ title }) => title)).toEqual(['Compare the members'])
   })
 
   it.each(["it's", 'a b; echo c', '$(echo x)', '--help', '~*'])('passes the name %s as one shell argument', (name) => {
-    const [first] = proceduresOf([member('a'), member('b'), { ...silent('c'), name }])
+    const [first] = proceduresOf([member('a'), member('b'), { ...unreachableMember('c'), name }])
     const add = first?.commands.find((command) => command.includes('member add'))
     const args = execFileSync('sh', ['-c', `printf '%s\\n' ${add}`], { encoding: 'utf8' })
       .trim()

@@ -7,7 +7,7 @@ export const NOW_MS = Date.parse('2026-03-10T14:02:00.000Z')
 const ids = { a: '1a', b: '1b', c: '1c' } as const
 export type Letter = keyof typeof ids
 
-export function member(letter: Letter, change: Partial<Member> = {}): Member {
+export function member(letter: Letter, overrides: Partial<Member> = {}): Member {
   return {
     id: ids[letter],
     name: `etcd-${letter}`,
@@ -33,12 +33,12 @@ export function member(letter: Letter, change: Partial<Member> = {}): Member {
     difference: null,
     seenAt: new Date(NOW_MS).toISOString(),
     knownBugs: [],
-    ...change,
+    ...overrides,
   }
 }
 
 /** A member that does not respond to Status, so its Raft state, revision and version are unknown. */
-export function silent(letter: Letter, error = 'connection refused at 10.0.0.1:2379.'): Member {
+export function unreachableMember(letter: Letter, error = 'connection refused at 10.0.0.1:2379.'): Member {
   return member(letter, {
     isLeader: false,
     healthy: false,
@@ -56,7 +56,7 @@ export function silent(letter: Letter, error = 'connection refused at 10.0.0.1:2
 export const threeMembers = (): Member[] => [member('a'), member('b'), member('c')]
 
 /** Builds a cluster whose quorum counts only voting members, as the server does. */
-export function clusterOf(members: readonly Member[], change: Partial<Cluster> = {}): Cluster {
+export function clusterOf(members: readonly Member[], overrides: Partial<Cluster> = {}): Cluster {
   const leader = members.find((one) => one.isLeader)
   return {
     name: 'prod',
@@ -94,11 +94,11 @@ export function clusterOf(members: readonly Member[], change: Partial<Cluster> =
     backup: null,
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
     restrictions: [],
-    ...change,
+    ...overrides,
   }
 }
 
-export function leaderChange(change: Partial<LeaderChange> = {}): LeaderChange {
+export function leaderChange(overrides: Partial<LeaderChange> = {}): LeaderChange {
   return {
     at: new Date(NOW_MS - 41 * 60_000).toISOString(),
     term: '118',
@@ -112,26 +112,26 @@ export function leaderChange(change: Partial<LeaderChange> = {}): LeaderChange {
     elections: 1,
     revision: '890',
     causes: [],
-    ...change,
+    ...overrides,
   }
 }
 
 /** A member state from `fromS` to `toS`, in seconds relative to NOW_MS. */
-export function stretch(letter: Letter, state: MemberState['state'], fromS: number, toS: number): MemberState {
+export function memberState(letter: Letter, state: MemberState['state'], fromS: number, toS: number): MemberState {
   const at = (s: number) => new Date(NOW_MS + s * 1000).toISOString()
   return { memberId: ids[letter], name: `etcd-${letter}`, state, term: '118', from: at(fromS), to: at(toS) }
 }
 
 type Points = SeriesResponse['series'][number]['points']
 
-export function answer(
+export function seriesResponse(
   series: readonly { labels: Record<string, string>; points: Points }[],
   stepMs = 5000,
 ): SeriesResponse {
   return { metric: 'm', unit: 'seconds', stepMs, series: [...series] }
 }
 
-export const ofMemberLabels = (letter: Letter, more: Record<string, string> = {}) => ({
+export const memberLabels = (letter: Letter, more: Record<string, string> = {}) => ({
   member: `etcd-${letter}`,
   member_id: ids[letter],
   ...more,

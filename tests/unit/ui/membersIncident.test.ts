@@ -2,21 +2,21 @@ import { describe, expect, it } from 'vitest'
 import {
   type ComparedMetric,
   changesPerSecond,
-  ofMember,
+  comparisonWindows,
+  memberPoints,
   prepareComparison,
-  windowsOf,
 } from '@/app/_screens/members/prepareComparison'
 import { prepareNearby } from '@/app/_screens/members/prepareNearby'
 import type { Change } from '@/lib/contract'
-import { answer, leaderChange, NOW_MS, ofMemberLabels, stretch } from './membersFixtures'
+import { leaderChange, memberLabels, memberState, NOW_MS, seriesResponse } from './membersFixtures'
 
 const at = { at: new Date(NOW_MS).toISOString() }
-const windows = windowsOf(at)
+const windows = comparisonWindows(at)
 type Points = readonly (readonly [number, number | null])[]
 /** Builds points from offsets in seconds relative to the leader change. */
 const points = (...list: readonly (readonly [number, number | null])[]): Points =>
   list.map(([s, v]) => [NOW_MS + s * 1000, v])
-const nothing: Readonly<Record<ComparedMetric, Points>> = {
+const noPoints: Readonly<Record<ComparedMetric, Points>> = {
   fsync: [],
   roundTrip: [],
   pending: [],
@@ -24,7 +24,7 @@ const nothing: Readonly<Record<ComparedMetric, Points>> = {
   changes: [],
 }
 const row = (metric: ComparedMetric, list: Points) =>
-  prepareComparison({ ...nothing, [metric]: list }, windows).find((one) => one.metric === metric)
+  prepareComparison({ ...noPoints, [metric]: list }, windows).find((one) => one.metric === metric)
 
 describe('comparison with the baseline', () => {
   it('uses one minute on each side of the change, and a 30-minute baseline that ends earlier', () => {
@@ -61,13 +61,15 @@ describe('comparison with the baseline', () => {
   })
 
   it('uses the previous leader’s series, or the maximum of all members if there was none', () => {
-    const both = answer([
-      { labels: ofMemberLabels('a'), points: [[0, 1]] },
-      { labels: ofMemberLabels('b'), points: [[0, 2]] },
+    const both = seriesResponse([
+      { labels: memberLabels('a'), points: [[0, 1]] },
+      { labels: memberLabels('b'), points: [[0, 2]] },
     ])
-    expect(ofMember(both, '1a')).toEqual([[0, 1]])
-    expect(ofMember(both, null)).toEqual([[0, 2]])
-    expect(changesPerSecond(answer([{ labels: { op: 'update' }, points: [[0, 50]] }], 10_000))).toEqual([[0, 5]])
+    expect(memberPoints(both, '1a')).toEqual([[0, 1]])
+    expect(memberPoints(both, null)).toEqual([[0, 2]])
+    expect(changesPerSecond(seriesResponse([{ labels: { op: 'update' }, points: [[0, 50]] }], 10_000))).toEqual([
+      [0, 5],
+    ])
   })
 })
 
@@ -95,10 +97,14 @@ describe('events around a leader change', () => {
   }
 
   it('lists configuration changes, outages and defragmentations in time order', () => {
-    const states = [stretch('a', 'leader', -300, -5), stretch('a', 'down', 10, 70), stretch('a', 'follower', 70, 200)]
-    const defrag = answer([
+    const states = [
+      memberState('a', 'leader', -300, -5),
+      memberState('a', 'down', 10, 70),
+      memberState('a', 'follower', 70, 200),
+    ]
+    const defrag = seriesResponse([
       {
-        labels: ofMemberLabels('b'),
+        labels: memberLabels('b'),
         points: [
           [NOW_MS - 90_000, 0],
           [NOW_MS - 60_000, 0.2],
@@ -114,25 +120,27 @@ describe('events around a leader change', () => {
   })
 
   it('does not report a recovery while the member is still down', () => {
-    const [away] = prepareNearby({ changes: [], states: [stretch('a', 'down', 0, 30)], defrag: undefined })
-    expect(away).toMatchObject({ words: expect.stringMatching(/^stopped responding, still down at/) })
+    const [outage] = prepareNearby({ changes: [], states: [memberState('a', 'down', 0, 30)], defrag: undefined })
+    expect(outage).toMatchObject({ words: expect.stringMatching(/^stopped responding, still down at/) })
   })
 
   it('does not count a gap in observation as recovery', () => {
-    const down = [stretch('a', 'down', 0, 4), stretch('a', 'down', 12, 14)]
+    const down = [memberState('a', 'down', 0, 4), memberState('a', 'down', 12, 14)]
     const backAt = (seconds: number) =>
-      prepareNearby({ changes: [], states: [...down, stretch('a', 'follower', seconds, 60)], defrag: undefined })
+      prepareNearby({ changes: [], states: [...down, memberState('a', 'follower', seconds, 60)], defrag: undefined })
     expect(backAt(15)).toMatchObject([{ words: expect.stringMatching(/back at .* \(15 s\)$/) }])
     expect(backAt(40)).toMatchObject([{ words: expect.stringMatching(/recovered between .* \(not observed\)$/) }])
   })
 
   it('merges consecutive down states into one outage', () => {
-    const states = [stretch('a', 'down', 0, 30), stretch('a', 'down', 30, 60), stretch('b', 'down', 10, 20)]
+    const states = [memberState('a', 'down', 0, 30), memberState('a', 'down', 30, 60), memberState('b', 'down', 10, 20)]
     expect(prepareNearby({ changes: [], states, defrag: undefined }).map((one) => one.id)).toHaveLength(2)
   })
 
   it('returns nothing if no event is nearby', () => {
     expect(leaderChange().causes).toEqual([])
-    expect(prepareNearby({ changes: [], states: [stretch('a', 'leader', -10, 10)], defrag: answer([]) })).toEqual([])
+    expect(
+      prepareNearby({ changes: [], states: [memberState('a', 'leader', -10, 10)], defrag: seriesResponse([]) }),
+    ).toEqual([])
   })
 })

@@ -1,27 +1,33 @@
 import { describe, expect, it } from 'vitest'
-import { inOrder, shortNames } from '@/app/_screens/members/memberNames'
+import { shortNames, sortMembers } from '@/app/_screens/members/memberNames'
 import { prepareMatrix } from '@/app/_screens/members/prepareMatrix'
-import { bridged, largest, memberSeries, ratePerSecond, summed } from '@/app/_screens/members/prepareMemberSeries'
-import { prepareMembers, versionTroubles } from '@/app/_screens/members/prepareMembers'
-import { standstillsOf, unobserved, withLeaderless } from '@/app/_screens/members/prepareStates'
+import {
+  bridgeShortGaps,
+  maxPoints,
+  memberSeries,
+  ratePerSecond,
+  sumPoints,
+} from '@/app/_screens/members/prepareMemberSeries'
+import { bugsByVersion, prepareMembers } from '@/app/_screens/members/prepareMembers'
+import { stallsOf, unobservedGaps, withLeaderless } from '@/app/_screens/members/prepareStates'
 import type { Cluster } from '@/lib/contract'
 import { knownBugs } from '@/lib/etcd/knownBugs'
 import {
-  answer,
   clusterOf,
   leaderChange,
   member,
+  memberLabels,
+  memberState,
   NOW_MS,
-  ofMemberLabels,
-  silent,
-  stretch,
+  seriesResponse,
   threeMembers,
+  unreachableMember,
 } from './membersFixtures'
 
 describe('member names', () => {
   it('sorts members by name in natural order', () => {
     const named = ['etcd-10', 'etcd-9', 'etcd-1'].map((name, i) => member('a', { id: String(i), name }))
-    expect(inOrder(named).map((one) => one.name)).toEqual(['etcd-1', 'etcd-9', 'etcd-10'])
+    expect(sortMembers(named).map((one) => one.name)).toEqual(['etcd-1', 'etcd-9', 'etcd-10'])
   })
 
   it.each([
@@ -38,9 +44,9 @@ describe('member names', () => {
 
 describe('member chart lines', () => {
   it('takes the maximum over a member’s peers, and null only if all are null', () => {
-    const rtt = answer([
+    const rtt = seriesResponse([
       {
-        labels: ofMemberLabels('a', { to: 'etcd-b' }),
+        labels: memberLabels('a', { to: 'etcd-b' }),
         points: [
           [0, 1],
           [1, null],
@@ -48,7 +54,7 @@ describe('member chart lines', () => {
         ],
       },
       {
-        labels: ofMemberLabels('a', { to: 'etcd-c' }),
+        labels: memberLabels('a', { to: 'etcd-c' }),
         points: [
           [0, 3],
           [1, 2],
@@ -64,7 +70,7 @@ describe('member chart lines', () => {
   })
 
   it('keeps a line with its own colour and style for a member without data', () => {
-    const [a, b] = memberSeries(answer([]), [member('a'), member('b')])
+    const [a, b] = memberSeries(seriesResponse([]), [member('a'), member('b')])
     expect(a?.points).toEqual([])
     expect(b?.color).not.toBe(a?.color)
     expect(b?.style).not.toBe(a?.style)
@@ -72,7 +78,7 @@ describe('member chart lines', () => {
 
   it('does not turn missing values into zero when summing', () => {
     expect(
-      summed([
+      sumPoints([
         [
           [0, 1],
           [1, null],
@@ -86,13 +92,13 @@ describe('member chart lines', () => {
       [0, 3],
       [1, null],
     ])
-    expect(summed([[[0, null]], [[0, 2]]])).toEqual([[0, 2]])
-    expect(largest([])).toEqual([])
+    expect(sumPoints([[[0, null]], [[0, 2]]])).toEqual([[0, 2]])
+    expect(maxPoints([])).toEqual([])
   })
 
   it('bridges short gaps between samples and keeps longer ones', () => {
     expect(
-      bridged(
+      bridgeShortGaps(
         [
           [0, 1],
           [10, null],
@@ -116,7 +122,7 @@ describe('member chart lines', () => {
 })
 
 describe('changes per second', () => {
-  const counts = (points: [number, number | null][]) => answer([{ labels: { op: 'update' }, points }], 10_000)
+  const counts = (points: [number, number | null][]) => seriesResponse([{ labels: { op: 'update' }, points }], 10_000)
 
   it('divides the last bucket by its elapsed time, once half of it has passed', () => {
     expect(
@@ -160,62 +166,70 @@ describe('changes per second', () => {
 
 describe('unobserved intervals', () => {
   const span = { fromMs: NOW_MS, toMs: NOW_MS + 600_000 }
-  const gapsOf = (states: Parameters<typeof unobserved>[0], nowMs = span.toMs) =>
-    unobserved(states, span, nowMs).map(({ fromMs, toMs }) => [(fromMs - NOW_MS) / 1000, (toMs - NOW_MS) / 1000])
+  const gapsOf = (states: Parameters<typeof unobservedGaps>[0], nowMs = span.toMs) =>
+    unobservedGaps(states, span, nowMs).map(({ fromMs, toMs }) => [(fromMs - NOW_MS) / 1000, (toMs - NOW_MS) / 1000])
 
   it('reports a gap only where no member was observed', () => {
     expect(
-      gapsOf([stretch('a', 'leader', 0, 200), stretch('b', 'follower', 0, 300), stretch('a', 'leader', 400, 600)]),
+      gapsOf([
+        memberState('a', 'leader', 0, 200),
+        memberState('b', 'follower', 0, 300),
+        memberState('a', 'leader', 400, 600),
+      ]),
     ).toEqual([[300, 400]])
   })
 
   it('counts a member that is down as observed', () => {
-    expect(gapsOf([stretch('a', 'down', -100, 700)])).toEqual([])
+    expect(gapsOf([memberState('a', 'down', -100, 700)])).toEqual([])
   })
 
   it('reports gaps before the first poll and after the last, but not beyond now', () => {
-    expect(gapsOf([stretch('a', 'leader', 100, 200)], NOW_MS + 400_000)).toEqual([
+    expect(gapsOf([memberState('a', 'leader', 100, 200)], NOW_MS + 400_000)).toEqual([
       [0, 100],
       [200, 400],
     ])
   })
 
   it('ignores the pause between two polls', () => {
-    expect(gapsOf([stretch('a', 'leader', 0, 100), stretch('a', 'leader', 110, 595)])).toEqual([])
+    expect(gapsOf([memberState('a', 'leader', 0, 100), memberState('a', 'leader', 110, 595)])).toEqual([])
   })
 
   it('attributes a gap to a collector stall, even a short one', () => {
-    const states = [stretch('a', 'leader', 0, 100), stretch('a', 'leader', 108, 300), stretch('a', 'leader', 340, 600)]
+    const states = [
+      memberState('a', 'leader', 0, 100),
+      memberState('a', 'leader', 108, 300),
+      memberState('a', 'leader', 340, 600),
+    ]
     const points: [number, number | null][] = [105, 110, 115, 335, 340].map((s) => {
       return [NOW_MS + s * 1000, s === 105 || s === 335 ? null : s < 200 ? 8 : 40]
     })
-    const standstills = standstillsOf(answer([{ labels: {}, points }]))
-    expect(unobserved(states, span, span.toMs, standstills)).toMatchObject([
+    const stalls = stallsOf(seriesResponse([{ labels: {}, points }]))
+    expect(unobservedGaps(states, span, span.toMs, stalls)).toMatchObject([
       { fromMs: NOW_MS + 100_000, toMs: NOW_MS + 108_000, reason: 'not observed: etcdscope was stalled' },
       { fromMs: NOW_MS + 300_000, toMs: NOW_MS + 340_000, reason: 'not observed: etcdscope was stalled' },
     ])
   })
 
   it('does not attribute the time before the first poll to a short stall at startup', () => {
-    const standstills = standstillsOf(answer([{ labels: {}, points: [[NOW_MS + 100_000, 1.4]] }]))
-    expect(unobserved([stretch('a', 'leader', 98, 600)], span, span.toMs, standstills)).toMatchObject([
+    const stalls = stallsOf(seriesResponse([{ labels: {}, points: [[NOW_MS + 100_000, 1.4]] }]))
+    expect(unobservedGaps([memberState('a', 'leader', 98, 600)], span, span.toMs, stalls)).toMatchObject([
       { reason: 'members not observed' },
     ])
   })
 
   it('reports no gaps while the states are loading', () => {
-    expect(unobserved(undefined, span, span.toMs)).toEqual([])
+    expect(unobservedGaps(undefined, span, span.toMs)).toEqual([])
   })
 })
 
 describe('leaderless bound on the lanes', () => {
   const lost = leaderChange({ at: new Date(NOW_MS).toISOString(), leaderlessMs: 1840 })
   const states = [
-    stretch('a', 'leader', -600, -2),
-    stretch('a', 'down', -1, 60),
-    stretch('b', 'follower', -600, -2),
-    stretch('b', 'leader', 0, 60),
-    stretch('c', 'follower', -600, -2),
+    memberState('a', 'leader', -600, -2),
+    memberState('a', 'down', -1, 60),
+    memberState('b', 'follower', -600, -2),
+    memberState('b', 'leader', 0, 60),
+    memberState('c', 'follower', -600, -2),
   ]
 
   it('appears on every lane whose member was not observed as down or leaderless', () => {
@@ -228,7 +242,7 @@ describe('leaderless bound on the lanes', () => {
   })
 
   it('omits a member that had already left', () => {
-    const left = { ...stretch('c', 'follower', -600, -300), memberId: '1d' }
+    const left = { ...memberState('c', 'follower', -600, -300), memberId: '1d' }
     const added = withLeaderless([...states, left], [lost]).slice(states.length + 1)
     expect(added.map(({ memberId }) => memberId)).not.toContain(left.memberId)
   })
@@ -251,7 +265,7 @@ describe('members table rows', () => {
     const members = [
       member('a', { raftIndex: '9007199254740993' }),
       member('b', { raftIndex: '9007199254740996' }),
-      silent('c'),
+      unreachableMember('c'),
     ]
     const rows = prepareMembers(clusterOf(members), members, none, null)
     expect(rows.map((row) => row.raftLag)).toEqual([3n, 0n, null])
@@ -266,9 +280,9 @@ describe('members table rows', () => {
 
   it('puts the newest measurement and the alarms of a member into its row', () => {
     const members = threeMembers()
-    const fsync = answer([
+    const fsync = seriesResponse([
       {
-        labels: ofMemberLabels('a'),
+        labels: memberLabels('a'),
         points: [
           [0, 0.004],
           [1, 0.009],
@@ -283,13 +297,13 @@ describe('members table rows', () => {
   })
 
   it('does not show an old measurement of an unreachable member as current', () => {
-    const members = [member('a'), member('b'), silent('c')]
-    const fsync = answer([{ labels: ofMemberLabels('c'), points: [[0, 0.004]] }])
+    const members = [member('a'), member('b'), unreachableMember('c')]
+    const fsync = seriesResponse([{ labels: memberLabels('c'), points: [[0, 0.004]] }])
     expect(prepareMembers(clusterOf(members), members, { ...none, fsync }, null)[2]?.fsyncSeconds).toBeNull()
   })
 
   it('reports the role as unknown while no collector is running', () => {
-    const members = [silent('a'), silent('b')]
+    const members = [unreachableMember('a'), unreachableMember('b')]
     const rows = prepareMembers(clusterOf(members, { state: 'stopped' }), members, none, null)
     expect(rows.map((row) => row.role)).toEqual(['unknown', 'unknown'])
   })
@@ -306,7 +320,7 @@ describe('members table rows', () => {
 
   it('recommends a patch release even if one bug needs a newer minor version', () => {
     const running = member('a', { version: '3.5.30', knownBugs: [...knownBugs('3.5.30')] })
-    expect(versionTroubles([running])).toMatchObject([{ losing: [], fixedIn: '3.5.33', fixedCount: 2 }])
+    expect(bugsByVersion([running])).toMatchObject([{ losing: [], fixedIn: '3.5.33', fixedCount: 2 }])
   })
 
   it('lists the bugs of each running version during an upgrade', () => {
@@ -319,28 +333,28 @@ describe('members table rows', () => {
       member('b', { version: '3.5.8', knownBugs: old }),
       member('c', { version: '3.5.30', knownBugs: [bug('3.5.33')] }),
     ]
-    expect(versionTroubles(running)).toMatchObject([
+    expect(bugsByVersion(running)).toMatchObject([
       { version: '3.5.8', members: 'etcd-a, etcd-b', losing: [old[0]], others: [old[1], old[2]], fixedIn: '3.5.33' },
       { version: '3.5.30', members: 'etcd-c', losing: [], others: [bug('3.5.33')], fixedIn: '3.5.33' },
     ])
-    expect(versionTroubles(running.slice(0, 2))).toMatchObject([{ members: null }])
-    expect(versionTroubles([member('a'), silent('b')])).toEqual([])
+    expect(bugsByVersion(running.slice(0, 2))).toMatchObject([{ members: null }])
+    expect(bugsByVersion([member('a'), unreachableMember('b')])).toEqual([])
   })
 })
 
 describe('round trip matrix', () => {
   const members = threeMembers()
-  const rtt = answer([
+  const rtt = seriesResponse([
     {
-      labels: ofMemberLabels('a', { to: 'etcd-b' }),
+      labels: memberLabels('a', { to: 'etcd-b' }),
       points: [
         [0, 0.002],
         [1, 0.03],
         [2, null],
       ],
     },
-    { labels: ofMemberLabels('b', { to: '1a' }), points: [[0, 0.2]] },
-    { labels: ofMemberLabels('c', { to: 'etcd-a' }), points: [[0, null]] },
+    { labels: memberLabels('b', { to: '1a' }), points: [[0, 0.2]] },
+    { labels: memberLabels('c', { to: 'etcd-a' }), points: [[0, null]] },
   ])
   const cell = (row: number, column: number) => prepareMatrix(rtt, members)[row]?.cells[column]
 

@@ -1,17 +1,25 @@
 import { describe, expect, it } from 'vitest'
-import { changeWords, prepareVerdict } from '@/app/_screens/members/prepareVerdict'
+import { formatLeaderChangeCounts, prepareMembersSummary } from '@/app/_screens/members/prepareVerdict'
 import type { Cluster, LeaderChange, Member } from '@/lib/contract'
-import { clusterOf, type Letter, leaderChange, member, NOW_MS, silent, threeMembers } from './membersFixtures'
+import {
+  clusterOf,
+  type Letter,
+  leaderChange,
+  member,
+  NOW_MS,
+  threeMembers,
+  unreachableMember,
+} from './membersFixtures'
 
-const verdict = (members: readonly Member[], cluster: Partial<Cluster> = {}, changes: readonly LeaderChange[] = []) =>
-  prepareVerdict({ cluster: clusterOf(members, cluster), members, changes, rangeWords: '6 h', nowMs: NOW_MS })
+const summarize = (members: readonly Member[], cluster: Partial<Cluster> = {}, changes: readonly LeaderChange[] = []) =>
+  prepareMembersSummary({ cluster: clusterOf(members, cluster), members, changes, rangeLabel: '6 h', nowMs: NOW_MS })
 
 /** A member that cannot be polled directly, but that the other members report as healthy. */
-const hidden = (letter: Letter) => ({ ...silent(letter), healthy: true, observed: false })
+const unpollable = (letter: Letter) => ({ ...unreachableMember(letter), healthy: true, observed: false })
 /** A member that responds to Status but cannot serve reads. */
 const stuck = (letter: 'a' | 'b' | 'c') =>
   member(letter, { isLeader: false, healthy: false, error: 'It answers, but knows no leader' })
-const alone = [member('b')]
+const singleMember = [member('b')]
 
 interface Case {
   readonly name: string
@@ -25,19 +33,19 @@ const cases: readonly Case[] = [
   { name: 'all healthy', members: threeMembers(), tone: 'ok', sentence: '3 of 3 members healthy, tolerates 1 failure' },
   {
     name: 'one member down',
-    members: [member('a'), member('b'), silent('c')],
+    members: [member('a'), member('b'), unreachableMember('c')],
     tone: 'warn',
     sentence: '2 of 3 members healthy, tolerates 0 failures',
   },
   {
     name: 'no quorum: two members down',
-    members: [stuck('a'), silent('b'), silent('c')],
+    members: [stuck('a'), unreachableMember('b'), unreachableMember('c')],
     tone: 'critical',
     sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
   {
     name: 'no quorum although a leader is still named',
-    members: [silent('a'), member('b'), silent('c')],
+    members: [unreachableMember('a'), member('b'), unreachableMember('c')],
     tone: 'critical',
     sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
@@ -55,13 +63,13 @@ const cases: readonly Case[] = [
   },
   {
     name: 'unreachable',
-    members: [silent('a'), silent('b'), silent('c')],
+    members: [unreachableMember('a'), unreachableMember('b'), unreachableMember('c')],
     tone: 'critical',
     sentence: 'Not reachable: no member responds',
   },
   {
     name: 'two members that cannot be polled but are reported as healthy',
-    members: [member('b'), hidden('a'), hidden('c')],
+    members: [member('b'), unpollable('a'), unpollable('c')],
     tone: 'ok',
     sentence: '3 of 3 members healthy, tolerates 1 failure',
   },
@@ -78,7 +86,12 @@ const cases: readonly Case[] = [
     tone: 'warn',
     sentence: '2 of 2 members healthy, tolerates 0 failures',
   },
-  { name: 'a single member', members: alone, tone: 'ok', sentence: '1 of 1 member healthy, tolerates 0 failures' },
+  {
+    name: 'a single member',
+    members: singleMember,
+    tone: 'ok',
+    sentence: '1 of 1 member healthy, tolerates 0 failures',
+  },
   {
     name: 'one member has diverged',
     members: [member('a'), member('b'), member('c', { agrees: false })],
@@ -120,7 +133,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'a lost quorum takes precedence over an alarm',
-    members: [stuck('a'), silent('b'), silent('c')],
+    members: [stuck('a'), unreachableMember('b'), unreachableMember('c')],
     cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
     tone: 'critical',
     sentence: 'No quorum: 1 of 3 members responding, 2 needed',
@@ -142,13 +155,13 @@ const cases: readonly Case[] = [
   },
   {
     name: 'a member with unknown health',
-    members: [member('a'), member('b'), { ...silent('c'), observed: false }],
+    members: [member('a'), member('b'), { ...unreachableMember('c'), observed: false }],
     tone: 'warn',
     sentence: '2 of 3 members healthy, 1 unknown, may not tolerate a failure',
   },
   {
     name: 'a member of another cluster',
-    members: [member('a'), member('b'), silent('c')],
+    members: [member('a'), member('b'), unreachableMember('c')],
     cluster: { foreign: [{ endpoint: 'http://c:2379', clusterId: 'c2' }] },
     tone: 'critical',
     sentence: 'Cluster ID mismatch: http://c:2379 belongs to cluster c2, expected c1',
@@ -180,58 +193,58 @@ const cases: readonly Case[] = [
 
 describe('members summary', () => {
   it.each(cases)('summarizes the case: $name', ({ members, cluster, tone, sentence }) => {
-    expect(verdict(members, cluster)).toMatchObject({ tone, sentence })
+    expect(summarize(members, cluster)).toMatchObject({ tone, sentence })
   })
 
   it('does not report members as unhealthy while no collector is running', () => {
     const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
-    const found = verdict(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
+    const found = summarize(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
     expect(found).toMatchObject({ tone: 'critical', sentence: 'Not recorded: No collector has reported for 40 s' })
     expect(found.notes).toEqual([expect.stringMatching(/^Member health has been unknown since /)])
     expect(found.leader).toBeNull()
   })
 
   it('names the leader, its start time and the term', () => {
-    expect(verdict(threeMembers()).leader).toMatchObject({ name: 'etcd-b' })
-    expect(verdict(threeMembers()).leader?.words).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
+    expect(summarize(threeMembers()).leader).toMatchObject({ name: 'etcd-b' })
+    expect(summarize(threeMembers()).leader?.words).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
   })
 
   describe('when the collector started after the leader', () => {
     const leader = { memberId: '1b', name: 'etcd-b', since: null }
-    const words = (changes: readonly LeaderChange[]) => verdict(threeMembers(), { leader }, changes).leader?.words
+    const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.words
 
     it('takes the start time from the recorded change to this term', () => {
-      expect(words([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
+      expect(tenure([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
     })
     it.each([
       { name: 'no change recorded', changes: [] },
       { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
       { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
     ])('reports no start time for $name', ({ changes }) => {
-      expect(words(changes)).toBe('since before the collector started, term 118')
+      expect(tenure(changes)).toBe('since before the collector started, term 118')
     })
   })
 
   it('lists each unhealthy member with its error and when it last responded', () => {
-    const { notes } = verdict([member('a'), member('b'), silent('c')])
+    const { notes } = summarize([member('a'), member('b'), unreachableMember('c')])
     expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
   })
 
   it('names learners', () => {
-    const { notes } = verdict([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
+    const { notes } = summarize([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
     expect(notes).toContain('Non-voting learner: ff')
   })
 })
 
 describe('leader change counts', () => {
   const planned = leaderChange({ planned: true, classification: 'planned' })
-  const lost = leaderChange()
+  const unplanned = leaderChange()
   it.each([
     { changes: [], words: 'No leader change seen in 6 h' },
-    { changes: [lost], words: '1 unplanned change in 6 h' },
+    { changes: [unplanned], words: '1 unplanned change in 6 h' },
     { changes: [planned, planned], words: '2 planned changes in 6 h' },
-    { changes: [lost, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
-  ])('formats "$words"', ({ changes, words }) => {
-    expect(changeWords(changes, '6 h')).toBe(words)
+    { changes: [unplanned, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
+  ])('formats "$words"', ({ changes, words: tenure }) => {
+    expect(formatLeaderChangeCounts(changes, '6 h')).toBe(tenure)
   })
 })

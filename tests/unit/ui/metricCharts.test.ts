@@ -5,8 +5,8 @@ import { timeScale } from '@/app/_charts/xScale'
 import { dateTimeField, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
 import { defaultRange, durationMs, zoomedOut } from '@/app/_client/urlState'
 import { newRuleFrom } from '@/app/_screens/alerts/rules/draft'
-import { median } from '@/app/_screens/members/prepareMemberSeries'
-import { withStart } from '@/app/_screens/members/prepareStates'
+import { medianPoints } from '@/app/_screens/members/prepareMemberSeries'
+import { markRecordingStart } from '@/app/_screens/members/prepareStates'
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { DAY_MS, electionsPerDay, labelledSeries } from '@/app/_screens/metrics/prepareMetrics'
 import { alertMeasure, metricCatalogue } from '@/lib/contract'
@@ -91,15 +91,15 @@ describe('Metrics tab', () => {
   })
 
   it('keeps the line of a removed member', () => {
-    const answer = { series: ['a', 'b'].map((id) => ({ labels: { member: `m-${id}`, member_id: id }, points: [] })) }
-    const lines = labelledSeries(answer, [{ id: 'b', name: 'm-b' }], 0)
+    const response = { series: ['a', 'b'].map((id) => ({ labels: { member: `m-${id}`, member_id: id }, points: [] })) }
+    const lines = labelledSeries(response, [{ id: 'b', name: 'm-b' }], 0)
     expect(lines.map(({ id, name }) => `${id} ${name}`)).toEqual(['a m-a (removed)', 'b m-b'])
   })
 })
 
 describe('overview charts', () => {
   it('uses the median revision rate of the members', () => {
-    expect(median([[[0, 900]], [[0, 10]], [[0, 11]], [[5, null]]])).toEqual([
+    expect(medianPoints([[[0, 900]], [[0, 10]], [[0, 11]], [[5, null]]])).toEqual([
       [0, 11],
       [5, null],
     ])
@@ -154,7 +154,7 @@ describe('time ranges and zones', () => {
       { fromMs: 0, toMs: 101_000 },
       { fromMs: 200_000, toMs: 300_000 },
     ]
-    expect(withStart(gaps, iso(100_000)).map(({ kind }) => kind)).toEqual(['before', undefined])
+    expect(markRecordingStart(gaps, iso(100_000)).map(({ kind }) => kind)).toEqual(['before', undefined])
   })
 
   it('zooms out by widening the zoom, then clearing it, then widening the range', () => {

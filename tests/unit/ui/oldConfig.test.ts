@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { groupUses, oldConfigWords } from '@/app/_screens/workloads/configuration/groupUses'
+import { groupUses, oldConfigHeadline } from '@/app/_screens/workloads/configuration/groupUses'
 import type { PodConfigItem } from '@/lib/contract'
 
 const use = (name: string, pod: string, more: Partial<PodConfigItem> = {}): PodConfigItem => ({
@@ -31,9 +31,9 @@ it('groups outdated configuration by object, with the most Pods first', () => {
     ['flags', ['web-1'], '98', true],
     ['db', ['web-1'], null, false],
   ])
-  expect(oldConfigWords(configs)).toEqual({
+  expect(oldConfigHeadline(configs)).toEqual({
     sentence: '2 Pods run on old configuration',
     reasons: '2 ConfigMaps and 1 Secret changed since the containers started. A restart brings them up to date.',
   })
-  expect(oldConfigWords([]).sentence).toBe('No Pod runs on old configuration')
+  expect(oldConfigHeadline([]).sentence).toBe('No Pod runs on old configuration')
 })

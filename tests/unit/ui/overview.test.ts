@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { historyGaps } from '@/app/_charts/prepareGaps'
 import { newestRate } from '@/app/_screens/overview/clusterFigures'
-import { latelyChanged } from '@/app/_screens/overview/latelyChanged'
+import { recentConfigChanges } from '@/app/_screens/overview/latelyChanged'
 import { findScreen } from '@/app/_screens/screenPaths'
 import { placeOf, placePath, places } from '@/app/_ui/frame/places'
 import { recorderWords } from '@/app/_ui/frame/recorder'
@@ -10,7 +10,7 @@ import { quorumOf } from '@/lib/contract/quorum'
 import { clusterHealth } from '@/lib/words/clusterHealth'
 import { formatRecordingStatus, quotaStatus } from '@/lib/words/clusterWords'
 import { type ClusterFacts, overviewSummary } from '@/lib/words/overviewVerdict'
-import { member, silent } from './membersFixtures'
+import { member, unreachableMember } from './membersFixtures'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
 const iso = (ms: number) => new Date(ms).toISOString()
@@ -55,10 +55,10 @@ function cluster(more: Partial<Cluster> = {}): Cluster {
 }
 const quorum = (healthy: number, voters = 3) =>
   quorumOf(
-    Array.from({ length: voters }, (_, at) => (at < healthy ? member('a') : silent('a'))),
+    Array.from({ length: voters }, (_, at) => (at < healthy ? member('a') : unreachableMember('a'))),
     null,
   )
-const loss = (agoMs: number, planned = false): LeaderChange => ({
+const leaderChangeAgo = (agoMs: number, planned = false): LeaderChange => ({
   at: iso(now - agoMs),
   term: '3',
   fromMemberId: 'a',
@@ -130,7 +130,7 @@ describe('cluster health', () => {
 
 describe('overview headline', () => {
   const quiet: ClusterFacts = { leaderChanges: [], workloads: null, alerts: [] }
-  const verdict = (clusters: readonly Cluster[], leaderChanges: readonly LeaderChange[] = []) =>
+  const summarize = (clusters: readonly Cluster[], leaderChanges: readonly LeaderChange[] = []) =>
     overviewSummary(clusters, (name) => (name === 'prod' ? { ...quiet, leaderChanges } : quiet), now)
 
   it.each<[string, readonly Cluster[], readonly LeaderChange[], string, string, string]>([
@@ -141,7 +141,7 @@ describe('overview headline', () => {
     [
       'a planned leader change',
       [cluster()],
-      [loss(60_000, true)],
+      [leaderChangeAgo(60_000, true)],
       'ok',
       '3 of 3 members healthy, tolerates 1 failure',
       '',
@@ -149,7 +149,7 @@ describe('overview headline', () => {
     [
       'an old unplanned leader change',
       [cluster()],
-      [loss(2 * 3_600_000)],
+      [leaderChangeAgo(2 * 3_600_000)],
       'ok',
       '3 of 3 members healthy, tolerates 1 failure',
       '',
@@ -198,30 +198,32 @@ describe('overview headline', () => {
       'prod needs attention',
       'prod reaches its quota in about 9 days (1 GiB of 2 GiB used).',
     ],
-  ])('summarizes the case: %s', (_, clusters, losses, tone, sentence, reasons) => {
-    expect(verdict(clusters, losses)).toEqual({ tone, sentence, reasons })
+  ])('summarizes the case: %s', (_, clusters, leaderChanges, tone, sentence, reasons) => {
+    expect(summarize(clusters, leaderChanges)).toEqual({ tone, sentence, reasons })
   })
 
   const healthCounts = { total: 12, Healthy: 5, Degraded: 7, Progressing: 0, Unknown: 0, Suspended: 0 }
-  const fires = (...severities: Severity[]) => severities.map((severity) => ({ severity }))
+  const alertsWith = (...severities: Severity[]) => severities.map((severity) => ({ severity }))
   it.each<[string, Partial<ClusterFacts>, string, string]>([
     ['failed workloads', { workloads: { healthCounts } }, 'critical', 'prod has 7 failed workloads.'],
-    ['a critical alert', { alerts: fires('warning', 'critical') }, 'critical', 'prod has 1 critical alert.'],
-    ['warnings', { alerts: fires('warning', 'info', 'warning') }, 'warn', 'prod has 2 warnings.'],
+    ['a critical alert', { alerts: alertsWith('warning', 'critical') }, 'critical', 'prod has 1 critical alert.'],
+    ['warnings', { alerts: alertsWith('warning', 'info', 'warning') }, 'warn', 'prod has 2 warnings.'],
     [
       'failed workloads and an alert',
-      { workloads: { healthCounts }, alerts: fires('critical') },
+      { workloads: { healthCounts }, alerts: alertsWith('critical') },
       'critical',
       'prod has 7 failed workloads and 1 critical alert.',
     ],
-    ['an info alert', { alerts: fires('info') }, 'ok', ''],
+    ['an info alert', { alerts: alertsWith('info') }, 'ok', ''],
     ['workloads that are still loading', { workloads: undefined }, 'unknown', ''],
   ])('reflects %s', (_, facts, tone, reasons) => {
     expect(overviewSummary([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
   })
 
   it('mentions an unplanned leader change in the last hour with its time', () => {
-    expect(verdict([cluster()], [loss(60_000)]).reasons).toMatch(/^prod had an unplanned leader change at \d\d:\d\d\.$/)
+    expect(summarize([cluster()], [leaderChangeAgo(60_000)]).reasons).toMatch(
+      /^prod had an unplanned leader change at \d\d:\d\d\.$/,
+    )
   })
 })
 
@@ -258,15 +260,15 @@ it.each<[string, Partial<Cluster>, string, string]>([
 })
 
 it('describes backfill progress, completeness and lag', () => {
-  const reading = (
+  const backfillStatus = (
     read: number,
     total: number | null,
     heldBack: { latencyMs: number; usualMs: number } | null = null,
   ) => formatRecordingStatus(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack } }), [])
-  expect(reading(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
-  expect(reading(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
-  expect(reading(500, null)).toBe('back-filling, 500 keys read')
-  expect(reading(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('throttled: etcd takes 0.4 s for a read')
+  expect(backfillStatus(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
+  expect(backfillStatus(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
+  expect(backfillStatus(500, null)).toBe('back-filling, 500 keys read')
+  expect(backfillStatus(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('throttled: etcd takes 0.4 s for a read')
   expect(formatRecordingStatus(cluster(), [])).toBe('complete, 0.2 s behind')
   expect(formatRecordingStatus(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
   expect(formatRecordingStatus(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
@@ -340,7 +342,7 @@ describe('current write rate', () => {
 it('excludes derived objects and leased keys from recent changes', () => {
   const change = (resource: string | null, atMs: number, leaseId: string | null = null) =>
     ({ resource, at: iso(atMs), revision: '1', key: `/${resource}`, leaseId }) as Change
-  const shown = latelyChanged(
+  const shown = recentConfigChanges(
     [
       {
         cluster: 'a',

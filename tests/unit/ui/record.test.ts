@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { epochLines, isHead, proofSentence, recordSentence } from '@/app/_screens/record/prepareRecord'
-import { proofText, startOfSpan } from '@/app/_screens/record/proofFile'
+import { coverageHeadline, epochLines, isHeadHash, verifyOutcome } from '@/app/_screens/record/prepareRecord'
+import { startOfSpan, verifyReportText } from '@/app/_screens/record/proofFile'
 import type { VerifyResponse } from '@/lib/contract'
 
 const head = 'ab'.repeat(32)
-const whole: VerifyResponse = {
+const intact: VerifyResponse = {
   ok: true,
   checkedChanges: 12_001,
   checkedValues: 11_630,
@@ -20,8 +20,8 @@ const bad = { epoch: 1, revision: '40', toRevision: '40', key: '/a', reason: 'it
 describe('verification outcome', () => {
   it.each<[string, Partial<VerifyResponse>, boolean, string, string]>([
     ['intact', {}, false, 'ok', 'The history is intact: 12,001 changes and 11,630 values match the hash chain'],
-    ['saved head found', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
-    ['head missing', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],
+    ['saved head found', { chain: { ...intact.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
+    ['head missing', { ok: false, chain: { ...intact.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],
     ['modified row', { ok: false, firstBad: bad }, false, 'critical', 'Revision 40 of epoch 1, /a: its value differs'],
     [
       'modified range',
@@ -30,14 +30,14 @@ describe('verification outcome', () => {
       'critical',
       'Between revisions 40 and 50 of epoch 1: its value differs',
     ],
-  ])('describes the result: %s', (_, part, asked, tone, words) => {
-    const told = proofSentence({ ...whole, ...part }, asked)
-    expect(told.tone).toBe(tone)
-    expect(told.sentence).toContain(words)
+  ])('describes the result: %s', (_, part, hasExpectedHead, tone, expected) => {
+    const outcome = verifyOutcome({ ...intact, ...part }, hasExpectedHead)
+    expect(outcome.tone).toBe(tone)
+    expect(outcome.sentence).toContain(expected)
   })
 
   it('accepts only 64 hexadecimal digits as a head hash', () => {
-    expect([head, head.slice(1), `${head.slice(1)}g`, ''].map(isHead)).toEqual([true, false, false, false])
+    expect([head, head.slice(1), `${head.slice(1)}g`, ''].map(isHeadHash)).toEqual([true, false, false, false])
   })
 })
 
@@ -52,7 +52,7 @@ describe('verification report', () => {
   const lost = { from: '2026-02-24T10:00:00.000Z', to: '2026-02-24T10:05:00.000Z', reason: 'compacted' }
 
   it('states the range, the result and how to verify it again', () => {
-    const text = proofText({ ...whole, range }, 'prod', '')
+    const text = verifyReportText({ ...intact, range }, 'prod', '')
     expect(text).toContain('Record of the etcd cluster prod')
     expect(text).toContain('Nothing is missing: every change of this time is recorded.')
     expect(text).toContain('epoch 1: revisions 12 to 90')
@@ -60,7 +60,7 @@ describe('verification report', () => {
   })
 
   it('lists each missing interval and does not claim completeness', () => {
-    const text = proofText({ ...whole, range: { ...range, missing: [lost] } }, 'prod', '')
+    const text = verifyReportText({ ...intact, range: { ...range, missing: [lost] } }, 'prod', '')
     expect(text).toContain('One interval of this time is not recorded.')
     expect(text).toContain(`not recorded: ${lost.from} to ${lost.to}: compacted`)
     expect(text).not.toContain('Nothing is missing')
@@ -94,7 +94,7 @@ describe('coverage', () => {
     [[{ epoch: 1, fromRevision: '2', toRevision: '4' }], [{ ...gap, epoch: 2, fromRevision: '1' }], 'warn'],
   ])('rates %j with gaps %j as %s', (coverage, gaps, tone) => {
     const epochs = [1, 2].map((epoch) => ({ epoch, startedAt: gap.at, reason: null }))
-    expect(recordSentence({ coverage, gaps, epochs }).tone).toBe(tone)
+    expect(coverageHeadline({ coverage, gaps, epochs }).tone).toBe(tone)
   })
 
   it('lists epochs newest first and compares their revisions numerically', () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { clearSentence, meaningOf } from '@/app/_screens/settings/prepareRedaction'
+import { describeRedactionRule, unpurgedWarning } from '@/app/_screens/settings/prepareRedaction'
 import type { RedactionRuleItem } from '@/lib/contract'
 
-const rule = (given: Partial<RedactionRuleItem>): RedactionRuleItem => ({
+const rule = (overrides: Partial<RedactionRuleItem>): RedactionRuleItem => ({
   typed: 'Token',
   resources: [],
   keyPrefix: null,
@@ -11,7 +11,7 @@ const rule = (given: Partial<RedactionRuleItem>): RedactionRuleItem => ({
   inClear: 0,
   more: false,
   remark: null,
-  ...given,
+  ...overrides,
 })
 
 describe('redaction rule descriptions', () => {
@@ -21,17 +21,17 @@ describe('redaction rule descriptions', () => {
     [{ keyPrefix: 'app/' }, 'whole values of keys that begin with app/ or /app/'],
     [{ keyPrefix: '' }, 'whole values of every key'],
     [{}, 'nothing yet'],
-  ])('describes %j', (given, words) => {
-    expect(meaningOf(rule(given))).toBe(words)
+  ])('describes %j', (overrides, expected) => {
+    expect(describeRedactionRule(rule(overrides))).toBe(expected)
   })
 
   it('warns about versions stored in clear text and suggests a purge', () => {
-    const answer = (...inClear: number[]) => ({
+    const redaction = (...inClear: number[]) => ({
       credentialConfigMaps: false,
       rules: inClear.map((count) => rule({ inClear: count })),
     })
-    expect(clearSentence(answer(0))).toBeNull()
-    expect(clearSentence(answer(1, 0))).toMatch(/^One version was stored .* etcdscope purge/)
-    expect(clearSentence(answer(400, 1_012))).toMatch(/^1,412 versions were stored .* etcdscope purge/)
+    expect(unpurgedWarning(redaction(0))).toBeNull()
+    expect(unpurgedWarning(redaction(1, 0))).toMatch(/^One version was stored .* etcdscope purge/)
+    expect(unpurgedWarning(redaction(400, 1_012))).toMatch(/^1,412 versions were stored .* etcdscope purge/)
   })
 })

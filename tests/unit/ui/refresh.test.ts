@@ -22,8 +22,8 @@ describe('refresh on a change event', () => {
   const list = query(['changes', 'a', 'list'])
   const otherCluster = query(['changes', 'b', 'list'])
   const clusters = query(['state', '*', 'clusters'], { topics: ['leader'] })
-  const moment = query(['moment', 'a', 'revision', 1])
-  const all = [list, otherCluster, clusters, moment]
+  const historical = query(['moment', 'a', 'revision', 1])
+  const all = [list, otherCluster, clusters, historical]
 
   it.each([
     ['queries with the same topic and cluster', frame('changes', 'a'), [list]],
@@ -73,9 +73,9 @@ describe('throttled query', () => {
 
   it('skips queries that were requested after the event', () => {
     const changed = frame('changes', 'a', '1', 7)
-    const asked = { lastFetchOrder: 8 }
-    const cheap = query(['changes', 'a', 'list'], asked)
-    expect(planRefresh([changed], [{ ...heavy, ...asked }, cheap], 5400)).toEqual({
+    const requestedLater = { lastFetchOrder: 8 }
+    const cheap = query(['changes', 'a', 'list'], requestedLater)
+    expect(planRefresh([changed], [{ ...heavy, ...requestedLater }, cheap], 5400)).toEqual({
       now: [],
       laterMs: null,
       waiting: [],

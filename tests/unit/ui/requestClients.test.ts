@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { brokenWatchWords, clientSeries, readerSentence } from '@/app/_screens/history/requests/prepareClients'
+import { clientSeries, describeFailingWatches, topReaderHeadline } from '@/app/_screens/history/requests/prepareClients'
 
 const client = {
   user: 'system:serviceaccount:monitoring:pod-exporter',
@@ -19,18 +19,18 @@ describe('client summaries on the requests screen', () => {
   it('names the client with the most cluster-wide lists', () => {
     const few = { ...client, tool: 'deploy-bot 2.0', requests: 3 }
     const named = { ...client, tool: 'kubectl v1.36.4', everywhere: false, requests: 9_999 }
-    expect(readerSentence([few, named, client])).toBe(
+    expect(topReaderHeadline([few, named, client])).toBe(
       'pod-exporter 0.3.1 lists all pods most often: 1,200 times in this range',
     )
-    expect(readerSentence([named])).toBe('No client listed a whole resource in this range')
+    expect(topReaderHeadline([named])).toBe('No client listed a whole resource in this range')
   })
 
   it('names the client with the most failed watches, unless there are only a few', () => {
-    expect(brokenWatchWords([client, { ...watch, failed: 12 }, watch])).toBe(
+    expect(describeFailingWatches([client, { ...watch, failed: 12 }, watch])).toBe(
       '80 times a watch of pods by pod-exporter 0.3.1 was restarted within a minute.',
     )
     expect(
-      brokenWatchWords([
+      describeFailingWatches([
         { ...watch, failed: 3 },
         { ...client, failed: 500 },
       ]),

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { prepareActivity, shownWords } from '@/app/_screens/revisions/prepareActivity'
-import { hotLoops, revisionsVerdict } from '@/app/_screens/revisions/prepareVerdict'
+import { formatShownCount, prepareActivity } from '@/app/_screens/revisions/prepareActivity'
+import { hotLoops, revisionsSummary } from '@/app/_screens/revisions/prepareVerdict'
 import type { SeriesResponse } from '@/lib/contract'
 
-const answer = (series: SeriesResponse['series'], total?: number): SeriesResponse => ({
+const seriesResponse = (series: SeriesResponse['series'], total?: number): SeriesResponse => ({
   metric: 'changes',
   unit: 'count',
   stepMs: 10_000,
@@ -12,7 +12,7 @@ const answer = (series: SeriesResponse['series'], total?: number): SeriesRespons
 })
 
 describe('prepareActivity', () => {
-  const counted = answer(
+  const counted = seriesResponse(
     [
       {
         labels: { resource: 'pods' },
@@ -70,8 +70,10 @@ describe('prepareActivity', () => {
   })
 
   it('reports how many series are shown', () => {
-    expect(shownWords(prepareActivity(counted, 'resource', 60_000), counted)).toBe('3 of 9 shown, the rest as other')
-    expect(shownWords([], undefined)).toBe('all 0 shown')
+    expect(formatShownCount(prepareActivity(counted, 'resource', 60_000), counted)).toBe(
+      '3 of 9 shown, the rest as other',
+    )
+    expect(formatShownCount([], undefined)).toBe('all 0 shown')
   })
 })
 
@@ -102,30 +104,30 @@ describe('hotLoops', () => {
 
 describe('revisions summary', () => {
   const by = (spec: number, heartbeat: number) =>
-    answer([
+    seriesResponse([
       { labels: { significance: 'spec' }, points: [[0, spec]] },
       { labels: { significance: 'heartbeat' }, points: [[0, heartbeat]] },
     ])
 
   it('returns null until both responses have loaded', () => {
-    expect(revisionsVerdict({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
+    expect(revisionsSummary({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
   })
 
   it('reports the rate, the share of configuration changes and hot loops', () => {
-    const verdict = revisionsVerdict({
+    const summary = revisionsSummary({
       changes: by(10, 90),
       bytes: by(1024, 1024),
       loops: [{ key: '/x', rewrites: 60, bytes: 1024, everyMs: 1000 }],
       spanMs: 10_000,
     })
-    expect(verdict?.sentence).toBe('10 changes/s, 205 B/s')
-    expect(verdict?.reasons).toBe(
+    expect(summary?.sentence).toBe('10 changes/s, 205 B/s')
+    expect(summary?.reasons).toBe(
       '10% change configuration. 1 hot loop rewrites an object without a meaningful change, 50% of all bytes.',
     )
   })
 
   it('handles a range without writes', () => {
-    expect(revisionsVerdict({ changes: by(0, 0), bytes: by(0, 0), loops: [], spanMs: 1000 })?.sentence).toBe(
+    expect(revisionsSummary({ changes: by(0, 0), bytes: by(0, 0), loops: [], spanMs: 1000 })?.sentence).toBe(
       'Nothing was written in this range',
     )
   })

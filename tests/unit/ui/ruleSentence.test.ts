@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
 import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/rules/draft'
 import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
-import { lookbackSpan, usualLookback } from '@/app/_screens/alerts/rules/prepareBacktest'
+import { defaultLookback, lookbackSpan } from '@/app/_screens/alerts/rules/prepareBacktest'
 import { kindConditions, needsKubernetes, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
 import { wrongAt } from '@/app/_ui/FormParts'
 import { builtInRules } from '@/lib/alerts/builtin'
@@ -83,7 +83,7 @@ describe('the rule editor', () => {
   it('limits the backtest to the recorded history', () => {
     const nowMs = Date.parse('2026-03-01T12:00:00Z')
     const firstMs = nowMs - 20 * 60_000
-    expect(usualLookback(nowMs, firstMs)).toBe('1h')
+    expect(defaultLookback(nowMs, firstMs)).toBe('1h')
     expect(lookbackSpan('24h', nowMs, firstMs)).toEqual({ fromMs: firstMs, toMs: nowMs })
   })
 
@@ -92,8 +92,8 @@ describe('the rule editor', () => {
     [{ parameter: 'name', detail: 'name: give a name' }, 'name', 'Give a name'],
     [{ parameter: 'thresholds.0.value', detail: 'Too large.' }, 'thresholds', 'Too large.'],
     [{ parameter: 'name', detail: 'name: give a name' }, 'labels', null],
-  ])('shows a server error at its field: %j', (problem, field, words) => {
-    expect(wrongAt(problem, field)).toBe(words)
+  ])('shows a server error at its field: %j', (problem, field, expected) => {
+    expect(wrongAt(problem, field)).toBe(expected)
   })
 })
 

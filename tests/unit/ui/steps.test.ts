@@ -103,8 +103,8 @@ describe('prepareSteps', () => {
     ],
     ['draws no line without steps', [], {}, []],
   ]
-  it.each(cases)('%s', (_, points, more, wanted) => {
-    expect(plain(steps(points, more))).toEqual(wanted)
+  it.each(cases)('%s', (_, points, more, expected) => {
+    expect(plain(steps(points, more))).toEqual(expected)
   })
 
   it('keeps the minimum and maximum of the steps in one pixel', () => {
@@ -127,14 +127,14 @@ describe('prepareSteps', () => {
     const random = seededRandom(7)
     const points = Array.from({ length: 10_000 }, (_, i) => [i / 10, Math.floor(random() * 50)] as const)
     const runs = prepareSteps(points, { scale, widthPx: 800, endMs: 1000 })
-    const stretches = runs.flat()
-    expect(stretches.length).toBeLessThanOrEqual(2 * 800)
-    expect(Math.max(...stretches.map(({ high }) => high))).toBe(Math.max(...points.map(([, value]) => value)))
-    expect(Math.min(...stretches.map(({ low }) => low))).toBe(Math.min(...points.map(([, value]) => value)))
+    const segments = runs.flat()
+    expect(segments.length).toBeLessThanOrEqual(2 * 800)
+    expect(Math.max(...segments.map(({ high }) => high))).toBe(Math.max(...points.map(([, value]) => value)))
+    expect(Math.min(...segments.map(({ low }) => low))).toBe(Math.min(...points.map(([, value]) => value)))
     // At every pixel, the drawn range must include the actual value.
     for (const [ms, value] of points) {
       const px = (ms / 1000) * 800
-      const at = stretches.filter(({ fromPx, toPx }) => fromPx <= px + 1e-9 && px <= toPx + 1e-9)
+      const at = segments.filter(({ fromPx, toPx }) => fromPx <= px + 1e-9 && px <= toPx + 1e-9)
       expect(at.some(({ low, high }) => low <= value && value <= high)).toBe(true)
     }
   })

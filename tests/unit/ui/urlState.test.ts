@@ -108,18 +108,18 @@ it.each([
 })
 
 describe('default time range', () => {
-  const record = (firstTime: string | null, state: 'live' | 'archived' = 'live') => ({
+  const clusterSince = (firstTime: string | null, state: 'live' | 'archived' = 'live') => ({
     state,
     firstTime,
     since: '2026-03-01T12:00:00Z',
   })
   it.each([
-    ['six hours of a long history', record('2026-01-01T00:00:00Z'), { kind: 'relative', duration: '6h' }],
-    ['all of a short history', record('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '45m' }],
-    ['six hours if nothing is recorded yet', record(null), { kind: 'relative', duration: '6h' }],
+    ['six hours of a long history', clusterSince('2026-01-01T00:00:00Z'), { kind: 'relative', duration: '6h' }],
+    ['all of a short history', clusterSince('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '45m' }],
+    ['six hours if nothing is recorded yet', clusterSince(null), { kind: 'relative', duration: '6h' }],
     [
       'all of an archive, with padding at both ends',
-      record('2026-03-01T10:00:00Z', 'archived'),
+      clusterSince('2026-03-01T10:00:00Z', 'archived'),
       { kind: 'absolute', fromMs: at('2026-03-01T09:54:00Z'), toMs: at('2026-03-01T12:06:00Z') },
     ],
   ])('covers %s', (_, cluster, range) => {

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { timeScale } from '@/app/_charts/xScale'
-import { prepareOwnership, withoutGone } from '@/app/_screens/workloads/workload/prepareOwnership'
-import { phasesOf, podsInOrder, preparePodLanes } from '@/app/_screens/workloads/workload/preparePodLanes'
+import { prepareOwnership, withoutDeleted } from '@/app/_screens/workloads/workload/prepareOwnership'
+import { phasesOf, preparePodLanes, sortPods } from '@/app/_screens/workloads/workload/preparePodLanes'
 import {
-  compareWords,
-  convergedWords,
+  compareWithUsual,
+  describeConvergeHistory,
   failureGroups,
-  failureWords,
   rolloutBar,
+  rolloutDurationMs,
   rolloutTone,
-  tookMs,
+  summarizeFailures,
 } from '@/app/_screens/workloads/workload/prepareRollouts'
 import {
   emptyBands,
@@ -19,9 +19,9 @@ import {
   rolloutMarks,
   statusBands,
 } from '@/app/_screens/workloads/workload/prepareTimeline'
-import { workloadVerdict } from '@/app/_screens/workloads/workload/prepareVerdict'
+import { workloadHeadline } from '@/app/_screens/workloads/workload/prepareVerdict'
 import type { OwnedObject, WorkloadResponse, WorkloadService } from '@/lib/contract'
-import { ago, answer, END_MS, item, MINUTE_MS, pod, rollout, unwell } from './workloadFixtures'
+import { ago, END_MS, item, MINUTE_MS, pod, rollout, unhealthyItem, workloadResponse } from './workloadFixtures'
 
 const step = (minutes: number, change: Partial<WorkloadResponse['timeline'][number]> = {}) => ({
   revision: '1',
@@ -40,13 +40,13 @@ const step = (minutes: number, change: Partial<WorkloadResponse['timeline'][numb
 })
 
 describe('workload headline', () => {
-  const verdict = (change: Partial<WorkloadResponse>, live = true) =>
-    workloadVerdict({ answer: answer(change), endMs: END_MS, live, nowMs: END_MS })
+  const headline = (change: Partial<WorkloadResponse>, live = true) =>
+    workloadHeadline({ workload: workloadResponse(change), endMs: END_MS, live, nowMs: END_MS })
 
   it.each([
     [
       'a slow rollout with its reason and usual duration',
-      unwell('checkout', 'Progressing', { healthMessage: 'Available: 4/6' }),
+      unhealthyItem('checkout', 'Progressing', { healthMessage: 'Available: 4/6' }),
       'warn',
       'Progressing for 12 min: LessAvailable, Available: 4/6',
       '4 of 6 available. Usually converges in 48 s.',
@@ -60,35 +60,35 @@ describe('workload headline', () => {
       '',
     ],
   ] as const)('describes %s', (_, current, tone, sentence, reasons) => {
-    expect(verdict({ current })).toEqual({ tone, sentence, reasons })
+    expect(headline({ current })).toEqual({ tone, sentence, reasons })
   })
 
   it('states the time for a past state', () => {
-    expect(verdict({ current: item('a') }, false).reasons).toMatch(/^As it was at \d\d:\d\d:\d\d\. /)
+    expect(headline({ current: item('a') }, false).reasons).toMatch(/^As it was at \d\d:\d\d:\d\d\. /)
   })
 
   it('states when a workload was deleted', () => {
-    expect(verdict({ current: null, deletedAt: ago(0) }).sentence).toMatch(/^Deleted at/)
-    expect(verdict({ current: null, deletedAt: null }).sentence).toBe('It did not exist at this time')
+    expect(headline({ current: null, deletedAt: ago(0) }).sentence).toMatch(/^Deleted at/)
+    expect(headline({ current: null, deletedAt: null }).sentence).toBe('It did not exist at this time')
   })
 })
 
 describe('workload chart', () => {
   it('omits counts that the kind does not have', () => {
     const timeline = [step(10, { updated: null }), step(5, { updated: null })]
-    expect(replicaSeries(answer({ timeline })).map(({ id }) => id)).toEqual(['desired', 'ready', 'available'])
+    expect(replicaSeries(workloadResponse({ timeline })).map(({ id }) => id)).toEqual(['desired', 'ready', 'available'])
   })
 
   it('draws the most informative count of the kind as the solid line', () => {
     const styles = (change: Parameters<typeof step>[1]) =>
-      replicaSeries(answer({ timeline: [step(10, change)] })).map(({ id, style }) => `${id} ${style}`)
+      replicaSeries(workloadResponse({ timeline: [step(10, change)] })).map(({ id, style }) => `${id} ${style}`)
     expect(styles({ updated: null })).toEqual(['desired dashed', 'ready dashed', 'available solid'])
     expect(styles({ updated: null, available: null })).toEqual(['desired dashed', 'ready solid'])
   })
 
   it('ends the lines at the deletion', () => {
     const deletedAt = ago(MINUTE_MS)
-    const [desired] = replicaSeries(answer({ timeline: [step(10)], deletedAt }))
+    const [desired] = replicaSeries(workloadResponse({ timeline: [step(10)], deletedAt }))
     expect(desired?.points).toEqual([
       [END_MS - 10 * MINUTE_MS, 4],
       [END_MS - MINUTE_MS, null],
@@ -121,7 +121,7 @@ describe('pod lanes', () => {
   const scale = timeScale({ fromMs: END_MS - 10 * MINUTE_MS, toMs: END_MS })
   const lanes = (pods: Parameters<typeof preparePodLanes>[0]['pods'], widthPx = 600) =>
     preparePodLanes({ pods, of: 'checkout', scale, widthPx, endMs: END_MS })
-  const stretch = (
+  const phaseInterval = (
     from: number,
     to: number | null,
     phase: 'ready' | 'waiting' | 'pending',
@@ -141,11 +141,13 @@ describe('pod lanes', () => {
       pod('gone-late', { to: ago(2 * MINUTE_MS) }),
       pod('old', { from: ago(60 * MINUTE_MS) }),
     ]
-    expect(podsInOrder(pods).map(({ name }) => name)).toEqual(['old', 'young', 'gone-late', 'gone-early'])
+    expect(sortPods(pods).map(({ name }) => name)).toEqual(['old', 'young', 'gone-late', 'gone-early'])
   })
 
   it('clips phases to the range and extends the current one to its end', () => {
-    const [lane] = lanes([pod('checkout-a', { stretches: [stretch(20, 5, 'pending'), stretch(5, null, 'ready')] })])
+    const [lane] = lanes([
+      pod('checkout-a', { stretches: [phaseInterval(20, 5, 'pending'), phaseInterval(5, null, 'ready')] }),
+    ])
     expect(lane?.segments.map(({ from, to, phase }) => [from, to, phase])).toEqual([
       [0, 0.5, 'pending'],
       [0.5, 1, 'ready'],
@@ -154,12 +156,12 @@ describe('pod lanes', () => {
   })
 
   it('shows the worst of several phases in one pixel', () => {
-    const blinks = [
-      stretch(5, 4.999, 'ready'),
-      stretch(4.999, 4.998, 'waiting', 'OOMKilled'),
-      stretch(4.998, 4.997, 'ready'),
+    const briefPhases = [
+      phaseInterval(5, 4.999, 'ready'),
+      phaseInterval(4.999, 4.998, 'waiting', 'OOMKilled'),
+      phaseInterval(4.998, 4.997, 'ready'),
     ]
-    const [lane] = lanes([pod('a', { stretches: blinks })])
+    const [lane] = lanes([pod('a', { stretches: briefPhases })])
     expect(lane?.segments.map(({ phase, words }) => [phase, words])).toEqual([['waiting', 'OOMKilled']])
   })
 
@@ -168,14 +170,14 @@ describe('pod lanes', () => {
     ['restarted', pod('a', { restarts: 6 }), '6 restarts', null],
     [
       'waiting after a crash',
-      pod('a', { restarts: 1, stretches: [stretch(5, null, 'waiting', 'CrashLoopBackOff')] }),
+      pod('a', { restarts: 1, stretches: [phaseInterval(5, null, 'waiting', 'CrashLoopBackOff')] }),
       '1 restart',
       'critical',
     ],
-    ['still pending', pod('a', { stretches: [stretch(5, null, 'pending')] }), 'pending', 'warn'],
+    ['still pending', pod('a', { stretches: [phaseInterval(5, null, 'pending')] }), 'pending', 'warn'],
     [
       'in the failed phase',
-      pod('a', { stretches: [{ ...stretch(5, null, 'waiting', 'Error'), phase: 'failed' }] }),
+      pod('a', { stretches: [{ ...phaseInterval(5, null, 'waiting', 'Error'), phase: 'failed' }] }),
       'failed',
       'critical',
     ],
@@ -186,10 +188,9 @@ describe('pod lanes', () => {
   })
 
   it('lists only the phases that occur in the legend, in lifecycle order', () => {
-    expect(phasesOf([pod('a', { stretches: [stretch(5, 4, 'waiting'), stretch(4, null, 'ready')] })])).toEqual([
-      'ready',
-      'waiting',
-    ])
+    expect(
+      phasesOf([pod('a', { stretches: [phaseInterval(5, 4, 'waiting'), phaseInterval(4, null, 'ready')] })]),
+    ).toEqual(['ready', 'waiting'])
   })
 })
 
@@ -204,8 +205,8 @@ describe('rollout duration', () => {
       2 * MINUTE_MS,
     ],
     ['still running', rollout('9', { startedAt: ago(4 * MINUTE_MS) }), 4 * MINUTE_MS],
-  ] as const)('measures a rollout that is %s', (_, one, wanted) => {
-    expect(tookMs(one, END_MS)).toBe(wanted)
+  ] as const)('measures a rollout that is %s', (_, one, expected) => {
+    expect(rolloutDurationMs(one, END_MS)).toBe(expected)
   })
 
   it.each([
@@ -215,7 +216,7 @@ describe('rollout duration', () => {
     [rollout('9', { ratio: null, usualMs: null }), null],
     [rollout('9', { ratio: 0.5, outcome: 'superseded' }), 'usually 48 s'],
   ] as const)('describes the duration relative to the usual one', (one, words) => {
-    expect(compareWords(one)).toBe(words)
+    expect(compareWithUsual(one)).toBe(words)
   })
 
   it('marks the usual duration on the bar and flags an overflow', () => {
@@ -228,7 +229,8 @@ describe('rollout duration', () => {
   })
 
   it('summarizes all converged rollouts', () => {
-    const words = (count: number, p50Ms: number | null) => convergedWords({ count, p50Ms, p90Ms: p50Ms, p99Ms: p50Ms })
+    const words = (count: number, p50Ms: number | null) =>
+      describeConvergeHistory({ count, p50Ms, p90Ms: p50Ms, p99Ms: p50Ms })
     expect([words(0, null), words(1, 1850), words(6, 4000)]).toEqual([
       'no pod template has converged yet',
       'one pod template has converged so far, in 1.85 s',
@@ -244,7 +246,7 @@ describe('rollout duration', () => {
 
   it('summarizes the failures of a rollout', () => {
     const failure = (reason: string) => ({ at: ago(0), revision: '1', object: 'Pod a', reason, message: null })
-    const words = (...reasons: string[]) => failureWords({ failures: reasons.map(failure) })
+    const words = (...reasons: string[]) => summarizeFailures({ failures: reasons.map(failure) })
     expect(words()).toBeNull()
     expect(words('OOMKilled')).toBe('OOMKilled')
     expect(words('OOMKilled', 'OOMKilled')).toBe('OOMKilled, 2 times')
@@ -313,8 +315,8 @@ describe('ownership', () => {
     reason: null,
     ...change,
   })
-  const root = answer().key
-  const tree = (ownership: OwnedObject[]) => prepareOwnership(answer({ ownership }))
+  const root = workloadResponse().key
+  const tree = (ownership: OwnedObject[]) => prepareOwnership(workloadResponse({ ownership }))
   const shape = (rows: ReturnType<typeof tree>) =>
     rows.map(({ depth, name, node }) => `${depth} ${name}${node === null ? '' : ` on ${node.name}`}`)
 
@@ -346,7 +348,7 @@ describe('ownership', () => {
       object('ReplicaSet', 'old', root, { to: ago(0) }),
       object('Pod', 'old-a', '/ReplicaSet/old'),
     ])
-    expect(shape(withoutGone(rows))).toEqual(['0 checkout', '1 new', '2 new-a'])
+    expect(shape(withoutDeleted(rows))).toEqual(['0 checkout', '1 new', '2 new-a'])
   })
 
   it('terminates on cyclic owner references', () => {

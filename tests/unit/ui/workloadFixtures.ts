@@ -6,7 +6,7 @@ export const END_MS = Date.parse('2026-03-10T14:02:00.000Z')
 export const MINUTE_MS = 60_000
 export const ago = (ms: number) => new Date(END_MS - ms).toISOString()
 
-export function rollout(generation: string, change: Partial<Rollout> = {}): Rollout {
+export function rollout(generation: string, overrides: Partial<Rollout> = {}): Rollout {
   return {
     generation,
     fromRevision: `10${generation}`,
@@ -22,11 +22,11 @@ export function rollout(generation: string, change: Partial<Rollout> = {}): Roll
     failures: [],
     usualMs: 48_000,
     ratio: 15,
-    ...change,
+    ...overrides,
   }
 }
 
-export function item(name: string, change: Partial<WorkloadItem> = {}): WorkloadItem {
+export function item(name: string, overrides: Partial<WorkloadItem> = {}): WorkloadItem {
   return {
     kind: 'Deployment',
     group: 'apps',
@@ -56,21 +56,25 @@ export function item(name: string, change: Partial<WorkloadItem> = {}): Workload
     owner: null,
     lastRollout: null,
     steps: null,
-    ...change,
+    ...overrides,
   }
 }
 
-export const unwell = (name: string, health: WorkloadHealth, change: Partial<WorkloadItem> = {}): WorkloadItem =>
+export const unhealthyItem = (
+  name: string,
+  health: WorkloadHealth,
+  overrides: Partial<WorkloadItem> = {},
+): WorkloadItem =>
   item(name, {
     health,
     healthReason: 'LessAvailable',
     available: 4,
     ready: 4,
     healthSince: ago(12 * MINUTE_MS),
-    ...change,
+    ...overrides,
   })
 
-export function pod(name: string, change: Partial<WorkloadPod> = {}): WorkloadPod {
+export function pod(name: string, overrides: Partial<WorkloadPod> = {}): WorkloadPod {
   return {
     namespace: 'shop',
     name,
@@ -87,7 +91,7 @@ export function pod(name: string, change: Partial<WorkloadPod> = {}): WorkloadPo
     status: 'Current',
     reason: null,
     message: null,
-    ...change,
+    ...overrides,
   }
 }
 
@@ -100,13 +104,13 @@ const identity = {
   key: '/registry/deployments/shop/checkout',
 } as const
 
-export function answer(change: Partial<WorkloadResponse> = {}): WorkloadResponse {
+export function workloadResponse(overrides: Partial<WorkloadResponse> = {}): WorkloadResponse {
   return {
     ...identity,
     epoch: 1,
     revision: '5000',
     derivedThrough: '5000',
-    current: unwell('checkout', 'InProgress'),
+    current: unhealthyItem('checkout', 'InProgress'),
     deletedAt: null,
     timeline: [],
     truncated: false,
@@ -121,6 +125,6 @@ export function answer(change: Partial<WorkloadResponse> = {}): WorkloadResponse
     services: [],
     autoscaler: null,
     volumes: [],
-    ...change,
+    ...overrides,
   }
 }

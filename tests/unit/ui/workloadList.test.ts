@@ -1,15 +1,26 @@
 import { describe, expect, it } from 'vitest'
 import type { WorkloadList } from '@/app/_client/workloadQueries'
-import { itemLines, statusWashes } from '@/app/_screens/workloads/prepareItemSteps'
-import { listVerdict, prepareListRows, rowRank } from '@/app/_screens/workloads/prepareList'
-import { convergeWords, outcomeParts } from '@/app/_screens/workloads/prepareSummary'
-import { activeFilters, narrows, parseFilters, requestParams, viewOf } from '@/app/_screens/workloads/workloadFilters'
-import { healthTone, isShort, reached, reachedWords } from '@/app/_screens/workloads/workloadWords'
+import { itemLines, unhealthyIntervals } from '@/app/_screens/workloads/prepareItemSteps'
+import { prepareListRows, rowRank, summarizeWorkloadList } from '@/app/_screens/workloads/prepareList'
+import { describeConvergeTimes, outcomeParts } from '@/app/_screens/workloads/prepareSummary'
+import {
+  activeFilters,
+  limitsCounts,
+  parseFilters,
+  requestParams,
+  viewOf,
+} from '@/app/_screens/workloads/workloadFilters'
+import {
+  formatReplicaProgress,
+  healthTone,
+  isBelowTarget,
+  replicaProgress,
+} from '@/app/_screens/workloads/workloadWords'
 import type { Insight, WorkloadItem } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
 import { healthCountsOf } from '@/lib/query/workloads/list'
 import { workloadsStatus } from '@/lib/words/clusterWords'
-import { ago, END_MS, item, MINUTE_MS, unwell } from './workloadFixtures'
+import { ago, END_MS, item, MINUTE_MS, unhealthyItem } from './workloadFixtures'
 
 const insight: Insight = { kind: 'HpaAtLimit', severity: 'info', message: '12 of 12 replicas', objects: [] }
 
@@ -26,26 +37,26 @@ function listOf(items: readonly WorkloadItem[]): WorkloadList {
 }
 
 describe('workload list headline', () => {
-  const verdict = (items: readonly WorkloadItem[], more: Partial<Parameters<typeof listVerdict>[0]> = {}) =>
-    listVerdict({ list: listOf(items), endMs: END_MS, when: '', filtered: false, ...more })
-  const failed = unwell('indexer', 'Degraded', { healthSince: ago(139 * MINUTE_MS) })
-  const slow = unwell('checkout', 'Progressing')
-  const young = unwell('cart', 'Progressing', { healthSince: ago(20_000) })
-  const calm = item('catalog', { insights: [insight] })
+  const summarize = (items: readonly WorkloadItem[], more: Partial<Parameters<typeof summarizeWorkloadList>[0]> = {}) =>
+    summarizeWorkloadList({ list: listOf(items), endMs: END_MS, when: '', filtered: false, ...more })
+  const failed = unhealthyItem('indexer', 'Degraded', { healthSince: ago(139 * MINUTE_MS) })
+  const slow = unhealthyItem('checkout', 'Progressing')
+  const justStarted = unhealthyItem('cart', 'Progressing', { healthSince: ago(20_000) })
+  const withFinding = item('catalog', { insights: [insight] })
 
   it.each([
     ['reports that all workloads are converged', [item('a'), item('b')], 'ok', 'All 2 workloads are converged', ''],
     ['uses the singular for one workload', [item('a')], 'ok', 'The one workload is converged', ''],
     [
       'reports findings separately from health',
-      [item('a'), calm],
+      [item('a'), withFinding],
       'ok',
       'All 2 workloads are converged',
       '1 has findings.',
     ],
     [
       'treats a rollout within its usual duration as in progress',
-      [young, item('a')],
+      [justStarted, item('a')],
       'progress',
       '1 of 2 workloads is not converged',
       'shop/cart Progressing for 20 s.',
@@ -59,63 +70,72 @@ describe('workload list headline', () => {
     ],
     [
       'names the worst workload first',
-      [young, slow, failed, calm],
+      [justStarted, slow, failed, withFinding],
       'critical',
       '3 of 4 workloads are not converged',
       'shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s; shop/cart Progressing for 20 s. 1 other has findings.',
     ],
     [
       'names only the three worst workloads',
-      [failed, slow, young, unwell('z', 'Degraded')],
+      [failed, slow, justStarted, unhealthyItem('z', 'Degraded')],
       'critical',
       '4 of 4 workloads are not converged',
       'shop/z Degraded for 12 min; shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s. 1 more.',
     ],
     [
       'does not treat unknown health as healthy',
-      [item('a'), unwell('z', 'Unknown')],
+      [item('a'), unhealthyItem('z', 'Unknown')],
       'unknown',
       '1 of 2 workloads converged',
       '1 Unknown.',
     ],
     ['uses the unknown tone for an empty list', [], 'unknown', 'No workloads', ''],
   ] as const)('%s', (_, items, tone, sentence, reasons) => {
-    expect(verdict(items)).toEqual({ tone, sentence, reasons })
+    expect(summarize(items)).toEqual({ tone, sentence, reasons })
   })
 
   it('starts with a warning that several workloads share', () => {
-    const away: Insight = { kind: 'PodsImage', severity: 'warning', message: 'app:1', objects: [] }
-    const on = (name: string) => unwell(name, 'Progressing', { insights: [away], healthSince: ago(20_000) })
-    expect(verdict([on('a'), on('b'), item('c', { insights: [away] })]).reasons).toBe(
+    const imageWarning: Insight = { kind: 'PodsImage', severity: 'warning', message: 'app:1', objects: [] }
+    const on = (name: string) =>
+      unhealthyItem(name, 'Progressing', { insights: [imageWarning], healthSince: ago(20_000) })
+    expect(summarize([on('a'), on('b'), item('c', { insights: [imageWarning] })]).reasons).toBe(
       'Image pull failed: 3 workloads. shop/a Progressing for 20 s; shop/b Progressing for 20 s. 1 other has findings.',
     )
-    expect(verdict([on('a'), item('c', { insights: [away] })]).reasons).not.toContain('Image pull failed')
+    expect(summarize([on('a'), item('c', { insights: [imageWarning] })]).reasons).not.toContain('Image pull failed')
   })
 
   it('names a failed Node once, with the workloads that it affects', () => {
     const insights = [
       { kind: 'NodeNotReady', severity: 'warning', message: '1 pod on a node that is not ready: n1', objects: [] },
     ]
-    const { reasons } = verdict([unwell('a', 'Degraded', { insights }), unwell('b', 'Degraded', { insights })])
+    const { reasons } = summarize([
+      unhealthyItem('a', 'Degraded', { insights }),
+      unhealthyItem('b', 'Degraded', { insights }),
+    ])
     expect(reasons).toMatch(/^Node n1 is not ready, which affects shop\/a, shop\/b\. /)
   })
 
   it('uses the past tense and the time for a past state', () => {
-    expect(verdict([slow, item('a')], { when: 'at 14:02:00' }).sentence).toBe(
+    expect(summarize([slow, item('a')], { when: 'at 14:02:00' }).sentence).toBe(
       '1 of 2 workloads was not converged at 14:02:00',
     )
   })
 
   it('states that filters limit the counts', () => {
-    expect(verdict([item('a'), item('b')], { filtered: true }).sentence).toBe(
+    expect(summarize([item('a'), item('b')], { filtered: true }).sentence).toBe(
       'All 2 workloads that match are converged',
     )
-    expect(verdict([], { filtered: true }).sentence).toBe('No workload matches')
+    expect(summarize([], { filtered: true }).sentence).toBe('No workload matches')
   })
 })
 
 describe('workload list rows', () => {
-  const rows = prepareListRows([item('a'), unwell('b', 'Degraded'), item('c', { insights: [insight] }), item('d')])
+  const rows = prepareListRows([
+    item('a'),
+    unhealthyItem('b', 'Degraded'),
+    item('c', { insights: [insight] }),
+    item('d'),
+  ])
 
   it('groups unconverged workloads first, then those with findings, then the rest', () => {
     expect(rows.map((row) => (row.kind === 'group' ? `${row.group} ${row.count}` : row.item.name))).toEqual([
@@ -181,7 +201,7 @@ describe('workload filters in the URL', () => {
   })
 
   it('limits the counts only by kind, namespace and text', () => {
-    expect(['status=Failed', 'insight=true', 'kind=Job', 'q=x'].map((text) => narrows(parse(text)))).toEqual([
+    expect(['status=Failed', 'insight=true', 'kind=Job', 'q=x'].map((text) => limitsCounts(parse(text)))).toEqual([
       false,
       false,
       true,
@@ -199,14 +219,14 @@ describe('replica progress', () => {
     ['does not show an unknown count as zero', { ...base, kind: 'Job', available: null }, 'unknown of 6 succeeded'],
     ['shows only the actual count without a desired one', { ...base, desired: null }, '3 available'],
     ['returns null without counts', { ...base, desired: null, current: null, ready: null, available: null }, null],
-  ] as const)('%s', (_, figures, words) => {
-    expect(reachedWords(figures)).toBe(words)
+  ] as const)('%s', (_, counts, words) => {
+    expect(formatReplicaProgress(counts)).toBe(words)
   })
 
   it('is below target only if both counts are known and the actual one is lower', () => {
     const short = (available: number | null, desired: number | null) => {
-      const figure = reached({ ...base, ready: null, current: null, available, desired })
-      return figure !== null && isShort(figure)
+      const progress = replicaProgress({ ...base, ready: null, current: null, available, desired })
+      return progress !== null && isBelowTarget(progress)
     }
     expect([short(3, 6), short(6, 6), short(7, 6), short(null, 6), short(3, null)]).toEqual([
       true,
@@ -239,7 +259,7 @@ describe('health tone', () => {
 
 describe('unhealthy intervals', () => {
   it('merges consecutive steps of the same tone and extends the last to the end', () => {
-    const washes = statusWashes(
+    const intervals = unhealthyIntervals(
       [
         { ms: 0, status: 'Healthy' },
         { ms: 10, status: 'Progressing' },
@@ -250,7 +270,7 @@ describe('unhealthy intervals', () => {
       ],
       100,
     )
-    expect(washes).toEqual([
+    expect(intervals).toEqual([
       { fromMs: 10, toMs: 30, tone: 'info', statuses: ['Progressing'] },
       { fromMs: 30, toMs: 40, tone: 'critical', statuses: ['Degraded'] },
       { fromMs: 90, toMs: 100, tone: 'unknown', statuses: ['Unknown'] },
@@ -272,7 +292,7 @@ describe('workload summaries', () => {
       '41 pod templates converged, median 48 s, p90 1 min 12 s',
     ],
   ] as const)('describes the convergence times %o', (converge, words) => {
-    expect(convergeWords(converge)).toBe(words)
+    expect(describeConvergeTimes(converge)).toBe(words)
   })
 
   const none = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
@@ -287,9 +307,9 @@ describe('workload summaries', () => {
   it.each([
     [listOf([]), null, 'none', ''],
     [listOf([item('a'), item('b', { insights: [insight] })]), 'ok', 'All 2 converged', '1 with findings'],
-    [listOf([item('a'), unwell('b', 'Progressing')]), 'progress', '1 of 2 not converged', '1 Progressing'],
+    [listOf([item('a'), unhealthyItem('b', 'Progressing')]), 'progress', '1 of 2 not converged', '1 Progressing'],
     [
-      listOf([unwell('a', 'Degraded'), unwell('b', 'Progressing')]),
+      listOf([unhealthyItem('a', 'Degraded'), unhealthyItem('b', 'Progressing')]),
       'critical',
       '2 of 2 not converged',
       '1 Degraded, 1 Progressing',

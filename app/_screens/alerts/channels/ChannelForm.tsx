@@ -13,7 +13,7 @@ import { SidePanel } from '@/app/_ui/SidePanel'
 import { Status } from '@/app/_ui/StatusMark'
 import { type Channel, severities } from '@/lib/contract/plain'
 import { MatcherFields } from '../MatcherFields'
-import { sentWords, stateOf, troubleWords } from './channelColumns'
+import { channelState, deliveryProblemText, lastSentText } from './channelColumns'
 import { bodyOf, type ChannelDraft, draftOf, newChannel } from './channelDraft'
 import { QuietFields } from './QuietFields'
 import { TargetFields } from './TargetFields'
@@ -26,9 +26,9 @@ interface ChannelFormProps {
   readonly onCreated: (id: string) => void
 }
 
-const severityWords = { info: 'all', warning: 'warning and up', critical: 'critical' } as const
+const severityLabels = { info: 'all', warning: 'warning and up', critical: 'critical' } as const
 /** The fields that display their own validation error. Other errors appear at the top of the form. */
-const shown = /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|template\.)/
+const inlineErrorFields = /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|template\.)/
 
 /** Scrolls the panel into view, because on a narrow screen it opens below the content. */
 function reveal(form: HTMLFormElement | null) {
@@ -61,11 +61,12 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       onClose()
     },
   })
-  const refusal = useDenialReason('changeChannel')
-  const readOnly = refusal !== null || (channel?.readOnly ?? false)
+  const denialReason = useDenialReason('changeChannel')
+  const readOnly = denialReason !== null || (channel?.readOnly ?? false)
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
-  const elsewhere = remove.error ?? (save.error !== null && !shown.test(problem?.parameter ?? '') ? save.error : null)
+  const errorOf = (field: string) => wrongAt(problem, field)
+  const formError =
+    remove.error ?? (save.error !== null && !inlineErrorFields.test(problem?.parameter ?? '') ? save.error : null)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     save.mutate()
@@ -77,7 +78,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       onClose={onClose}
       foot={
         <div className="form-foot">
-          {channel !== null && refusal === null && <TestButton channel={channel} />}
+          {channel !== null && denialReason === null && <TestButton channel={channel} />}
           {channel !== null && !readOnly && (
             <Button tone="danger" disabled={remove.isPending} onClick={() => remove.mutate(channel.id)}>
               Delete
@@ -91,22 +92,24 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
     >
       {channel !== null && (
         <p className="test-answer">
-          <Status tone={stateOf(channel).tone}>{stateOf(channel).word}</Status>
+          <Status tone={channelState(channel).tone}>{channelState(channel).label}</Status>
           {': '}
           <span className="mid">
-            {[sentWords(channel, nowMs), troubleWords(channel, nowMs)].filter((words) => words !== '').join('. ')}
+            {[lastSentText(channel, nowMs), deliveryProblemText(channel, nowMs)]
+              .filter((text) => text !== '')
+              .join('. ')}
           </span>
         </p>
       )}
-      {readOnly && <p className="mid">{refusal ?? 'Defined in the configuration file. Change it there.'}</p>}
+      {readOnly && <p className="mid">{denialReason ?? 'Defined in the configuration file. Change it there.'}</p>}
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
-          {elsewhere !== null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
-          <FormField label="Name" wrong={wrong('name')}>
+          {formError !== null && <Wrong>{problemMessage(formError)}</Wrong>}
+          <FormField label="Name" wrong={errorOf('name')}>
             <input
               className="text-field"
-              aria-invalid={wrong('name') !== null}
+              aria-invalid={errorOf('name') !== null}
               maxLength={120}
               value={draft.name}
               onChange={(event) => change({ name: event.target.value })}
@@ -116,24 +119,24 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             draft={draft}
             change={change}
             stored={channel?.secretSet === true ? channel.target.kind : null}
-            wrong={wrong}
+            errorOf={errorOf}
           />
-          <FormGroup label="Minimum severity" wrong={wrong('minSeverity')}>
+          <FormGroup label="Minimum severity" wrong={errorOf('minSeverity')}>
             <Segmented
               label="Minimum severity"
               value={draft.minSeverity}
-              options={severities.map((value) => ({ value, label: severityWords[value] }))}
+              options={severities.map((value) => ({ value, label: severityLabels[value] }))}
               onChange={(minSeverity) => change({ minSeverity })}
             />
           </FormGroup>
           <FormGroup
             label="Only alerts with these labels"
             hint="Leave empty to receive all alerts."
-            wrong={wrong('matchers')}
+            wrong={errorOf('matchers')}
           >
             <MatcherFields
               matchers={draft.matchers}
-              wrong={problem?.parameter ?? null}
+              invalidField={problem?.parameter ?? null}
               onChange={(matchers) => change({ matchers })}
             />
           </FormGroup>
@@ -141,9 +144,9 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             label="Quiet hours"
             hint="If no day is selected, they apply every day. Delayed notifications are sent when quiet hours end."
           >
-            <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} wrong={wrong} />
+            <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} errorOf={errorOf} />
           </FormGroup>
-          <Timing draft={draft} change={change} wrong={wrong} />
+          <AdvancedFields draft={draft} change={change} errorOf={errorOf} />
           <label className="form-check">
             <input
               type="checkbox"
@@ -166,13 +169,13 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   )
 }
 
-interface PartProps {
+interface AdvancedFieldsProps {
   readonly draft: ChannelDraft
   readonly change: (part: Partial<ChannelDraft>) => void
-  readonly wrong: (field: string) => string | null
+  readonly errorOf: (field: string) => string | null
 }
 
-const spans = [
+const durationFields = [
   {
     field: 'groupWait',
     name: 'groupWaitMs',
@@ -192,7 +195,7 @@ const spans = [
     hint: 'Repeats stop when the alert is acknowledged or resolved.',
   },
 ] as const
-const texts = [
+const templateFields = [
   { field: 'title', name: 'template.title', label: 'Title', hint: 'Defaults to the status and the summary.' },
   {
     field: 'body',
@@ -203,38 +206,39 @@ const texts = [
 ] as const
 
 /** The collapsed section for grouping, intervals and templates. It opens if one of its fields has an error. */
-function Timing({ draft, change, wrong }: PartProps) {
-  const faults = [...spans, ...texts].some(({ name }) => wrong(name) !== null) || wrong('groupBy') !== null
+function AdvancedFields({ draft, change, errorOf }: AdvancedFieldsProps) {
+  const hasError =
+    [...durationFields, ...templateFields].some(({ name }) => errorOf(name) !== null) || errorOf('groupBy') !== null
   return (
-    <details className="form-more" open={faults || undefined}>
+    <details className="form-more" open={hasError || undefined}>
       <summary>Grouping and templates</summary>
       <div className="form">
         <FormField
           label="Group by"
           hint="Comma-separated labels, in addition to those of the rule."
-          wrong={wrong('groupBy')}
+          wrong={errorOf('groupBy')}
         >
           <input
             className="text-field"
-            aria-invalid={wrong('groupBy') !== null}
+            aria-invalid={errorOf('groupBy') !== null}
             value={draft.groupBy}
             onChange={(event) => change({ groupBy: event.target.value })}
           />
         </FormField>
-        {[...spans, ...texts].map(({ field, name, label, hint }) => (
-          <FormField key={field} label={label} hint={hint} wrong={wrong(name)}>
+        {[...durationFields, ...templateFields].map(({ field, name, label, hint }) => (
+          <FormField key={field} label={label} hint={hint} wrong={errorOf(name)}>
             {field === 'body' ? (
               <textarea
                 className="text-field"
                 rows={3}
-                aria-invalid={wrong(name) !== null}
+                aria-invalid={errorOf(name) !== null}
                 value={draft[field]}
                 onChange={(event) => change({ [field]: event.target.value })}
               />
             ) : (
               <input
                 className="text-field"
-                aria-invalid={wrong(name) !== null}
+                aria-invalid={errorOf(name) !== null}
                 value={draft[field]}
                 onChange={(event) => change({ [field]: event.target.value })}
               />

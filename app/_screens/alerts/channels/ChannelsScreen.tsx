@@ -14,7 +14,7 @@ import { Verdict } from '@/app/_ui/Verdict'
 import type { Channel } from '@/lib/contract'
 import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
-import { verdictOf } from './channelsVerdict'
+import { channelsSummary } from './channelsVerdict'
 import '../alerts.css'
 
 const none: readonly Channel[] = []
@@ -39,7 +39,7 @@ export function ChannelsScreen() {
   const side = open !== null && <ChannelSide id={open} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
   return (
     <WithSide side={side} wide>
-      <Verdict {...verdictOf(query.data)} />
+      <Verdict {...channelsSummary(query.data)} />
       <Panel
         title="Channels"
         note="for alerts of all clusters"

@@ -1,23 +1,23 @@
 import { Button, IconButton } from '@/app/_ui/Button'
 import { ToggleChip } from '@/app/_ui/Chip'
 import { Wrong } from '@/app/_ui/FormParts'
-import { type Hours, newHours } from './channelDraft'
+import { newQuietHours, type QuietHours } from './channelDraft'
 
 const days = ['Su', 'Mo', 'Tu', 'We', 'Th', 'Fr', 'Sa']
 /** The day numbers in display order, Monday first. */
 const week = [1, 2, 3, 4, 5, 6, 0]
 
 export interface QuietFieldsProps {
-  readonly hours: readonly Hours[]
-  readonly onChange: (hours: Hours[]) => void
-  readonly wrong: (field: string) => string | null
+  readonly hours: readonly QuietHours[]
+  readonly onChange: (hours: QuietHours[]) => void
+  readonly errorOf: (field: string) => string | null
 }
 
 /** Edits a channel's quiet hours. Notifications are delayed until they end. */
-export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
-  const set = (index: number, part: Partial<Hours>) =>
+export function QuietFields({ hours, onChange, errorOf }: QuietFieldsProps) {
+  const set = (index: number, part: Partial<QuietHours>) =>
     onChange(hours.map((one, at) => (at === index ? { ...one, ...part } : one)))
-  const own = typeof Intl === 'undefined' ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone
+  const browserTimeZone = typeof Intl === 'undefined' ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone
   return (
     <div className="form-lines">
       {hours.map((one, index) => (
@@ -26,7 +26,7 @@ export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
             <input
               className="text-field"
               aria-label="Quiet from"
-              aria-invalid={wrong(`quietHours.${index}.from`) !== null}
+              aria-invalid={errorOf(`quietHours.${index}.from`) !== null}
               placeholder="HH:MM"
               value={one.from}
               onChange={(event) => set(index, { from: event.target.value })}
@@ -35,7 +35,7 @@ export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
             <input
               className="text-field"
               aria-label="Quiet to"
-              aria-invalid={wrong(`quietHours.${index}.to`) !== null}
+              aria-invalid={errorOf(`quietHours.${index}.to`) !== null}
               placeholder="HH:MM"
               value={one.to}
               onChange={(event) => set(index, { to: event.target.value })}
@@ -43,7 +43,7 @@ export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
             <input
               className="text-field"
               aria-label="Time zone"
-              aria-invalid={wrong(`quietHours.${index}.timeZone`) !== null}
+              aria-invalid={errorOf(`quietHours.${index}.timeZone`) !== null}
               value={one.timeZone}
               onChange={(event) => set(index, { timeZone: event.target.value })}
             />
@@ -74,10 +74,10 @@ export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
             />
             still send critical alerts
           </label>
-          {wrong(`quietHours.${index}`) !== null && <Wrong>{wrong(`quietHours.${index}`)}</Wrong>}
+          {errorOf(`quietHours.${index}`) !== null && <Wrong>{errorOf(`quietHours.${index}`)}</Wrong>}
         </div>
       ))}
-      <Button icon="plus" onClick={() => onChange([...hours, { ...newHours, timeZone: own }])}>
+      <Button icon="plus" onClick={() => onChange([...hours, { ...newQuietHours, timeZone: browserTimeZone }])}>
         Add quiet hours
       </Button>
     </div>

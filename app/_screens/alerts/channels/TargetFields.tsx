@@ -2,7 +2,7 @@ import { FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
 import type { ChannelField } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
-import { type ChannelDraft, type Kind, kindWords } from './channelDraft'
+import { type ChannelDraft, channelKindLabel, type Kind } from './channelDraft'
 
 const encryptions = [
   { value: 'starttls', label: 'STARTTLS' },
@@ -15,19 +15,19 @@ export interface TargetFieldsProps {
   readonly change: (part: Partial<ChannelDraft>) => void
   /** The channel kind whose secret is already stored. Its secret field may be left empty. */
   readonly stored: Kind | null
-  readonly wrong: (field: string) => string | null
+  readonly errorOf: (field: string) => string | null
 }
 
 /** Edits a channel's destination. The fields depend on the channel kind. */
-export function TargetFields({ draft, change, stored, wrong }: TargetFieldsProps) {
+export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsProps) {
   const { kind, target } = draft
   return (
     <>
-      <FormGroup label="Kind" wrong={wrong('target.kind')}>
+      <FormGroup label="Kind" wrong={errorOf('target.kind')}>
         <Select
           label="Channel type"
           value={kind}
-          options={channelKindNames.map((value) => ({ value, label: kindWords(value) }))}
+          options={channelKindNames.map((value) => ({ value, label: channelKindLabel(value) }))}
           onChange={(next) => change({ kind: next })}
         />
       </FormGroup>
@@ -37,7 +37,7 @@ export function TargetFields({ draft, change, stored, wrong }: TargetFieldsProps
           field={field}
           value={target[field.name] ?? ''}
           isStored={field.secret !== undefined && stored === kind}
-          wrong={wrong(`target.${field.name}`)}
+          error={errorOf(`target.${field.name}`)}
           onChange={(text) => change({ target: { ...target, [field.name]: text } })}
         />
       ))}
@@ -49,15 +49,15 @@ interface TargetFieldProps {
   readonly field: ChannelField
   readonly value: string
   readonly isStored: boolean
-  readonly wrong: string | null
+  readonly error: string | null
   readonly onChange: (text: string) => void
 }
 
-function TargetField({ field, value, isStored, wrong, onChange }: TargetFieldProps) {
+function TargetField({ field, value, isStored, error, onChange }: TargetFieldProps) {
   const { label, hint, type, optional, secret } = field
   if (type === 'encryption') {
     return (
-      <FormGroup label={label} wrong={wrong}>
+      <FormGroup label={label} wrong={error}>
         <Select
           label="Connection security"
           value={encryptions.find((one) => one.value === value)?.value ?? 'starttls'}
@@ -68,13 +68,13 @@ function TargetField({ field, value, isStored, wrong, onChange }: TargetFieldPro
     )
   }
   return (
-    <FormField label={optional ? `${label}, optional` : label} hint={hint} wrong={wrong}>
+    <FormField label={optional ? `${label}, optional` : label} hint={hint} wrong={error}>
       <input
         className="text-field"
         type={secret === undefined ? 'text' : 'password'}
         autoComplete="off"
         spellCheck={false}
-        aria-invalid={wrong !== null}
+        aria-invalid={error !== null}
         placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
         value={value}
         onChange={(event) => onChange(event.target.value)}

@@ -14,27 +14,27 @@ export function TestButton({ channel, compact = false }: { channel: Channel; com
     mutationFn: () => request('testChannel', { id: channel.id }),
     onSettled: () => client.invalidateQueries({ queryKey: ['alerts', '*', 'channels'] }),
   })
-  const answer = test.data
-  const words =
-    answer !== undefined
-      ? `${answer.detail} ${formatDuration(answer.tookMs)}`
+  const result = test.data
+  const message =
+    result !== undefined
+      ? `${result.detail} ${formatDuration(result.tookMs)}`
       : test.isError
         ? problemMessage(test.error)
         : null
-  const tone = answer?.ok === true ? ('ok' as const) : ('critical' as const)
+  const tone = result?.ok === true ? ('ok' as const) : ('critical' as const)
   return (
     <>
       <Button
         disabled={test.isPending}
         aria-label={`Send a test to ${channel.name}`}
-        title={words ?? undefined}
+        title={message ?? undefined}
         onClick={() => test.mutate()}
       >
         {test.isPending ? 'Sending' : compact ? 'Test' : 'Send a test'}
       </Button>
-      {words !== null && (
+      {message !== null && (
         <span className={compact ? 'visually-hidden' : 'test-answer'} role="status">
-          <Status tone={tone}>{words}</Status>
+          <Status tone={tone}>{message}</Status>
         </span>
       )}
     </>

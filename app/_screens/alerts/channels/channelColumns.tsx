@@ -2,19 +2,19 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
-import { kindWords, targetWords } from './channelDraft'
+import { channelKindLabel, destinationText } from './channelDraft'
 import { TestButton } from './TestButton'
 
-const states: Readonly<Record<string, { readonly word: string; readonly tone: StatusTone; readonly rank: number }>> = {
-  failing: { word: 'Failing', tone: 'critical', rank: 0 },
-  unknown: { word: 'Not used yet', tone: 'unknown', rank: 1 },
-  ok: { word: 'Reached', tone: 'ok', rank: 2 },
-  off: { word: 'Off', tone: 'unknown', rank: 3 },
+const states: Readonly<Record<string, { readonly label: string; readonly tone: StatusTone; readonly rank: number }>> = {
+  failing: { label: 'Failing', tone: 'critical', rank: 0 },
+  unknown: { label: 'Not used yet', tone: 'unknown', rank: 1 },
+  ok: { label: 'Reached', tone: 'ok', rank: 2 },
+  off: { label: 'Off', tone: 'unknown', rank: 3 },
 }
 
-export function stateOf({ enabled, health }: Channel) {
+export function channelState({ enabled, health }: Channel) {
   const state = states[enabled ? health.state : 'off']
-  return state ?? { word: health.state, tone: 'unknown' as const, rank: 4 }
+  return state ?? { label: health.state, tone: 'unknown' as const, rank: 4 }
 }
 
 export function channelColumns(nowMs: number): readonly Column<Channel>[] {
@@ -28,7 +28,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
       cell: (channel) => (
         <div>
           <span title={channel.name}>{channel.name}</span>
-          <small>{channel.source === 'settings' ? 'config file' : kindWords(channel.target.kind)}</small>
+          <small>{channel.source === 'settings' ? 'config file' : channelKindLabel(channel.target.kind)}</small>
         </div>
       ),
     },
@@ -37,19 +37,21 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
       narrow: 'side',
       head: 'State',
       width: '124px',
-      sort: (channel) => stateOf(channel).rank,
-      text: (channel) => stateOf(channel).word,
-      cell: (channel) => <Status tone={stateOf(channel).tone}>{stateOf(channel).word}</Status>,
+      sort: (channel) => channelState(channel).rank,
+      text: (channel) => channelState(channel).label,
+      cell: (channel) => <Status tone={channelState(channel).tone}>{channelState(channel).label}</Status>,
     },
     {
       id: 'target',
       head: 'Destination',
       width: 'minmax(160px, 2fr)',
-      sort: (channel) => targetWords(channel),
+      sort: (channel) => destinationText(channel),
       cell: (channel) => (
         <div>
-          <span title={targetWords(channel)}>{targetWords(channel) || kindWords(channel.target.kind)}</span>
-          <small>{wantedWords(channel)}</small>
+          <span title={destinationText(channel)}>
+            {destinationText(channel) || channelKindLabel(channel.target.kind)}
+          </span>
+          <small>{channelFilterText(channel)}</small>
         </div>
       ),
       narrow: 'off',
@@ -62,8 +64,8 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
       text: ({ health }) => health.lastSentAt ?? '',
       cell: (channel) => (
         <div>
-          <span>{sentWords(channel, nowMs)}</span>
-          <small title={channel.health.lastError ?? undefined}>{troubleWords(channel, nowMs)}</small>
+          <span>{lastSentText(channel, nowMs)}</span>
+          <small title={channel.health.lastError ?? undefined}>{deliveryProblemText(channel, nowMs)}</small>
         </div>
       ),
     },
@@ -77,21 +79,21 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
 }
 
 /** Summarizes which alerts a channel receives: "critical only, quiet hours". */
-export function wantedWords({ minSeverity, matchers, quietHours }: Channel): string {
-  const words = [
+export function channelFilterText({ minSeverity, matchers, quietHours }: Channel): string {
+  const parts = [
     minSeverity === 'critical' ? 'critical only' : minSeverity === 'info' ? 'everything' : 'warning and up',
   ]
-  if (matchers.length > 0) words.push('some alerts')
-  if (quietHours.length > 0) words.push('quiet hours')
-  return words.join(', ')
+  if (matchers.length > 0) parts.push('some alerts')
+  if (quietHours.length > 0) parts.push('quiet hours')
+  return parts.join(', ')
 }
 
-export function sentWords({ health }: Channel, nowMs: number): string {
+export function lastSentText({ health }: Channel, nowMs: number): string {
   if (health.lastSentAt === null) return 'nothing sent yet'
   return `sent ${formatTimestamp(Date.parse(health.lastSentAt), nowMs)}`
 }
 
-export function troubleWords({ health }: Channel, nowMs: number): string {
+export function deliveryProblemText({ health }: Channel, nowMs: number): string {
   const parts = []
   if (health.state === 'failing' && health.lastError !== null) parts.push(health.lastError.replace(/\.$/, ''))
   if (health.waiting > 0) parts.push(`${plural(health.waiting, 'message')} queued`)

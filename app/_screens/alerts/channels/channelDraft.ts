@@ -6,7 +6,7 @@ import { readDuration } from '@/lib/core/quantity'
 /** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
 
 export type Kind = ChannelKind
-export type Hours = ChannelInput['quietHours'][number]
+export type QuietHours = ChannelInput['quietHours'][number]
 
 export interface ChannelDraft {
   readonly name: string
@@ -21,12 +21,12 @@ export interface ChannelDraft {
   readonly groupInterval: string
   readonly repeatInterval: string
   readonly sendResolved: boolean
-  readonly quietHours: readonly Hours[]
+  readonly quietHours: readonly QuietHours[]
   readonly title: string
   readonly body: string
 }
 
-export const kindWords = (kind: Kind): string => channelKinds[kind].label
+export const channelKindLabel = (kind: Kind): string => channelKinds[kind].label
 
 export const newChannel: ChannelDraft = {
   name: '',
@@ -45,7 +45,7 @@ export const newChannel: ChannelDraft = {
   body: '',
 }
 
-export const newHours: Hours = { days: [], from: '22:00', to: '07:00', timeZone: 'UTC', exceptCritical: true }
+export const newQuietHours: QuietHours = { days: [], from: '22:00', to: '07:00', timeZone: 'UTC', exceptCritical: true }
 
 export function draftOf(channel: Channel): ChannelDraft {
   const { kind, ...target } = channel.target
@@ -61,9 +61,9 @@ export function draftOf(channel: Channel): ChannelDraft {
     minSeverity: channel.minSeverity,
     matchers: channel.matchers,
     groupBy: channel.groupBy.join(', '),
-    groupWait: spanText(channel.groupWaitMs),
-    groupInterval: spanText(channel.groupIntervalMs),
-    repeatInterval: spanText(channel.repeatIntervalMs),
+    groupWait: formatInterval(channel.groupWaitMs),
+    groupInterval: formatInterval(channel.groupIntervalMs),
+    repeatInterval: formatInterval(channel.repeatIntervalMs),
     sendResolved: channel.sendResolved,
     quietHours: channel.quietHours,
     title: channel.template.title ?? '',
@@ -74,31 +74,31 @@ export function draftOf(channel: Channel): ChannelDraft {
 /** Builds the request body. Unparsable values are sent unchanged, so that the server reports the invalid field. */
 export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
   const { title, body } = draft
-  const given: Readonly<Record<keyof ChannelInput, unknown>> = {
+  const fields: Readonly<Record<keyof ChannelInput, unknown>> = {
     name: draft.name,
     enabled: draft.enabled,
     target: targetOf(draft),
     minSeverity: draft.minSeverity,
     matchers: draft.matchers.filter(({ name, value }) => name !== '' || value !== ''),
     groupBy: listOf(draft.groupBy),
-    groupWaitMs: spanMs(draft.groupWait) ?? draft.groupWait,
-    groupIntervalMs: spanMs(draft.groupInterval) ?? draft.groupInterval,
-    repeatIntervalMs: spanMs(draft.repeatInterval) ?? draft.repeatInterval,
+    groupWaitMs: parseIntervalMs(draft.groupWait) ?? draft.groupWait,
+    groupIntervalMs: parseIntervalMs(draft.groupInterval) ?? draft.groupInterval,
+    repeatIntervalMs: parseIntervalMs(draft.repeatInterval) ?? draft.repeatInterval,
     sendResolved: draft.sendResolved,
     quietHours: draft.quietHours,
     template: { ...(title === '' ? {} : { title }), ...(body === '' ? {} : { body }) },
   }
-  return given as Input<'createChannel'>['body']
+  return fields as Input<'createChannel'>['body']
 }
 
 function targetOf({ kind, target }: ChannelDraft): Record<string, unknown> {
-  const given: Record<string, unknown> = { kind }
+  const fields: Record<string, unknown> = { kind }
   for (const { name, type } of fieldsOf(kind)) {
     const text = target[name] ?? ''
     if (text === '') continue
-    given[name] = type === 'addresses' ? listOf(text) : type === 'port' && /^\d+$/.test(text) ? Number(text) : text
+    fields[name] = type === 'addresses' ? listOf(text) : type === 'port' && /^\d+$/.test(text) ? Number(text) : text
   }
-  return given
+  return fields
 }
 
 function listOf(text: string): string[] {
@@ -116,19 +116,19 @@ const units = [
 ] as const
 
 /** Formats a duration in the largest unit that gives an integer: `5 min`. */
-export function spanText(ms: number): string {
+export function formatInterval(ms: number): string {
   const [name, unitMs] = units.find(([, unit]) => ms > 0 && ms % unit === 0) ?? units[3]
   return `${ms / unitMs} ${name}`
 }
 
 /** Parses a duration to milliseconds. Returns null if it is invalid. */
-export function spanMs(text: string): number | null {
+export function parseIntervalMs(text: string): number | null {
   const read = readDuration(text)
   return 'value' in read ? Math.round(read.value) : null
 }
 
 /** Returns a short description of the channel's destination. */
-export function targetWords({ target }: Pick<Channel, 'target'>): string {
+export function destinationText({ target }: Pick<Channel, 'target'>): string {
   const { destinationField: place } = channelKinds[target.kind]
   const value = place === null ? undefined : target[place]
   return Array.isArray(value) ? value.join(', ') : typeof value === 'string' ? value : ''

@@ -1,7 +1,7 @@
 import { plural } from '@/app/_client/format'
 import type { Channel } from '@/lib/contract'
 
-export function verdictOf(channels: readonly Channel[] | undefined) {
+export function channelsSummary(channels: readonly Channel[] | undefined) {
   if (channels === undefined) return { sentence: 'Channels' }
   const used = channels.filter(({ enabled }) => enabled)
   const failing = used.filter(({ health }) => health.state === 'failing')

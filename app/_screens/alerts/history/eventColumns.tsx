@@ -3,14 +3,14 @@ import { Time } from '@/app/_ui/Figures'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertEvent } from '@/lib/contract'
 import { severityTone } from '@/lib/words/severity'
-import { subjectWords } from '../prepareAlerts'
+import { alertLabelsText } from '../prepareAlerts'
 
-const kinds: Readonly<Record<AlertEvent['kind'], { readonly word: string; readonly tone: StatusTone | null }>> = {
-  pending: { word: 'Pending', tone: 'progress' },
-  firing: { word: 'Firing', tone: null },
-  resolved: { word: 'Resolved', tone: 'ok' },
-  cancelled: { word: 'Ended before it fired', tone: 'unknown' },
-  acknowledged: { word: 'Acknowledged', tone: 'info' },
+const kinds: Readonly<Record<AlertEvent['kind'], { readonly label: string; readonly tone: StatusTone | null }>> = {
+  pending: { label: 'Pending', tone: 'progress' },
+  firing: { label: 'Firing', tone: null },
+  resolved: { label: 'Resolved', tone: 'ok' },
+  cancelled: { label: 'Ended before it fired', tone: 'unknown' },
+  acknowledged: { label: 'Acknowledged', tone: 'info' },
 }
 
 export function eventColumns(nowMs: number, onRule: (rule: string) => void): readonly Column<AlertEvent>[] {
@@ -27,9 +27,9 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
       id: 'kind',
       head: 'Event',
       width: 'minmax(150px, 0.8fr)',
-      text: ({ kind }) => kinds[kind].word,
+      text: ({ kind }) => kinds[kind].label,
       cell: ({ kind, severity }) => (
-        <Status tone={kinds[kind].tone ?? severityTone[severity]}>{kinds[kind].word}</Status>
+        <Status tone={kinds[kind].tone ?? severityTone[severity]}>{kinds[kind].label}</Status>
       ),
     },
     {
@@ -43,7 +43,7 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
           <button type="button" className="link" title={`Only ${rule}`} onClick={() => onRule(rule)}>
             {rule}
           </button>
-          <small title={subjectWords(labels)}>{subjectWords(labels)}</small>
+          <small title={alertLabelsText(labels)}>{alertLabelsText(labels)}</small>
         </div>
       ),
     },

@@ -12,18 +12,18 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { AlertRuleInput, LeaderChange } from '@/lib/contract'
 import { FiringsTable } from './FiringsTable'
-import { figureText } from './figure'
+import { formatThreshold } from './figure'
 import { OtherThresholds } from './OtherThresholds'
 import {
-  backtestQuestion,
+  backtestRequest,
   backtestSeries,
-  backtestWords,
+  backtestSummary,
+  defaultLookback,
   firingBands,
   firingRows,
   type Lookback,
   lookbackSpan,
   lookbacks,
-  usualLookback,
 } from './prepareBacktest'
 
 interface BacktestPanelProps {
@@ -42,27 +42,27 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
   const nowMs = useClock(5_000)
   const [chosen, choose] = useUrlParam('back')
   const firstMs = Date.parse(useCluster(cluster).data?.firstTime ?? '1970-01-01')
-  const lookback: Lookback = lookbacks.find((one) => one === chosen) ?? usualLookback(nowMs, firstMs)
+  const lookback: Lookback = lookbacks.find((one) => one === chosen) ?? defaultLookback(nowMs, firstMs)
   const span = useStableValue(lookbackSpan(lookback, nowMs, firstMs))
-  const query = useBacktest(backtestQuestion(rule, cluster, span))
-  const answer = query.data
+  const query = useBacktest(backtestRequest(rule, cluster, span))
+  const result = query.data
   const changes = useLeaderChanges(cluster, { from: String(span.fromMs), to: String(span.toMs) }).data ?? noChanges
   const marks = useMemo(() => leaderMarks(changes), [changes])
   const below = rule.comparison === '<' || rule.comparison === '<='
-  const series = useMemo(() => backtestSeries(answer, below), [answer, below])
-  const bands = useMemo(() => firingBands(answer, span), [answer, span])
+  const series = useMemo(() => backtestSeries(result, below), [result, below])
+  const bands = useMemo(() => firingBands(result, span), [result, span])
   useEffect(() => {
-    if (answer !== undefined && answer.unit !== unit) onUnit(answer.unit)
-  }, [answer, unit, onUnit])
-  const words = answer === undefined ? null : backtestWords(answer, lookback)
-  const old = query.isFetching || query.isError
+    if (result !== undefined && result.unit !== unit) onUnit(result.unit)
+  }, [result, unit, onUnit])
+  const summary = result === undefined ? null : backtestSummary(result, lookback)
+  const isStale = query.isFetching || query.isError
   return (
     <>
       <div className="backtest-head">
         <div>
-          <b>{words?.sentence ?? 'Preview'}</b>
-          <span className="dim">{words?.note ?? ''}</span>
-          {query.isError && answer !== undefined && <StaleNote>before the last edit: {query.error.message}</StaleNote>}
+          <b>{summary?.sentence ?? 'Preview'}</b>
+          <span className="dim">{summary?.note ?? ''}</span>
+          {query.isError && result !== undefined && <StaleNote>before the last edit: {query.error.message}</StaleNote>}
         </div>
         <Segmented
           label="Preview range"
@@ -80,10 +80,10 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
             series={series}
             heightPx={300}
             bands={bands}
-            stale={old && answer !== undefined}
+            stale={isStale && result !== undefined}
             thresholds={rule.thresholds.map(({ severity, value }, index) => ({
               value,
-              label: figureText(value, unit),
+              label: formatThreshold(value, unit),
               severity: severity === 'critical' ? 'critical' : 'warn',
               ...(onThreshold === null ? {} : { onMove: (next: number) => onThreshold(index, next) }),
             }))}
@@ -96,12 +96,12 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
           />
         </ChartScope>
       </div>
-      {answer !== undefined && (
+      {result !== undefined && (
         <div className="backtest-foot">
-          <FiringsTable rows={firingRows(answer, changes)} unit={unit} cluster={cluster} />
+          <FiringsTable rows={firingRows(result, changes)} unit={unit} cluster={cluster} />
           <OtherThresholds
-            rows={answer.atThresholds}
-            present={rule.thresholds[0]?.value ?? null}
+            rows={result.atThresholds}
+            currentValue={rule.thresholds[0]?.value ?? null}
             unit={unit}
             days={(span.toMs - span.fromMs) / 86_400_000}
             onChoose={onThreshold === null ? null : (value) => onThreshold(0, value)}

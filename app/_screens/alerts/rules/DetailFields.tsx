@@ -23,7 +23,7 @@ export function DetailFields({
   draft,
   change,
   readOnly,
-  wrong,
+  errorOf,
   namePlaceholder,
 }: FieldProps & { namePlaceholder: string }) {
   const clusters = useClusters()
@@ -40,10 +40,10 @@ export function DetailFields({
     >
       <fieldset className="rule-details" disabled={readOnly}>
         <legend className="visually-hidden">Name and notification texts</legend>
-        <FormField label="Name" wrong={wrong('name')}>
+        <FormField label="Name" wrong={errorOf('name')}>
           <input
             className="text-field"
-            aria-invalid={wrong('name') !== null}
+            aria-invalid={errorOf('name') !== null}
             value={draft.name}
             placeholder={namePlaceholder}
             maxLength={120}
@@ -52,12 +52,12 @@ export function DetailFields({
         </FormField>
         <FormField
           label="Summary"
-          wrong={wrong('annotations')}
+          wrong={errorOf('annotations')}
           hint="Placeholders: {{ cluster }}, {{ value }}, {{ threshold }}, {{ window }}, {{ labels.member }}"
         >
           <input
             className="text-field"
-            aria-invalid={wrong('annotations') !== null}
+            aria-invalid={errorOf('annotations') !== null}
             value={summary}
             placeholder="Generated from the condition"
             onChange={(event) => annotate({ summary: event.target.value })}
@@ -70,44 +70,44 @@ export function DetailFields({
             onChange={(event) => annotate({ description: event.target.value })}
           />
         </FormField>
-        <FormField label="Runbook URL" wrong={wrong('runbookUrl')} hint="Linked from notifications.">
+        <FormField label="Runbook URL" wrong={errorOf('runbookUrl')} hint="Linked from notifications.">
           <input
             className="text-field"
             type="url"
-            aria-invalid={wrong('runbookUrl') !== null}
+            aria-invalid={errorOf('runbookUrl') !== null}
             value={draft.runbookUrl ?? ''}
             onChange={(event) => change({ runbookUrl: event.target.value === '' ? null : event.target.value })}
           />
         </FormField>
         <FormField
           label="Clusters"
-          wrong={wrong('clusters')}
+          wrong={errorOf('clusters')}
           hint={`Leave empty for all clusters: ${(clusters.data ?? []).map(({ name }) => name).join(', ')}`}
         >
           <input
             className="text-field"
-            aria-invalid={wrong('clusters') !== null}
+            aria-invalid={errorOf('clusters') !== null}
             defaultValue={draft.clusters.join(', ')}
             onChange={(event) => change({ clusters: listOf(event.target.value) ?? [] })}
           />
         </FormField>
         <FormField
           label="Group by"
-          wrong={wrong('groupBy')}
+          wrong={errorOf('groupBy')}
           hint="Comma-separated labels. Alerts with the same values share a notification."
         >
           <input
             className="text-field"
-            aria-invalid={wrong('groupBy') !== null}
+            aria-invalid={errorOf('groupBy') !== null}
             defaultValue={draft.groupBy.join(', ')}
             onChange={(event) => change({ groupBy: listOf(event.target.value) ?? [] })}
           />
         </FormField>
-        <FormField label="Additional labels" wrong={wrong('labels')} hint="One name=value pair per line.">
+        <FormField label="Additional labels" wrong={errorOf('labels')} hint="One name=value pair per line.">
           <textarea
             className="text-field mono"
             rows={2}
-            aria-invalid={wrong('labels') !== null}
+            aria-invalid={errorOf('labels') !== null}
             value={labels}
             onChange={(event) => {
               setLabels(event.target.value)

@@ -5,7 +5,7 @@ import { useRef } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
-import { type Imported, importWords } from './importWords'
+import { describeImport, type RuleImportResult } from './importWords'
 
 /** Imports rules from an export or a configuration file. It previews the changes before it applies them. */
 export function ImportRules() {
@@ -14,11 +14,11 @@ export function ImportRules() {
   const check = useMutation({
     mutationFn: async (file: File) => {
       const yaml = await file.text()
-      return { yaml, name: file.name, found: await take(yaml, true) }
+      return { yaml, name: file.name, found: await importRules(yaml, true) }
     },
   })
   const save = useMutation({
-    mutationFn: (yaml: string) => take(yaml, false),
+    mutationFn: (yaml: string) => importRules(yaml, false),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ['alerts'] })
       check.reset()
@@ -47,7 +47,7 @@ export function ImportRules() {
       />
       {(data !== undefined || failure !== null) && (
         <div className="import-note" role="status">
-          <span>{failure !== null ? problemMessage(failure) : data && importWords(data.name, data.found)}</span>
+          <span>{failure !== null ? problemMessage(failure) : data && describeImport(data.name, data.found)}</span>
           {data !== undefined && failure === null && (
             <Button tone="ink" disabled={save.isPending} onClick={() => save.mutate(data.yaml)}>
               Apply
@@ -60,5 +60,5 @@ export function ImportRules() {
   )
 }
 
-const take = (yaml: string, isCheck: boolean): Promise<Imported> =>
+const importRules = (yaml: string, isCheck: boolean): Promise<RuleImportResult> =>
   request('importAlertRules', { body: { yaml, check: isCheck } })

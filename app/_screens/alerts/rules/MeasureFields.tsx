@@ -8,7 +8,7 @@ import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames 
 import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
-import { stateWords } from './measureWords'
+import { alertStateLabels } from './measureWords'
 import { churnOf, churnStates, kindConditions, stateCondition } from './templates'
 
 const kinds = [
@@ -22,7 +22,7 @@ const windows = [60_000, 120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_00
 const minutes = (ms: number) =>
   ms < 3_600_000 ? `${ms / 60_000} min` : ms < 86_400_000 ? `${ms / 3_600_000} h` : `${ms / 86_400_000} d`
 
-type Of<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K }>
+type MeasureOf<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K }>
 
 /** Edits what a rule measures, laid out as a sentence: "When WAL fsync p99 of each member over 5 min …". */
 export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster: string }) {
@@ -78,7 +78,7 @@ function MetricFields({
   set,
 }: {
   cluster: string
-  measure: Of<'metric'>
+  measure: MeasureOf<'metric'>
   set: (next: AlertMeasure) => void
 }) {
   const metrics = useMetrics(cluster)
@@ -109,7 +109,7 @@ function MetricFields({
       />
       {measure.across !== 'each' && measure.by !== undefined && `by ${measure.by.join(', ')}`}
       <div className="basis-full">
-        <MatcherFields matchers={measure.where} wrong={null} onChange={(where) => set({ ...measure, where })} />
+        <MatcherFields matchers={measure.where} invalidField={null} onChange={(where) => set({ ...measure, where })} />
       </div>
     </>
   )
@@ -118,10 +118,10 @@ function MetricFields({
 /** Two more controls choose among the leader churn states, so the list offers only one of them. */
 const stateOptions = alertStates
   .filter((state) => state === 'leader-changes' || churnOf({ kind: 'state', state }) === undefined)
-  .map((value) => ({ value, label: stateWords[value] }))
+  .map((value) => ({ value, label: alertStateLabels[value] }))
 
-function StateFields({ measure, change }: { measure: Of<'state'>; change: FieldProps['change'] }) {
-  const set = (part: Partial<Of<'state'>>) => change({ measure: { ...measure, ...part } })
+function StateFields({ measure, change }: { measure: MeasureOf<'state'>; change: FieldProps['change'] }) {
+  const set = (part: Partial<MeasureOf<'state'>>) => change({ measure: { ...measure, ...part } })
   const churn = churnOf(measure)
   return (
     <>
@@ -169,7 +169,13 @@ const groupings = [
 ]
 
 /** Selects which changes are counted together. A custom grouping from a file is added as an extra option. */
-function GroupSelect({ by, onChange }: { by: Of<'changes'>['by']; onChange: (by: Of<'changes'>['by']) => void }) {
+function GroupSelect({
+  by,
+  onChange,
+}: {
+  by: MeasureOf<'changes'>['by']
+  onChange: (by: MeasureOf<'changes'>['by']) => void
+}) {
   const value = by.length === 0 ? 'none' : by.join(',')
   const options = groupings.some((one) => one.value === value)
     ? groupings
@@ -184,7 +190,7 @@ function GroupSelect({ by, onChange }: { by: Of<'changes'>['by']; onChange: (by:
   )
 }
 
-function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: AlertMeasure) => void }) {
+function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: (next: AlertMeasure) => void }) {
   const { where } = measure
   const select = (part: Partial<typeof where>) => {
     const next = Object.entries({ ...where, ...part }).filter(([, value]) => value !== undefined && value !== '')
@@ -248,7 +254,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
 }
 
 /** Edits an expression as JSON. Invalid text stays in the field with an error, and does not change the rule. */
-function ExpressionField({ measure, set }: { measure: Of<'expression'>; set: (next: AlertMeasure) => void }) {
+function ExpressionField({ measure, set }: { measure: MeasureOf<'expression'>; set: (next: AlertMeasure) => void }) {
   const [text, setText] = useState(() => JSON.stringify(measure.expression, null, 2))
   const [problem, setProblem] = useState<string | null>(null)
   const typed = useRef(JSON.stringify(measure.expression))

@@ -1,9 +1,9 @@
 import type { BacktestResponse } from '@/lib/contract'
-import { figureText } from './figure'
+import { formatThreshold } from './figure'
 
 interface OtherThresholdsProps {
   readonly rows: BacktestResponse['atThresholds']
-  readonly present: number | null
+  readonly currentValue: number | null
   readonly unit: string
   readonly onChoose: ((value: number) => void) | null
   /** The length of the backtest range in days. */
@@ -11,28 +11,28 @@ interface OtherThresholdsProps {
 }
 
 /** Shows how often the rule would have fired with other values for its first threshold. */
-export function OtherThresholds({ rows, present, unit, onChoose, days }: OtherThresholdsProps) {
+export function OtherThresholds({ rows, currentValue, unit, onChoose, days }: OtherThresholdsProps) {
   if (rows.length === 0) return null
-  const most = Math.max(1, ...rows.map(({ firings }) => firings))
-  const calm = calmThreshold(rows, present, days)
+  const maxFirings = Math.max(1, ...rows.map(({ firings }) => firings))
+  const quiet = quieterThreshold(rows, currentValue, days)
   return (
     <div className="other-thresholds">
       <h3>Other thresholds</h3>
-      {calm !== null && onChoose !== null && (
-        <button type="button" className="link" onClick={() => onChoose(calm)}>
-          Fires at most twice a month: {figureText(calm, unit)}
+      {quiet !== null && onChoose !== null && (
+        <button type="button" className="link" onClick={() => onChoose(quiet)}>
+          Fires at most twice a month: {formatThreshold(quiet, unit)}
         </button>
       )}
       <ul>
         {rows.map(({ value, firings }) => (
-          <li key={value} aria-current={value === present}>
+          <li key={value} aria-current={value === currentValue}>
             <button type="button" disabled={onChoose === null} onClick={() => onChoose?.(value)}>
               <span className="num">
-                {figureText(value, unit)}
+                {formatThreshold(value, unit)}
                 <span className="visually-hidden">: number of firings</span>
               </span>
               <span className="bar" aria-hidden="true">
-                <i style={{ width: `${(firings / most) * 100}%` }} />
+                <i style={{ width: `${(firings / maxFirings) * 100}%` }} />
               </span>
               <span className="num">{firings}</span>
             </button>
@@ -43,19 +43,24 @@ export function OtherThresholds({ rows, present, unit, onChoose, days }: OtherTh
   )
 }
 
-const calmFirings = 2
+const maxFiringsPerMonth = 2
 const monthDays = 30
 
 /**
  * If the rule fires more than twice a month, returns the nearest threshold at which it would not. Returns null for a
  * range shorter than `minDays`, which is not representative.
  */
-export function calmThreshold(rows: OtherThresholdsProps['rows'], present: number | null, days: number): number | null {
-  const most = (calmFirings * days) / monthDays
-  const now = rows.find(({ value }) => value === present)
-  if (present === null || now === undefined || days < leastDays || now.firings <= most) return null
-  const calm = rows.filter(({ firings }) => firings <= most)
-  const [nearest] = calm.sort((a, b) => Math.abs(a.value - present) - Math.abs(b.value - present))
+export function quieterThreshold(
+  rows: OtherThresholdsProps['rows'],
+  currentValue: number | null,
+  days: number,
+): number | null {
+  const maxFirings = (maxFiringsPerMonth * days) / monthDays
+  const currentRow = rows.find(({ value }) => value === currentValue)
+  if (currentValue === null || currentRow === undefined || days < minDays || currentRow.firings <= maxFirings)
+    return null
+  const quiet = rows.filter(({ firings }) => firings <= maxFirings)
+  const [nearest] = quiet.sort((a, b) => Math.abs(a.value - currentValue) - Math.abs(b.value - currentValue))
   return nearest?.value ?? null
 }
-const leastDays = 7
+const minDays = 7

@@ -35,17 +35,17 @@ interface RuleEditorProps {
 export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorProps) {
   const [draft, setDraft] = useState(original)
   // The backtest uses a deferred draft, so that typing stays responsive.
-  const asked = useDeferredValue(draft)
+  const deferredDraft = useDeferredValue(draft)
   const [unit, setUnit] = useState(rule?.unit ?? (draft.measure.kind === 'metric' ? 'seconds' : 'count'))
   const change = (part: Partial<AlertRuleInput>) => setDraft((before) => ({ ...before, ...part }))
   const saving = useSaving(cluster, rule)
-  const refusal = useDenialReason('changeAlertRule')
-  const readOnly = refusal !== null || (rule?.readOnly ?? false)
+  const denialReason = useDenialReason('changeAlertRule')
+  const readOnly = denialReason !== null || (rule?.readOnly ?? false)
   const changed = rule === null || !isSame(draft, original)
   const problem = saving.error instanceof ApiProblem ? saving.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
-  const isPlaced = shownFields.some((field) => wrong(field) !== null)
-  const fieldProps = { draft, change, readOnly, wrong }
+  const errorOf = (field: string) => wrongAt(problem, field)
+  const hasInlineError = inlineErrorFields.some((field) => errorOf(field) !== null)
+  const fieldProps = { draft, change, readOnly, errorOf }
   const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft
   // Channels open in a side panel, because navigating to them would discard the draft.
   const [channelId, setChannelId] = useState<string | null>(null)
@@ -54,11 +54,13 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
       {rule === null && !readOnly && <TemplatePicker {...fieldProps} cluster={cluster} />}
       <Panel
         title="Condition"
-        note={readOnly ? (refusal ?? 'Defined in the configuration file') : undefined}
+        note={readOnly ? (denialReason ?? 'Defined in the configuration file') : undefined}
         flush
         actions={
           <>
-            {rule !== null && !readOnly && <Removal rule={rule} onRemove={() => saving.remove()} busy={saving.busy} />}
+            {rule !== null && !readOnly && (
+              <RemoveButton rule={rule} onRemove={() => saving.remove()} busy={saving.busy} />
+            )}
             <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
               Discard
             </Button>
@@ -68,7 +70,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           </>
         }
       >
-        {saving.error !== null && !isPlaced && (
+        {saving.error !== null && !hasInlineError && (
           <p className="rule-problem" role="alert">
             {problemMessage(saving.error)}
           </p>
@@ -77,12 +79,12 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           <legend className="visually-hidden">When the rule fires</legend>
           <MeasureFields cluster={cluster} {...fieldProps} />
           <ThresholdFields unit={unit} {...fieldProps} />
-          {wrong('thresholds') !== null && <Wrong>{wrong('thresholds')}</Wrong>}
+          {errorOf('thresholds') !== null && <Wrong>{errorOf('thresholds')}</Wrong>}
           <NotifyLine cluster={cluster} draft={named} onOpenChannel={setChannelId} />
         </fieldset>
         <BacktestPanel
           cluster={cluster}
-          rule={asked}
+          rule={deferredDraft}
           unit={unit}
           onUnit={setUnit}
           onThreshold={
@@ -103,20 +105,20 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
 }
 
 /** The fields that display their own validation error. Other errors appear at the top of the form. */
-const shownFields = ['name', 'annotations', 'runbookUrl', 'clusters', 'groupBy', 'labels', 'thresholds']
+const inlineErrorFields = ['name', 'annotations', 'runbookUrl', 'clusters', 'groupBy', 'labels', 'thresholds']
 
-function Removal({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => void; busy: boolean }) {
-  const [sure, setSure] = useState(false)
+function RemoveButton({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => void; busy: boolean }) {
+  const [isConfirming, setIsConfirming] = useState(false)
   if (rule.source === 'builtin' && !rule.modified) return null
-  const words = rule.source === 'builtin' ? 'Reset to default' : 'Delete'
+  const label = rule.source === 'builtin' ? 'Reset to default' : 'Delete'
   return (
     <Button
-      tone={sure ? 'danger' : 'plain'}
+      tone={isConfirming ? 'danger' : 'plain'}
       disabled={busy}
-      onBlur={() => setSure(false)}
-      onClick={() => (sure ? onRemove() : setSure(true))}
+      onBlur={() => setIsConfirming(false)}
+      onClick={() => (isConfirming ? onRemove() : setIsConfirming(true))}
     >
-      {sure ? `${words}?` : words}
+      {isConfirming ? `${label}?` : label}
     </Button>
   )
 }

@@ -17,7 +17,7 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   const search = useSearchParams()
   const rule = query.data?.find((one) => one.id === id || one.name === id)
   const blocked = id === 'new' ? null : queryState(query, { failed: 'The rule could not be loaded' })
-  const isThere = id === 'new' || rule !== undefined
+  const exists = id === 'new' || rule !== undefined
   return (
     <div className="stack">
       <Verdict
@@ -26,7 +26,7 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
       />
       {blocked !== null ? (
         <div className="panel">{blocked}</div>
-      ) : isThere ? (
+      ) : exists ? (
         <RuleEditor
           key={rule?.id ?? 'new'}
           cluster={cluster}

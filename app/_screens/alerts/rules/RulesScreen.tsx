@@ -24,7 +24,8 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   const mayAdd = useDenialReason('createAlertRule') === null
   const mayImport = useDenialReason('importAlertRules') === null
   const shown = useMemo(
-    () => (rules ?? []).filter((rule) => holds(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
+    () =>
+      (rules ?? []).filter((rule) => matchesSearch(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
     [rules, text],
   )
   const columns = useMemo(() => ruleColumns(cluster), [cluster])
@@ -35,7 +36,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   })
   return (
     <div className="stack">
-      <Verdict {...verdictOf(rules)} />
+      <Verdict {...rulesSummary(rules)} />
       <Panel
         title="Rules"
         note={`${plural(shown.length, 'rule')} for ${cluster}`}
@@ -85,13 +86,13 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   )
 }
 
-function holds(rule: AlertRule, text: string): boolean {
-  const words = text.toLowerCase().split(/\s+/)
-  const where = `${rule.name} ${rule.group} ${rule.expression} ${rule.source}`.toLowerCase()
-  return words.every((word) => where.includes(word))
+function matchesSearch(rule: AlertRule, text: string): boolean {
+  const terms = text.toLowerCase().split(/\s+/)
+  const searchable = `${rule.name} ${rule.group} ${rule.expression} ${rule.source}`.toLowerCase()
+  return terms.every((term) => searchable.includes(term))
 }
 
-function verdictOf(rules: readonly AlertRule[] | undefined) {
+function rulesSummary(rules: readonly AlertRule[] | undefined) {
   if (rules === undefined) return { sentence: 'Rules' }
   const broken = rules.filter(({ error }) => error !== null)
   const off = rules.filter(({ enabled }) => !enabled).length

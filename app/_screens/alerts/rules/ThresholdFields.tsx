@@ -8,12 +8,12 @@ import { Select } from '@/app/_ui/Select'
 import { comparisons, severities } from '@/lib/contract/plain'
 import { freeSeverity, suggestedThreshold } from './draft'
 import { type FieldProps, InlineText } from './fields'
-import { figureText, parseFigure } from './figure'
+import { formatThreshold, parseThreshold } from './figure'
 
-const comparisonWords = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
+const comparisonLabels = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
 
 /** Edits the thresholds, one line per severity: "is above 500 ms for 10 min then fire as warning". */
-export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldProps & { unit: string }) {
+export function ThresholdFields({ draft, change, errorOf, unit, readOnly }: FieldProps & { unit: string }) {
   const { thresholds } = draft
   const free = freeSeverity(draft)
   const set = (index: number, part: Partial<(typeof thresholds)[number]>) =>
@@ -24,25 +24,25 @@ export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldP
       <Select
         label="Comparison"
         value={draft.comparison}
-        options={comparisons.map((value) => ({ value, label: comparisonWords[value] }))}
+        options={comparisons.map((value) => ({ value, label: comparisonLabels[value] }))}
         onChange={(next) => change({ comparison: next })}
       />
-      <Read
+      <NumberInput
         key={unit}
         label="Threshold"
         value={threshold.value}
-        textOf={(value) => figureText(value, unit)}
-        read={(text) => parseFigure(text, unit)}
-        wrong={wrong(`thresholds.${index}.value`) !== null}
+        textOf={(value) => formatThreshold(value, unit)}
+        parse={(text) => parseThreshold(text, unit)}
+        invalid={errorOf(`thresholds.${index}.value`) !== null}
         onChange={(value) => set(index, { value })}
       />
       for
-      <Read
+      <NumberInput
         label="Pending period"
         value={threshold.forMs}
-        textOf={holdText}
-        read={readHold}
-        wrong={wrong(`thresholds.${index}.forMs`) !== null}
+        textOf={formatPendingPeriod}
+        parse={parsePendingPeriod}
+        invalid={errorOf(`thresholds.${index}.forMs`) !== null}
         onChange={(forMs) => set(index, { forMs })}
       />
       then fire as
@@ -75,51 +75,51 @@ export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldP
   ))
 }
 
-function holdText(ms: number): string {
+function formatPendingPeriod(ms: number): string {
   return ms === 0 ? '0 s' : formatDuration(ms)
 }
 
 /** Parses a pending period such as "10 min", "1 h 30 min", "90s" or "0". */
-function readHold(text: string): number | null {
+function parsePendingPeriod(text: string): number | null {
   const parts = [...text.trim().matchAll(/(\d+)\s*(min|ms|s|m|h|d|days?)?\s*/gi)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text.trim()) return null
   let total = 0
-  for (const [, figure = '', unit = 's'] of parts) {
+  for (const [, amount = '', unit = 's'] of parts) {
     const short = { min: 'm', day: 'd', days: 'd' }[unit.toLowerCase()] ?? unit.toLowerCase()
-    const ms = Number(figure) === 0 ? 0 : durationMs(`${figure}${short}`)
+    const ms = Number(amount) === 0 ? 0 : durationMs(`${amount}${short}`)
     if (ms === null) return null
     total += ms
   }
   return total
 }
 
-interface ReadProps {
+interface NumberInputProps {
   readonly label: string
   readonly value: number
   readonly textOf: (value: number) => string
-  readonly read: (text: string) => number | null
-  readonly wrong: boolean
+  readonly parse: (text: string) => number | null
+  readonly invalid: boolean
   readonly onChange: (value: number) => void
 }
 
 /** A text input for a number. Unparsable text stays in the field and does not change the value. */
-function Read({ label, value, textOf, read, wrong, onChange }: ReadProps) {
+function NumberInput({ label, value, textOf, parse, invalid, onChange }: NumberInputProps) {
   const [text, setText] = useState(() => textOf(value))
-  const written = textOf(value)
+  const formatted = textOf(value)
   useEffect(() => {
-    setText((typed) => (read(typed) === value ? typed : written))
-  }, [value, written])
-  const isRead = read(text) !== null
+    setText((typed) => (parse(typed) === value ? typed : formatted))
+  }, [value, formatted])
+  const isValid = parse(text) !== null
   return (
     <InlineText
       label={label}
       value={text}
       widthCh={10}
-      wrong={wrong || !isRead}
+      invalid={invalid || !isValid}
       onChange={(next) => {
         setText(next)
-        const figure = read(next)
-        if (figure !== null) onChange(figure)
+        const amount = parse(next)
+        if (amount !== null) onChange(amount)
       }}
     />
   )

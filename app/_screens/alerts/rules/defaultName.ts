@@ -1,10 +1,10 @@
 import type { AlertMeasure } from '@/lib/contract'
-import { measureWords } from './measureWords'
+import { measureText } from './measureWords'
 import { templateOf } from './templates'
 
 /** A valid and unused name for a rule that was left unnamed. It omits the threshold, which may be edited later. */
 export function defaultName(measure: AlertMeasure, taken: readonly string[]): string {
-  const subject = templateOf(measure)?.title ?? measureWords(measure, '')
+  const subject = templateOf(measure)?.title ?? measureText(measure, '')
   const base = subject.replace(/^[^A-Za-z]+|[^\w .:()%/-]/g, '').slice(0, 110) || 'Custom rule'
   let name = base
   for (let number = 2; taken.includes(name); number++) name = `${base} ${number}`

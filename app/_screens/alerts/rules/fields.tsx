@@ -8,7 +8,7 @@ export interface FieldProps {
   readonly change: (part: Partial<AlertRuleInput>) => void
   readonly readOnly: boolean
   /** Returns the server's validation error for a field such as `thresholds.0.value`, or null. */
-  readonly wrong: (field: string) => string | null
+  readonly errorOf: (field: string) => string | null
 }
 
 interface InlineTextProps {
@@ -17,18 +17,18 @@ interface InlineTextProps {
   readonly onChange: (text: string) => void
   readonly placeholder?: string | undefined
   readonly widthCh?: number | undefined
-  readonly wrong?: boolean | undefined
+  readonly invalid?: boolean | undefined
   readonly suggestions?: readonly string[] | undefined
 }
 
 /** A short text input that is placed inside a sentence. */
-export function InlineText({ label, value, onChange, placeholder, widthCh, wrong, suggestions }: InlineTextProps) {
+export function InlineText({ label, value, onChange, placeholder, widthCh, invalid, suggestions }: InlineTextProps) {
   const list = useId()
   return (
-    <span className="field inline-field" data-wrong={wrong}>
+    <span className="field inline-field" data-wrong={invalid}>
       <input
         aria-label={label}
-        aria-invalid={wrong}
+        aria-invalid={invalid}
         title={value === '' ? label : value}
         placeholder={placeholder}
         value={value}

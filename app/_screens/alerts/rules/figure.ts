@@ -7,7 +7,7 @@ import { type ParseResult, readDuration, readSize } from '@/lib/core/quantity'
  */
 
 /** Parsers for values with a suffix, by API unit. */
-const readers: Readonly<Record<string, (text: string) => ParseResult<number>>> = {
+const parsers: Readonly<Record<string, (text: string) => ParseResult<number>>> = {
   seconds: readDuration,
   bytes: readSize,
   'bytes/s': (text) => (text.endsWith('/s') ? readSize(text.slice(0, -2)) : { fault: 'must end in /s' }),
@@ -18,21 +18,21 @@ const suffixes: Readonly<Record<string, readonly [suffix: string, factor: number
 }
 
 /** Parses a value to the API's unit, which also applies if there is no suffix. Returns null if it is invalid. */
-export function parseFigure(text: string, unit: string): number | null {
-  const [, sign = '', figure = '', suffix = ''] =
+export function parseThreshold(text: string, unit: string): number | null {
+  const [, sign = '', digits = '', suffix = ''] =
     /^\s*(-?)(\d+(?:[.,]\d+)?(?:e-?\d+)?)\s*(\D.*?)?\s*$/i.exec(text) ?? []
-  const number = Number(`${sign}${figure.replace(',', '.')}`)
-  if (figure === '' || !Number.isFinite(number)) return null
+  const number = Number(`${sign}${digits.replace(',', '.')}`)
+  if (digits === '' || !Number.isFinite(number)) return null
   if (suffix === '') return number
   const [known, factor] = suffixes[unit] ?? []
   if (factor !== undefined) return suffix === known ? Number((number * factor).toPrecision(12)) : null
-  const read = readers[unit]?.(`${figure} ${suffix}`)
+  const read = parsers[unit]?.(`${digits} ${suffix}`)
   if (read === undefined || 'fault' in read) return null
   return Number(((sign === '-' ? -1 : 1) * (unit === 'seconds' ? read.value / 1000 : read.value)).toPrecision(12))
 }
 
 /** Formats a value so that `parseThreshold` returns it exactly. It uses the rounded form only if that loses nothing. */
-export function figureText(value: number, unit: string): string {
-  const words = formatMetric(value, unit)
-  return parseFigure(words, unit) === value ? words : String(value)
+export function formatThreshold(value: number, unit: string): string {
+  const formatted = formatMetric(value, unit)
+  return parseThreshold(formatted, unit) === value ? formatted : String(value)
 }

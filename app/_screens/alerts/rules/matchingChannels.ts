@@ -9,7 +9,7 @@ export function matchingChannels(
 ): readonly Channel[] {
   const severities = rule.thresholds.map(({ severity }) => severity)
   return channels.filter(({ enabled, minSeverity, matchers }) => {
-    const grave = severities.some(
+    const isSevereEnough = severities.some(
       (one) => severitiesDescending.indexOf(one) <= severitiesDescending.indexOf(minSeverity),
     )
     const known: Readonly<Record<string, string>> = { ...rule.labels, alertname: rule.name, cluster }
@@ -18,6 +18,6 @@ export function matchingChannels(
       const own = known[name]
       return own !== undefined && ((op === '=' && own !== value) || (op === '!=' && own === value))
     })
-    return enabled && grave && !excluded
+    return enabled && isSevereEnough && !excluded
   })
 }

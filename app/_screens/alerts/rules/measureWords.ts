@@ -1,7 +1,7 @@
 import { formatDuration, formatMetric } from '@/app/_client/format'
 import type { AlertMeasure, AlertRule, AlertStateName } from '@/lib/contract'
 
-export const stateWords: Readonly<Record<AlertStateName, string>> = {
+export const alertStateLabels: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'Leader changes',
   'unplanned-leader-changes': 'Unplanned leader changes',
   'recent-leader-changes': 'Unplanned leader changes in the last 15 minutes',
@@ -38,12 +38,12 @@ export const stateWords: Readonly<Record<AlertStateName, string>> = {
   'secrets-read': 'Secret reads per user',
 }
 
-export function measureWords(measure: AlertMeasure, expression: string): string {
+export function measureText(measure: AlertMeasure, expression: string): string {
   switch (measure.kind) {
     case 'state':
-      return withWindow(stateWords[measure.state], measure.windowMs)
+      return withWindow(alertStateLabels[measure.state], measure.windowMs)
     case 'changes':
-      return withWindow(`Changes${selected(measure.where)}`, measure.windowMs)
+      return withWindow(`Changes${selectorText(measure.where)}`, measure.windowMs)
     case 'metric': {
       const across =
         measure.across === 'each'
@@ -54,7 +54,7 @@ export function measureWords(measure: AlertMeasure, expression: string): string 
     }
     case 'expression':
       return measure.expression.op === 'state'
-        ? withWindow(stateWords[measure.expression.state], measure.expression.windowMs)
+        ? withWindow(alertStateLabels[measure.expression.state], measure.expression.windowMs)
         : shortExpression(expression)
   }
 }
@@ -63,11 +63,11 @@ export function measureWords(measure: AlertMeasure, expression: string): string 
 export const shortExpression = (expression: string): string =>
   expression.replace(/job[=!]~"[^"]*"(, )?/g, '').replaceAll('{}', '')
 
-function withWindow(words: string, windowMs: number | undefined): string {
-  return windowMs === undefined ? words : `${words} over ${formatDuration(windowMs)}`
+function withWindow(text: string, windowMs: number | undefined): string {
+  return windowMs === undefined ? text : `${text} over ${formatDuration(windowMs)}`
 }
 
-function selected(where: Extract<AlertMeasure, { kind: 'changes' }>['where']): string {
+function selectorText(where: Extract<AlertMeasure, { kind: 'changes' }>['where']): string {
   const parts = [
     where.resources === undefined ? '' : ` of ${where.resources.join(', ')}`,
     where.name === undefined ? '' : ` named ${where.name}`,
@@ -81,16 +81,16 @@ function selected(where: Extract<AlertMeasure, { kind: 'changes' }>['where']): s
 }
 
 /** Formats a template for display in a list: "‹member›: WAL fsync p99 is ‹value›". */
-export function templateWords(template: string): string {
+export function templatePreview(template: string): string {
   return template.replace(/\{\{\s*(?:labels\.)?(\w+)\s*\}\}/g, '‹$1›')
 }
 
 /** "> 500 ms for 10 min (warning), > 1 s for 10 min (critical)" */
-export function thresholdWords(rule: Pick<AlertRule, 'comparison' | 'thresholds' | 'unit'>): string {
+export function thresholdsText(rule: Pick<AlertRule, 'comparison' | 'thresholds' | 'unit'>): string {
   return rule.thresholds
     .map(({ severity, value, forMs }) => {
-      const held = forMs === 0 ? '' : ` for ${formatDuration(forMs)}`
-      return `${rule.comparison} ${formatMetric(value, rule.unit)}${held} (${severity})`
+      const pending = forMs === 0 ? '' : ` for ${formatDuration(forMs)}`
+      return `${rule.comparison} ${formatMetric(value, rule.unit)}${pending} (${severity})`
     })
     .join(', ')
 }

@@ -7,8 +7,8 @@ import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } fr
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
 
-const LINES = 8
-const LEAST_INTERVAL_MS = 60_000
+const MAX_LINES = 8
+const DEFAULT_INTERVAL_MS = 60_000
 /** Finer evaluation intervals for short ranges, closer to the live engine's. Longer ranges use one minute. */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
@@ -28,11 +28,11 @@ export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Sp
 }
 
 /** Returns 24 hours, or one hour if no more than that is recorded. */
-export function usualLookback(nowMs: number, firstMs: number): Lookback {
+export function defaultLookback(nowMs: number, firstMs: number): Lookback {
   return nowMs - firstMs <= (durationMs('1h') ?? 0) ? '1h' : '24h'
 }
 
-export function backtestQuestion(rule: AlertRuleInput, cluster: string, span: Span): BacktestInput {
+export function backtestRequest(rule: AlertRuleInput, cluster: string, span: Span): BacktestInput {
   const length = span.toMs - span.fromMs
   return {
     // A draft may be unnamed, disabled or limited to other clusters, but must still be backtested on this one.
@@ -40,7 +40,7 @@ export function backtestQuestion(rule: AlertRuleInput, cluster: string, span: Sp
     cluster,
     from: String(span.fromMs),
     to: String(span.toMs),
-    intervalMs: fineIntervals.find(([spanMs]) => length <= spanMs)?.[1] ?? LEAST_INTERVAL_MS,
+    intervalMs: fineIntervals.find(([spanMs]) => length <= spanMs)?.[1] ?? DEFAULT_INTERVAL_MS,
     series: true,
     thresholds: otherThresholds(rule),
   }
@@ -55,35 +55,35 @@ export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): numbe
   return Number.isInteger(value) && value > 1 ? [...new Set(values.map(Math.ceil))] : values
 }
 
-export function backtestWords(answer: BacktestResponse, lookback: Lookback): { sentence: string; note: string } {
-  const times = answer.firings.length
+export function backtestSummary(result: BacktestResponse, lookback: Lookback): { sentence: string; note: string } {
+  const times = result.firings.length
   const past = { '1h': 'hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' }[lookback]
   const count = times === 0 ? 'not have fired' : `have fired ${times === 1 ? 'once' : `${times} times`}`
-  const lines = answer.series?.length ?? 0
-  const drawn = `${lines > LINES ? `; the line is the worst of ${lines} series` : ''}${unmeasuredWords(answer)}`
+  const lines = result.series?.length ?? 0
+  const drawn = `${lines > MAX_LINES ? `; the line is the worst of ${lines} series` : ''}${missingDataNote(result)}`
   return {
     sentence: `Would ${count} in the last ${past}`,
     note:
       times === 0
-        ? `${plural(answer.evaluations, 'evaluation')}, one every ${formatDuration(answer.intervalMs)}${drawn}`
-        : `Firing for ${formatDuration(answer.openMs)} in total, longest ${formatDuration(answer.longestMs)}${drawn}`,
+        ? `${plural(result.evaluations, 'evaluation')}, one every ${formatDuration(result.intervalMs)}${drawn}`
+        : `Firing for ${formatDuration(result.openMs)} in total, longest ${formatDuration(result.longestMs)}${drawn}`,
   }
 }
 
 /** If the data starts well after the range does, notes when it starts, because no alert could fire before that. */
-function unmeasuredWords(answer: BacktestResponse): string {
-  const measured = (answer.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
+function missingDataNote(result: BacktestResponse): string {
+  const measured = (result.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
-  const late = fromMs - Date.parse(answer.from) > (Date.parse(answer.to) - Date.parse(answer.from)) / 50
+  const late = fromMs - Date.parse(result.from) > (Date.parse(result.to) - Date.parse(result.from)) / 50
   return measured.length > 0 && late
-    ? `; nothing was measured before ${formatTimestamp(fromMs, Date.parse(answer.to))}`
+    ? `; nothing was measured before ${formatTimestamp(fromMs, Date.parse(result.to))}`
     : ''
 }
 
 /** Returns one line per series. If there are too many, returns a single line of the values closest to firing. */
-export function backtestSeries(answer: BacktestResponse | undefined, below: boolean): readonly ChartSeries[] {
-  const series = answer?.series ?? []
-  if (series.length <= LINES) {
+export function backtestSeries(result: BacktestResponse | undefined, below: boolean): readonly ChartSeries[] {
+  const series = result?.series ?? []
+  if (series.length <= MAX_LINES) {
     return series.map(({ labels, points }, index) => ({
       id: JSON.stringify(labels),
       name: seriesName(labels),
@@ -108,8 +108,8 @@ export function seriesName(labels: Readonly<Record<string, string>>): string {
   return member ?? prefix ?? (Object.values(labels).join(' ') || 'cluster')
 }
 
-export function firingBands(answer: BacktestResponse | undefined, span: Span): readonly Band[] {
-  return (answer?.firings ?? []).map(({ severity, from, to }) => ({
+export function firingBands(result: BacktestResponse | undefined, span: Span): readonly Band[] {
+  return (result?.firings ?? []).map(({ severity, from, to }) => ({
     fromMs: Date.parse(from),
     toMs: to === null ? span.toMs : Date.parse(to),
     tone: severity === 'critical' ? 'critical' : severity === 'warning' ? 'warn' : 'info',
@@ -131,9 +131,9 @@ export interface FiringRow {
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */
-export function firingRows(answer: BacktestResponse, changes: readonly LeaderChange[]): readonly FiringRow[] {
-  const inOrder = [...answer.firings].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
-  return inOrder
+export function firingRows(result: BacktestResponse, changes: readonly LeaderChange[]): readonly FiringRow[] {
+  const chronological = [...result.firings].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
+  return chronological
     .map((firing, index): FiringRow => {
       const fromMs = Date.parse(firing.from)
       const toMs = firing.to === null ? Number.POSITIVE_INFINITY : Date.parse(firing.to)

@@ -3,13 +3,13 @@ import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { highestSeverity, severityTone } from '@/lib/words/severity'
-import { measureWords, templateWords, thresholdWords } from './measureWords'
+import { measureText, templatePreview, thresholdsText } from './measureWords'
 
-const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly word: string }>> = {
-  firing: { rank: 0, word: 'Firing' },
-  pending: { rank: 1, word: 'Pending' },
-  inactive: { rank: 2, word: 'Inactive' },
-  disabled: { rank: 3, word: 'Disabled' },
+const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly label: string }>> = {
+  firing: { rank: 0, label: 'Firing' },
+  pending: { rank: 1, label: 'Pending' },
+  inactive: { rank: 2, label: 'Inactive' },
+  disabled: { rank: 3, label: 'Disabled' },
 }
 const sources: Readonly<Record<AlertRule['source'], string>> = {
   builtin: 'built-in',
@@ -41,21 +41,21 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
       head: 'State',
       width: '104px',
       sort: ({ state }) => states[state].rank,
-      text: ({ state }) => states[state].word,
-      cell: (rule) => <Status tone={toneOf(rule)}>{rule.error === null ? states[rule.state].word : 'Error'}</Status>,
+      text: ({ state }) => states[state].label,
+      cell: (rule) => <Status tone={toneOf(rule)}>{rule.error === null ? states[rule.state].label : 'Error'}</Status>,
     },
     {
       id: 'condition',
       narrow: 'line',
       head: 'Fires when',
       width: 'minmax(260px, 3fr)',
-      sort: (rule) => measureWords(rule.measure, rule.expression),
+      sort: (rule) => measureText(rule.measure, rule.expression),
       cell: (rule) => {
-        const measured = measureWords(rule.measure, rule.expression)
+        const measured = measureText(rule.measure, rule.expression)
         return (
           <div>
             <span title={measured}>{measured}</span>
-            <small title={thresholdWords(rule)}>{thresholdWords(rule)}</small>
+            <small title={thresholdsText(rule)}>{thresholdsText(rule)}</small>
           </div>
         )
       },
@@ -74,7 +74,7 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
 }
 
 const purposeOf = ({ runbook, annotations }: AlertRule) =>
-  runbook?.meaning.replaceAll('`', '') ?? templateWords(annotations.summary ?? '')
+  runbook?.meaning.replaceAll('`', '') ?? templatePreview(annotations.summary ?? '')
 
 function toneOf(rule: AlertRule): StatusTone {
   if (rule.error !== null) return 'warn'

@@ -11,7 +11,16 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import type { Silence } from '@/lib/contract'
 import { MatcherFields } from '../MatcherFields'
-import { bodyOf, draftOf, matchersFor, newSilence, type Reach, reaches, type SilenceDraft, spans } from './silenceDraft'
+import {
+  bodyOf,
+  draftOf,
+  matchersFor,
+  newSilence,
+  type SilenceDraft,
+  type SilenceScope,
+  silenceDurations,
+  silenceScopes,
+} from './silenceDraft'
 
 interface SilenceFormProps {
   /** Null when creating a silence. */
@@ -20,8 +29,8 @@ interface SilenceFormProps {
   readonly onClose: () => void
 }
 
-const spanWords = { '1h': '1 h', '4h': '4 h', '1d': '1 day', '1w': '1 week' } as const
-const reachWords: Readonly<Record<Reach, string>> = {
+const durationLabels = { '1h': '1 h', '4h': '4 h', '1d': '1 day', '1w': '1 week' } as const
+const scopeLabels: Readonly<Record<SilenceScope, string>> = {
   alert: 'this alert',
   rule: 'this rule',
   cluster: 'the whole cluster',
@@ -30,10 +39,10 @@ const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt']
 
 export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   const client = useQueryClient()
-  const refusal = useDenialReason('changeSilence')
-  const isKnown = useSession().data?.user?.name != null
+  const denialReason = useDenialReason('changeSilence')
+  const isSignedIn = useSession().data?.user?.name != null
   const [draft, setDraft] = useState<SilenceDraft>(() => (silence === null ? newSilence(labels) : draftOf(silence)))
-  const [reach, setReach] = useState<Reach>('alert')
+  const [scope, setScope] = useState<SilenceScope>('alert')
   const change = (part: Partial<SilenceDraft>) => setDraft((before) => ({ ...before, ...part }))
   const done = async () => {
     await client.invalidateQueries({ queryKey: ['alerts'] })
@@ -48,23 +57,23 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   })
   const end = useMutation({ mutationFn: (id: string) => request('deleteSilence', { id }), onSuccess: done })
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
-  const elsewhere = [save.error, end.error].find(
+  const errorOf = (field: string) => wrongAt(problem, field)
+  const formError = [save.error, end.error].find(
     (error) => error !== null && !fields.some((field) => wrongAt(error instanceof ApiProblem ? error : null, field)),
   )
-  const over = silence?.state === 'expired'
+  const isExpired = silence?.state === 'expired'
   const submit = (event: FormEvent) => {
     event.preventDefault()
     save.mutate()
   }
   return (
     <SidePanel
-      title={silence === null ? 'New silence' : over ? 'Expired silence' : 'Silence'}
+      title={silence === null ? 'New silence' : isExpired ? 'Expired silence' : 'Silence'}
       label="Silence"
       onClose={onClose}
       foot={
-        refusal !== null ? (
-          <p>{refusal}</p>
+        denialReason !== null ? (
+          <p>{denialReason}</p>
         ) : (
           <div className="form-foot">
             {silence !== null && (
@@ -73,24 +82,24 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               </Button>
             )}
             <Button tone="ink" type="submit" form="silence-form" disabled={save.isPending}>
-              {silence === null ? 'Silence' : over ? 'Silence again' : 'Save'}
+              {silence === null ? 'Silence' : isExpired ? 'Silence again' : 'Save'}
             </Button>
           </div>
         )
       }
     >
       <form id="silence-form" onSubmit={submit}>
-        <fieldset className="form" disabled={refusal !== null}>
+        <fieldset className="form" disabled={denialReason !== null}>
           <legend className="visually-hidden">The silence</legend>
-          {elsewhere !== undefined && elsewhere !== null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
-          {silence === null && matchersFor(labels, reach) !== null && (
+          {formError !== undefined && formError !== null && <Wrong>{problemMessage(formError)}</Wrong>}
+          {silence === null && matchersFor(labels, scope) !== null && (
             <FormGroup label="Silence">
               <Segmented
                 label="Scope"
-                value={reach}
-                options={reaches.map((value) => ({ value, label: reachWords[value] }))}
+                value={scope}
+                options={silenceScopes.map((value) => ({ value, label: scopeLabels[value] }))}
                 onChange={(next) => {
-                  setReach(next)
+                  setScope(next)
                   change({ matchers: matchersFor(labels, next) ?? draft.matchers })
                 }}
               />
@@ -99,49 +108,49 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           <FormGroup
             label="Alerts with these labels"
             hint="All labels must match. A pattern must match the entire value."
-            wrong={wrong('matchers')}
+            wrong={errorOf('matchers')}
           >
             <MatcherFields
               matchers={draft.matchers}
-              wrong={problem?.parameter ?? null}
+              invalidField={problem?.parameter ?? null}
               onChange={(matchers) => change({ matchers })}
             />
           </FormGroup>
-          <FormField label="Reason" wrong={wrong('reason')}>
+          <FormField label="Reason" wrong={errorOf('reason')}>
             <input
               className="text-field"
-              aria-invalid={wrong('reason') !== null}
+              aria-invalid={errorOf('reason') !== null}
               maxLength={2000}
               value={draft.reason}
               onChange={(event) => change({ reason: event.target.value })}
             />
           </FormField>
-          {!isKnown && (
-            <FormField label="Your name" wrong={wrong('author')}>
+          {!isSignedIn && (
+            <FormField label="Your name" wrong={errorOf('author')}>
               <input
                 className="text-field"
-                aria-invalid={wrong('author') !== null}
+                aria-invalid={errorOf('author') !== null}
                 maxLength={120}
                 value={draft.author}
                 onChange={(event) => change({ author: event.target.value })}
               />
             </FormField>
           )}
-          <FormField label="From" hint="Leave empty to start now." wrong={wrong('startsAt')}>
+          <FormField label="From" hint="Leave empty to start now." wrong={errorOf('startsAt')}>
             <input
               type="datetime-local"
               step={1}
-              aria-invalid={wrong('startsAt') !== null}
+              aria-invalid={errorOf('startsAt') !== null}
               value={draft.starts}
               onChange={(event) => change({ starts: event.target.value })}
             />
           </FormField>
-          <FormGroup label="For" wrong={wrong('endsAt')} hint="Alerts that are still firing afterwards are sent.">
+          <FormGroup label="For" wrong={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
             <Segmented
               label="Duration"
               value={draft.lasts}
               options={[
-                ...spans.map((value) => ({ value, label: spanWords[value] })),
+                ...silenceDurations.map((value) => ({ value, label: durationLabels[value] })),
                 { value: 'until', label: 'until' },
               ]}
               onChange={(lasts) => change({ lasts })}
@@ -151,7 +160,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
                 type="datetime-local"
                 step={1}
                 aria-label="Until"
-                aria-invalid={wrong('endsAt') !== null}
+                aria-invalid={errorOf('endsAt') !== null}
                 value={draft.until}
                 onChange={(event) => change({ until: event.target.value })}
               />

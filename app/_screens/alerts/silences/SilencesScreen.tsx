@@ -25,34 +25,37 @@ export function SilencesScreen() {
   const { nowMs } = useRange()
   const query = useSilences()
   const [open, setOpen] = useUrlParam('silence')
-  const [fresh, setFresh] = useUrlParam('new')
+  const [newLabels, setNewLabels] = useUrlParam('new')
   const [shown, setShown] = useUrlParam('show')
   const mayAdd = useDenialReason('createSilence') === null
   const silences = query.data ?? none
-  const over = shown === 'over'
-  const rows = useMemo(() => silences.filter(({ state }) => (state === 'expired') === over), [silences, over])
+  const showsExpired = shown === 'over'
+  const rows = useMemo(
+    () => silences.filter(({ state }) => (state === 'expired') === showsExpired),
+    [silences, showsExpired],
+  )
   const columns = useMemo(() => silenceColumns(nowMs), [nowMs])
   const chosen = silences.find(({ id }) => id === open) ?? null
-  const close = () => (fresh === null ? setOpen(null) : setFresh(null))
+  const close = () => (newLabels === null ? setOpen(null) : setNewLabels(null))
   const blocked = queryState(query, {
     failed: 'The silences could not be loaded',
     isEmpty: rows.length === 0,
-    empty: over
+    empty: showsExpired
       ? { title: 'No silence has ended within the last 30 days' }
       : {
           title: 'Nothing is silenced',
-          action: mayAdd ? { label: 'New silence', onAct: () => setFresh('{}') } : undefined,
+          action: mayAdd ? { label: 'New silence', onAct: () => setNewLabels('{}') } : undefined,
         },
   })
   const side =
-    fresh !== null ? (
-      <SilenceForm key={`new ${fresh}`} silence={null} labels={labelsOfParam(fresh)} onClose={close} />
+    newLabels !== null ? (
+      <SilenceForm key={`new ${newLabels}`} silence={null} labels={labelsOfParam(newLabels)} onClose={close} />
     ) : chosen !== null ? (
       <SilenceForm key={chosen.id} silence={chosen} labels={{}} onClose={close} />
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict {...verdictOf(query.data, nowMs)} />
+      <Verdict {...silencesSummary(query.data, nowMs)} />
       <Panel
         title="Silences"
         note="of all clusters"
@@ -61,7 +64,7 @@ export function SilencesScreen() {
           <>
             <Segmented
               label="Silence state"
-              value={over ? 'over' : 'now'}
+              value={showsExpired ? 'over' : 'now'}
               options={[
                 { value: 'now', label: 'Active' },
                 { value: 'over', label: 'Expired' },
@@ -69,7 +72,7 @@ export function SilencesScreen() {
               onChange={(next) => setShown(next === 'now' ? null : next)}
             />
             {mayAdd && (
-              <Button icon="plus" onClick={() => setFresh('{}')}>
+              <Button icon="plus" onClick={() => setNewLabels('{}')}>
                 New silence
               </Button>
             )}
@@ -85,7 +88,7 @@ export function SilencesScreen() {
             rowKey={({ id }) => id}
             selectedKey={open}
             onOpen={({ id }) => setOpen(id)}
-            defaultSort={{ column: 'ends', descending: over }}
+            defaultSort={{ column: 'ends', descending: showsExpired }}
             twoLines
           />
         )}
@@ -94,15 +97,15 @@ export function SilencesScreen() {
   )
 }
 
-function verdictOf(silences: readonly Silence[] | undefined, nowMs: number) {
+function silencesSummary(silences: readonly Silence[] | undefined, nowMs: number) {
   if (silences === undefined) return { sentence: 'Silences' }
   const active = silences.filter(({ state }) => state === 'active')
   if (active.length === 0) return { tone: 'ok' as const, sentence: 'Nothing is silenced' }
-  const held = active.reduce((sum, { matched }) => sum + matched, 0)
+  const silenced = active.reduce((sum, { matched }) => sum + matched, 0)
   const first = Math.min(...active.map(({ endsAt }) => Date.parse(endsAt)))
   return {
     tone: 'progress' as const,
     sentence: `${plural(active.length, 'silence')} ${active.length === 1 ? 'is' : 'are'} active`,
-    reasons: `${held === 0 ? 'No alert is' : `${plural(held, 'alert')} ${held === 1 ? 'is' : 'are'}`} silenced. The first silence ends ${formatTimestamp(first, nowMs)}.`,
+    reasons: `${silenced === 0 ? 'No alert is' : `${plural(silenced, 'alert')} ${silenced === 1 ? 'is' : 'are'}`} silenced. The first silence ends ${formatTimestamp(first, nowMs)}.`,
   }
 }

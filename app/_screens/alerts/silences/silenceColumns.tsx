@@ -2,14 +2,14 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Silence } from '@/lib/contract'
-import { matcherWords } from './silenceDraft'
+import { matchersText } from './silenceDraft'
 
 const states: Readonly<
-  Record<Silence['state'], { readonly word: string; readonly tone: StatusTone; readonly rank: number }>
+  Record<Silence['state'], { readonly label: string; readonly tone: StatusTone; readonly rank: number }>
 > = {
-  active: { word: 'Active', tone: 'progress', rank: 0 },
-  pending: { word: 'Pending', tone: 'info', rank: 1 },
-  expired: { word: 'Expired', tone: 'unknown', rank: 2 },
+  active: { label: 'Active', tone: 'progress', rank: 0 },
+  pending: { label: 'Pending', tone: 'info', rank: 1 },
+  expired: { label: 'Expired', tone: 'unknown', rank: 2 },
 }
 
 export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
@@ -20,21 +20,21 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
       head: 'State',
       width: '96px',
       sort: ({ state }) => states[state].rank,
-      text: ({ state }) => states[state].word,
-      cell: ({ state }) => <Status tone={states[state].tone}>{states[state].word}</Status>,
+      text: ({ state }) => states[state].label,
+      cell: ({ state }) => <Status tone={states[state].tone}>{states[state].label}</Status>,
     },
     {
       id: 'matchers',
       narrow: 'title',
       head: 'Silenced alerts',
       width: 'minmax(240px, 3fr)',
-      sort: ({ matchers }) => matcherWords(matchers),
+      sort: ({ matchers }) => matchersText(matchers),
       cell: ({ matchers, matched, state }) => (
         <div>
-          <span className="mono" title={matcherWords(matchers)}>
-            {matcherWords(matchers)}
+          <span className="mono" title={matchersText(matchers)}>
+            {matchersText(matchers)}
           </span>
-          <small>{state === 'active' ? heldWords(matched) : ''}</small>
+          <small>{state === 'active' ? silencedCountText(matched) : ''}</small>
         </div>
       ),
     },
@@ -60,18 +60,18 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
       cell: (silence) => (
         <div>
           <span title={silence.endsAt}>{formatTimestamp(Date.parse(silence.endsAt), nowMs)}</span>
-          <small>{timeWords(silence, nowMs)}</small>
+          <small>{silenceTimeText(silence, nowMs)}</small>
         </div>
       ),
     },
   ]
 }
 
-export function heldWords(matched: number): string {
+export function silencedCountText(matched: number): string {
   return matched === 0 ? 'none' : `${plural(matched, 'alert')} now`
 }
 
-export function timeWords({ state, startsAt, endsAt }: Silence, nowMs: number): string {
+export function silenceTimeText({ state, startsAt, endsAt }: Silence, nowMs: number): string {
   if (state === 'pending') return `begins ${formatTimestamp(Date.parse(startsAt), nowMs)}`
   const leftMs = Date.parse(endsAt) - nowMs
   return state === 'active' && leftMs > 0 ? `${formatSpan(leftMs)} left` : ''

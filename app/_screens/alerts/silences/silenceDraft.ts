@@ -2,8 +2,8 @@ import type { Input } from '@/app/_client/api'
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { LabelMatcher, Silence } from '@/lib/contract'
 
-export const spans = ['1h', '4h', '1d', '1w'] as const
-export type Span = (typeof spans)[number]
+export const silenceDurations = ['1h', '4h', '1d', '1w'] as const
+export type SilenceDuration = (typeof silenceDurations)[number]
 
 export interface SilenceDraft {
   readonly matchers: readonly LabelMatcher[]
@@ -11,7 +11,7 @@ export interface SilenceDraft {
   readonly reason: string
   /** The value of a `datetime-local` input. Empty means now. */
   readonly starts: string
-  readonly lasts: Span | 'until'
+  readonly lasts: SilenceDuration | 'until'
   readonly until: string
 }
 
@@ -30,14 +30,17 @@ export function newSilence(labels: Readonly<Record<string, string>>): SilenceDra
 }
 
 /** The possible scopes of a silence that is created from an alert. */
-export const reaches = ['alert', 'rule', 'cluster'] as const
-export type Reach = (typeof reaches)[number]
+export const silenceScopes = ['alert', 'rule', 'cluster'] as const
+export type SilenceScope = (typeof silenceScopes)[number]
 
 /** Returns the matchers for a scope, or null if the labels lack `alertname` or `cluster`. */
-export function matchersFor(labels: Readonly<Record<string, string>>, reach: Reach): readonly LabelMatcher[] | null {
+export function matchersFor(
+  labels: Readonly<Record<string, string>>,
+  scope: SilenceScope,
+): readonly LabelMatcher[] | null {
   const { alertname, cluster } = labels
   if (alertname === undefined || cluster === undefined) return null
-  const kept = { alert: labels, rule: { alertname, cluster }, cluster: { cluster } }[reach]
+  const kept = { alert: labels, rule: { alertname, cluster }, cluster: { cluster } }[scope]
   return newSilence(kept).matchers
 }
 
@@ -79,7 +82,7 @@ export function bodyOf(draft: SilenceDraft): Input<'createSilence'>['body'] {
 }
 
 /** Formats matchers in Prometheus notation: `member="etcd-1"`. */
-export function matcherWords(matchers: readonly LabelMatcher[]): string {
+export function matchersText(matchers: readonly LabelMatcher[]): string {
   return matchers.map(({ name, op, value }) => `${name}${op}${JSON.stringify(value)}`).join(' ')
 }
 

@@ -12,7 +12,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
 import { changeColumns } from '../changeColumns'
-import { changeIdText, rowIdOf } from '../changeId'
+import { formatChangeId, rowIdOf } from '../changeId'
 import { FilterBar } from '../FilterBar'
 import { requestParams } from '../historyFilters'
 import type { LoggedChange } from '../mergePages'
@@ -21,8 +21,8 @@ import { useHistoryFilters } from '../useHistoryFilters'
 import { useLog } from '../useLog'
 import '../history.css'
 
-const HEAD = 100
-const OLDER = 1000
+const FIRST_PAGE_SIZE = 100
+const OLDER_PAGE_SIZE = 1000
 
 const clusterOf = (row: LogRow): string => (row.kind === 'change' ? (row.change.cluster ?? '') : '')
 const clusterColumn: Column<LogRow> = {
@@ -57,13 +57,13 @@ export function AllHistoryScreen() {
   const log = useLog(
     ['changes', '*', 'log', params],
     (page, signal) => request('allChanges', { ...params, ...page }, signal),
-    { head: HEAD, older: OLDER },
+    { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
   )
   const items = log.query.data?.items
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
   const open = (change: LoggedChange) => {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
-    goTo(screenHref(change.cluster ?? '', 'history', { at: changeIdText(change, newest) }, shared))
+    goTo(screenHref(change.cluster ?? '', 'history', { at: formatChangeId(change, newest) }, shared))
   }
   return (
     <div className="stack history">

@@ -12,9 +12,9 @@ import { EmptyState, FailedState, LoadingState, UnknownState } from '@/app/_ui/S
 import type { Change } from '@/lib/contract'
 import { type KeyName, keyParams, objectHref } from '@/lib/contract/plain'
 import { shortUser } from '@/lib/words/author'
-import { changeIdText } from '../changeId'
+import { formatChangeId } from '../changeId'
 import { CodeText } from './CodeText'
-import { cutLine } from './longLines'
+import { truncateLine } from './longLines'
 import { type BlameItem, type BlameLine, prepareBlame } from './prepareBlame'
 import { VirtualLines } from './VirtualLines'
 
@@ -27,22 +27,22 @@ interface BlameViewProps {
 
 /** Shows the value of one version, and for each line the version that last changed it. */
 export function BlameView({ cluster, named, version, foldUnimportant }: BlameViewProps) {
-  const gone = version === null || version.op === 'delete'
+  const isDeleted = version === null || version.op === 'delete'
   const query = useBlame(
     cluster,
     { ...keyParams(named), at: version?.revision ?? 'now', epoch: version?.epoch },
-    { enabled: !gone },
+    { enabled: !isDeleted },
   )
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set())
-  const answer = query.data
+  const blame = query.data
   const items = useMemo(
-    () => (answer === undefined ? [] : prepareBlame(answer, { foldUnimportant, opened })),
-    [answer, foldUnimportant, opened],
+    () => (blame === undefined ? [] : prepareBlame(blame, { foldUnimportant, opened })),
+    [blame, foldUnimportant, opened],
   )
   const hrefOf = useVersionHref(cluster, named, version?.epoch ?? 1)
-  if (gone)
+  if (isDeleted)
     return <EmptyState title="The key was deleted here">Choose the previous version to see its lines.</EmptyState>
-  if (answer === undefined) {
+  if (blame === undefined) {
     if (!query.isError) return <LoadingState />
     if (query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED')
       return <UnknownState title="This version is in a recording gap">{query.error.detail}</UnknownState>
@@ -51,23 +51,23 @@ export function BlameView({ cluster, named, version, foldUnimportant }: BlameVie
   if (items.length === 0) return <EmptyState title="The value is empty" />
   return (
     <div className="diff blame" data-old={query.isPlaceholderData}>
-      {answer.language === 'redacted' && (
+      {blame.language === 'redacted' && (
         <p className="diff-note">
           The value is redacted. Each fingerprint is attributed to the version that last changed it.
         </p>
       )}
-      {answer.note !== null && <p className="diff-note">{answer.note}</p>}
+      {blame.note !== null && <p className="diff-note">{blame.note}</p>}
       <VirtualLines count={items.length} linePx={20} label="Lines and the versions that changed them">
         {(index) => {
           const item = items[index]
           if (item === undefined) return null
-          if (item.kind === 'line') return <Row item={item} yaml={answer.language === 'yaml'} hrefOf={hrefOf} />
+          if (item.kind === 'line') return <Row item={item} yaml={blame.language === 'yaml'} hrefOf={hrefOf} />
           return (
             <button
               type="button"
               className="diff-fold"
               aria-expanded={false}
-              onClick={() => setOpened((known) => new Set([...known, item.id]))}
+              onClick={() => setOpened((previous) => new Set([...previous, item.id]))}
             >
               <Icon name="fold" size={13} />
               <span>{item.name}</span>
@@ -85,7 +85,7 @@ function useVersionHref(cluster: string, named: KeyName, epoch: number): (revisi
   const newestEpoch = useCluster(cluster).data?.epoch ?? 1
   const shared = useSharedSearch()
   return (revision) =>
-    objectHref(cluster, named, { to: changeIdText({ epoch, revision, ordinal: 0 }, newestEpoch) }, shared)
+    objectHref(cluster, named, { to: formatChangeId({ epoch, revision, ordinal: 0 }, newestEpoch) }, shared)
 }
 
 interface RowProps {
@@ -95,7 +95,7 @@ interface RowProps {
 }
 
 function Row({ item: { line, number, first, age }, yaml, hrefOf }: RowProps) {
-  const text = cutLine(line.text)
+  const text = truncateLine(line.text)
   return (
     <div className="diff-row" data-first={first}>
       <div className="blame-origin" data-age={age}>

@@ -20,18 +20,20 @@ export function ConfigAtStart({ cluster, named }: { cluster: string; named: Chan
   const ofPod = resource === 'pods'
   const applies = namespace !== null && name !== null && (ofPod || kind !== undefined)
   if (!applies) return null
-  return <Uses cluster={cluster} ask={ofPod ? { namespace, pod: name } : { namespace, kind, name }} ofPod={ofPod} />
+  return (
+    <ConfigUses cluster={cluster} params={ofPod ? { namespace, pod: name } : { namespace, kind, name }} ofPod={ofPod} />
+  )
 }
 
-interface Ask {
+interface PodConfigParams {
   readonly namespace: string
   readonly pod?: string | undefined
   readonly kind?: 'ConfigMap' | 'Secret' | undefined
   readonly name?: string | undefined
 }
 
-function Uses({ cluster, ask, ofPod }: { cluster: string; ask: Ask; ofPod: boolean }) {
-  const query = usePodConfig(cluster, ask)
+function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodConfigParams; ofPod: boolean }) {
+  const query = usePodConfig(cluster, params)
   const items = query.data?.items ?? []
   const stale = items.filter((item) => item.stale === true).length
   const title = ofPod ? 'Config at start' : 'Read by'
@@ -61,8 +63,8 @@ const staleFirst = (a: PodConfigItem, b: PodConfigItem) => rank(a) - rank(b)
 function UseRow({ cluster, item, ofPod }: { cluster: string; item: PodConfigItem; ofPod: boolean }) {
   const shared = useSharedSearch()
   const tone: StatusTone = item.stale === null ? 'unknown' : item.stale ? 'warn' : 'ok'
-  const ends = { from: item.revisionAtStart ?? undefined, to: item.currentRevision ?? undefined }
-  const differs = item.stale === true && ends.from !== undefined && ends.to !== undefined
+  const revisions = { from: item.revisionAtStart ?? undefined, to: item.currentRevision ?? undefined }
+  const differs = item.stale === true && revisions.from !== undefined && revisions.to !== undefined
   return (
     <li title={item.reason}>
       <StatusMark tone={tone} />
@@ -78,13 +80,13 @@ function UseRow({ cluster, item, ofPod }: { cluster: string; item: PodConfigItem
           )}
         </span>
         <small>
-          {item.container}, {ways[item.way]},{' '}
+          {item.container}, {usageLabels[item.way]},{' '}
           {differs ? (
-            <a className="link" href={objectHref(cluster, { key: item.key }, ends, shared)}>
+            <a className="link" href={objectHref(cluster, { key: item.key }, revisions, shared)}>
               started with {item.revisionAtStart}, now {item.currentRevision}
             </a>
           ) : (
-            standing(item)
+            stalenessText(item)
           )}
         </small>
       </div>
@@ -92,7 +94,7 @@ function UseRow({ cluster, item, ofPod }: { cluster: string; item: PodConfigItem
   )
 }
 
-const ways: Readonly<Record<PodConfigItem['way'], string>> = {
+const usageLabels: Readonly<Record<PodConfigItem['way'], string>> = {
   env: 'env',
   envFrom: 'envFrom',
   volume: 'volume',
@@ -100,7 +102,7 @@ const ways: Readonly<Record<PodConfigItem['way'], string>> = {
   imagePullSecrets: 'image pull',
 }
 
-function standing({ stale, revisionAtStart, currentRevision }: PodConfigItem): string {
+function stalenessText({ stale, revisionAtStart, currentRevision }: PodConfigItem): string {
   if (stale === false) return `current since the start, revision ${revisionAtStart}`
   if (stale === true) return currentRevision === null ? 'deleted since the start' : 'created since the start'
   return 'not known'

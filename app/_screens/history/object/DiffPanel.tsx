@@ -13,15 +13,15 @@ import type { Change, DiffResponse } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
 import { prepareEntries } from '../prepareEntries'
-import { redactedWords } from '../prepareFields'
+import { redactedSizes } from '../prepareFields'
 import { RedactedEntries } from '../RedactedEntries'
 import { BlameView } from './BlameView'
 import { DiffTable } from './DiffTable'
-import { isCut } from './longLines'
-import { unimportantSections } from './prepareFolds'
+import { isTruncatedValue } from './longLines'
+import { serverManagedSections } from './prepareFolds'
 import { countLines, parseUnified } from './prepareLines'
 import { stepSpec } from './prepareVersions'
-import type { EndsChoice } from './useEnds'
+import type { VersionSelection } from './useEnds'
 import { useObjectDiff } from './useObjectDiff'
 import { useWide } from './useWide'
 import { VersionValue } from './VersionValue'
@@ -30,7 +30,7 @@ interface DiffPanelProps {
   readonly cluster: string
   readonly named: KeyName
   readonly versions: readonly Change[]
-  readonly choice: EndsChoice
+  readonly selection: VersionSelection
   /** True while older pages are being loaded to find a version that the URL names. */
   readonly seeking: boolean
 }
@@ -42,81 +42,81 @@ const modes = [
   { value: 'blame', label: 'Blame' },
 ] as const
 type Mode = (typeof modes)[number]['value']
-const endWords = { split: 'To', inline: 'To', value: 'Value at', blame: 'Blame at' } as const
+const toLabels = { split: 'To', inline: 'To', value: 'Value at', blame: 'Blame at' } as const
 
 /** Compares two versions, or shows only the newer one as a plain value or with blame. */
-export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPanelProps) {
-  const { query, alone } = useObjectDiff(cluster, named, choice.compared)
-  const [asked, setAsked] = useUrlParam('view')
+export function DiffPanel({ cluster, named, versions, selection, seeking }: DiffPanelProps) {
+  const { query, isOnlyVersion } = useObjectDiff(cluster, named, selection.compared)
+  const [viewParam, setViewParam] = useUrlParam('view')
   const [foldText, setFold] = useUrlParam('fold')
   const wide = useWide()
-  const usual: Mode = alone ? 'value' : wide ? 'split' : 'inline'
-  const mode = modes.find(({ value }) => value === asked)?.value ?? usual
+  const defaultMode: Mode = isOnlyVersion ? 'value' : wide ? 'split' : 'inline'
+  const mode = modes.find(({ value }) => value === viewParam)?.value ?? defaultMode
   const fold = foldText !== '0'
-  const answer = query.data
-  const rows = useMemo(() => (answer === undefined ? [] : parseUnified(answer)), [answer])
-  const yaml = answer?.language === 'yaml'
-  const compares = mode === 'split' || mode === 'inline'
-  const counts = useMemo(() => countLines(rows, yaml ? unimportantSections(rows) : []), [rows, yaml])
-  const step = (to: 'older' | 'newer') => stepSpec(versions, choice.compared, to)
+  const diff = query.data
+  const rows = useMemo(() => (diff === undefined ? [] : parseUnified(diff)), [diff])
+  const yaml = diff?.language === 'yaml'
+  const isDiffMode = mode === 'split' || mode === 'inline'
+  const counts = useMemo(() => countLines(rows, yaml ? serverManagedSections(rows) : []), [rows, yaml])
+  const step = (to: 'older' | 'newer') => stepSpec(versions, selection.compared, to)
   const [older, newer] = [step('older'), step('newer')]
   return (
     <section className="panel diff-panel" aria-label="Comparison">
       <div className="panel-head">
-        <Segmented label="View" value={mode} options={modes} onChange={(next) => setAsked(next, 'replace')} />
+        <Segmented label="View" value={mode} options={modes} onChange={(next) => setViewParam(next, 'replace')} />
         {mode !== 'value' && yaml && (
           <Button aria-pressed={fold} onClick={() => setFold(fold ? '0' : null, 'replace')}>
             Fold managed fields
           </Button>
         )}
         <div className="panel-actions">
-          {query.isError && answer !== undefined && <StaleNote>Outdated: the refresh failed</StaleNote>}
-          {answer !== undefined && compares && answer.language !== 'redacted' && <Counts counts={counts} />}
-          {answer !== undefined && <CopyMenu answer={answer} />}
+          {query.isError && diff !== undefined && <StaleNote>Outdated: the refresh failed</StaleNote>}
+          {diff !== undefined && isDiffMode && diff.language !== 'redacted' && <Counts counts={counts} />}
+          {diff !== undefined && <CopyMenu diff={diff} />}
           <span className="spec-steps">
             <IconButton
               icon="left"
               label="Previous configuration change"
               disabled={older === null}
-              onClick={() => older !== null && choice.setBoth(older)}
+              onClick={() => older !== null && selection.setBoth(older)}
             />
             <IconButton
               icon="right"
               label="Next configuration change"
               disabled={newer === null}
-              onClick={() => newer !== null && choice.setBoth(newer)}
+              onClick={() => newer !== null && selection.setBoth(newer)}
             />
           </span>
         </div>
       </div>
       <div className="diff-ends" data-mode={mode}>
-        {compares && <EndWords word="From" version={choice.compared.from} />}
-        <EndWords word={endWords[mode]} version={choice.compared.to} />
+        {isDiffMode && <VersionLabel label="From" version={selection.compared.from} />}
+        <VersionLabel label={toLabels[mode]} version={selection.compared.to} />
       </div>
       <div className="diff-body" data-old={query.isPlaceholderData}>
-        {choice.compared.missing && !seeking ? (
+        {selection.compared.missing && !seeking ? (
           <UnknownState title="A version in the URL is not recorded">Choose a version from the list.</UnknownState>
-        ) : answer === undefined || choice.compared.missing ? (
+        ) : diff === undefined || selection.compared.missing ? (
           query.isError ? (
-            notComparable(query.error, () => void query.refetch())
+            renderDiffError(query.error, () => void query.refetch())
           ) : (
             <LoadingState />
           )
         ) : mode === 'value' ? (
-          <VersionValue cluster={cluster} named={named} version={choice.compared.to} />
+          <VersionValue cluster={cluster} named={named} version={selection.compared.to} />
         ) : mode === 'blame' ? (
-          <BlameView cluster={cluster} named={named} version={choice.compared.to} foldUnimportant={fold} />
-        ) : answer.language === 'redacted' ? (
-          <RedactedDiff answer={answer} />
+          <BlameView cluster={cluster} named={named} version={selection.compared.to} foldUnimportant={fold} />
+        ) : diff.language === 'redacted' ? (
+          <RedactedDiff diff={diff} />
         ) : (
           <DiffTable
-            key={`${answer.from.revision}-${answer.to.revision}`}
+            key={`${diff.from.revision}-${diff.to.revision}`}
             rows={rows}
-            language={answer.language}
+            language={diff.language}
             split={mode === 'split'}
             foldUnimportant={fold}
-            alone={alone}
-            cut={isCut(answer.before) || isCut(answer.after)}
+            isOnlyVersion={isOnlyVersion}
+            isTruncated={isTruncatedValue(diff.before) || isTruncatedValue(diff.after)}
           />
         )}
       </div>
@@ -124,7 +124,7 @@ export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPan
   )
 }
 
-function notComparable(error: unknown, onRetry: () => void) {
+function renderDiffError(error: unknown, onRetry: () => void) {
   if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
     return <UnknownState title="One of the versions is in a recording gap">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
@@ -140,32 +140,32 @@ function Counts({ counts: { added, removed, places, unimportant } }: { counts: R
   )
 }
 
-function CopyMenu({ answer }: { answer: DiffResponse }) {
+function CopyMenu({ diff }: { diff: DiffResponse }) {
   const copy = (text: string) => void navigator.clipboard.writeText(text)
   return (
     <Menu label="Copy" trigger={<IconButton icon="copy" label="Copy values" />}>
-      <MenuItem onSelect={() => copy(answer.before)} note={formatBytes(answer.before.length)}>
+      <MenuItem onSelect={() => copy(diff.before)} note={formatBytes(diff.before.length)}>
         Copy From
       </MenuItem>
-      <MenuItem onSelect={() => copy(answer.after)} note={formatBytes(answer.after.length)}>
+      <MenuItem onSelect={() => copy(diff.after)} note={formatBytes(diff.after.length)}>
         Copy To
       </MenuItem>
-      <MenuItem onSelect={() => copy(answer.unified)}>Copy as unified diff</MenuItem>
+      <MenuItem onSelect={() => copy(diff.unified)}>Copy as unified diff</MenuItem>
     </Menu>
   )
 }
 
-function EndWords({ word, version }: { word: string; version: Change | null }) {
+function VersionLabel({ label, version }: { label: string; version: Change | null }) {
   if (version === null) {
     return (
       <span>
-        <b>{word}</b> <span className="dim">no earlier version</span>
+        <b>{label}</b> <span className="dim">no earlier version</span>
       </span>
     )
   }
   return (
     <span>
-      <b>{word}</b> <Revision value={version.revision} />{' '}
+      <b>{label}</b> <Revision value={version.revision} />{' '}
       <span className="dim">
         {version.op === 'delete' ? 'deleted' : `version ${version.version}`}, <Time value={version.at} />
         {writerOf(version) !== null && `, ${writerOf(version)}`}
@@ -175,9 +175,9 @@ function EndWords({ word, version }: { word: string; version: Change | null }) {
 }
 
 /** Shows the length of a secret value and whether it changed. */
-function RedactedDiff({ answer }: { answer: DiffResponse }) {
-  const { before, after, changed } = redactedWords(answer)
-  const entries = prepareEntries(answer)
+function RedactedDiff({ diff }: { diff: DiffResponse }) {
+  const { before, after, changed } = redactedSizes(diff)
+  const entries = prepareEntries(diff)
   return (
     <>
       <div className="state">

@@ -4,11 +4,11 @@ import { useMemo, useState } from 'react'
 import { Icon } from '@/app/_ui/Icon'
 import { EmptyState } from '@/app/_ui/States'
 import type { DiffResponse } from '@/lib/contract'
-import { Words } from '../Words'
-import { lineWords, type WordPart } from '../wordDiff'
+import { HighlightedWords } from '../Words'
+import { lineWordDiff, type WordPart } from '../wordDiff'
 import { CodeText } from './CodeText'
-import { cutLine } from './longLines'
-import { type Fold, foldWords, inlineItems, prepareDiffItems } from './prepareFolds'
+import { truncateLine } from './longLines'
+import { type Fold, foldLabel, inlineItems, prepareDiffItems } from './prepareFolds'
 import type { Line, LineRow } from './prepareLines'
 import { VirtualLines } from './VirtualLines'
 
@@ -18,29 +18,29 @@ interface DiffTableProps {
   readonly split: boolean
   readonly foldUnimportant: boolean
   /** True if there is no older version, so the table shows only the value. */
-  readonly alone: boolean
+  readonly isOnlyVersion: boolean
   /** True if the values were truncated before they were compared. */
-  readonly cut: boolean
+  readonly isTruncated: boolean
 }
 
 const LINE_PX = 20
 
 /** Renders a diff side by side or inline, with equal and server-managed lines folded. */
-export function DiffTable({ rows, language, split, foldUnimportant, alone, cut }: DiffTableProps) {
+export function DiffTable({ rows, language, split, foldUnimportant, isOnlyVersion, isTruncated }: DiffTableProps) {
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set())
   const items = useMemo(
     () => prepareDiffItems(rows, { language, foldUnimportant, opened }),
     [rows, language, foldUnimportant, opened],
   )
   const inline = useMemo(() => (split ? [] : inlineItems(items)), [split, items])
-  const open = (id: string) => setOpened((known) => new Set([...known, id]))
-  const nothing = rows.length === 0
-  if (nothing) return <EmptyState title="Both versions are empty" />
+  const open = (id: string) => setOpened((previous) => new Set([...previous, id]))
+  const isEmpty = rows.length === 0
+  if (isEmpty) return <EmptyState title="Both versions are empty" />
   const yaml = language === 'yaml'
   return (
     <div className="diff" data-split={split}>
-      {alone && <p className="diff-note">No earlier version of this key is recorded.</p>}
-      {cut && <p className="diff-note">Only the first 2 MiB of these values are compared.</p>}
+      {isOnlyVersion && <p className="diff-note">No earlier version of this key is recorded.</p>}
+      {isTruncated && <p className="diff-note">Only the first 2 MiB of these values are compared.</p>}
       <VirtualLines count={split ? items.length : inline.length} linePx={LINE_PX} label="Compared lines">
         {(index) => {
           if (split) {
@@ -74,27 +74,27 @@ function FoldLine({ fold, onOpen }: { fold: Fold; onOpen: () => void }) {
         {names}
         {fold.moreNames > 0 && ` and ${fold.moreNames} more`}
       </span>
-      <span className="dim">{foldWords(fold)}</span>
+      <span className="dim">{foldLabel(fold)}</span>
     </button>
   )
 }
 
-interface RowWords {
+interface RowWordDiff {
   readonly left: readonly WordPart[] | null
   readonly right: readonly WordPart[] | null
 }
 
 /** Computes the word diff during rendering, so that it runs only for visible lines. */
-function useWords({ left, right }: LineRow): RowWords {
+function useWordDiff({ left, right }: LineRow): RowWordDiff {
   return useMemo(() => {
     if (left === null || right === null || !left.changed) return { left: null, right: null }
-    const words = lineWords(left.text, right.text)
+    const words = lineWordDiff(left.text, right.text)
     return { left: words.before, right: words.after }
   }, [left, right])
 }
 
 function SplitRow({ row, yaml }: { row: LineRow; yaml: boolean }) {
-  const words = useWords(row)
+  const words = useWordDiff(row)
   return (
     <div className="diff-row">
       <Side line={row.left} parts={words.left} side="removed" yaml={yaml} />
@@ -111,7 +111,7 @@ interface SideProps {
 }
 
 const signs = { removed: '−', added: '+' } as const
-const signWords = { removed: 'removed: ', added: 'added: ' } as const
+const signLabels = { removed: 'removed: ', added: 'added: ' } as const
 
 function Side({ line, parts, side, yaml }: SideProps) {
   if (line === null) {
@@ -138,18 +138,18 @@ function Sign({ side }: { side: 'removed' | 'added' }) {
   return (
     <>
       <s aria-hidden="true">{signs[side]}</s>
-      <span className="visually-hidden">{signWords[side]}</span>
+      <span className="visually-hidden">{signLabels[side]}</span>
     </>
   )
 }
 
 function LineText({ line, parts, yaml }: { line: Line; parts: readonly WordPart[] | null; yaml: boolean }) {
-  if (parts !== null) return <Words parts={parts} />
-  return yaml ? <CodeText text={cutLine(line.text)} /> : cutLine(line.text)
+  if (parts !== null) return <HighlightedWords parts={parts} />
+  return yaml ? <CodeText text={truncateLine(line.text)} /> : truncateLine(line.text)
 }
 
 function InlineRow({ row, side, yaml }: { row: LineRow; side: 'equal' | 'removed' | 'added'; yaml: boolean }) {
-  const words = useWords(row)
+  const words = useWordDiff(row)
   const line = side === 'removed' ? row.left : row.right
   if (line === null) return null
   const tone = side === 'equal' ? '' : `is-${side}`

@@ -15,18 +15,18 @@ import { EmptyState, FailedState, LoadingState } from '@/app/_ui/States'
 import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { Change } from '@/lib/contract'
 import { type KeyName, screenHref } from '@/lib/contract/plain'
-import { objectWords } from '../objectWords'
+import { objectNameParts } from '../objectWords'
 import type { Log } from '../useLog'
 import { ConfigAtStart } from './ConfigAtStart'
 import { DiffPanel } from './DiffPanel'
 import { TrackPanel } from './TrackPanel'
-import { useEnds } from './useEnds'
-import { useReadOn, useRemoved, useVersions } from './useVersions'
+import { useVersionSelection } from './useEnds'
+import { useAutoLoadOlder, useRemoved, useVersions } from './useVersions'
 import { VersionsPanel } from './VersionsPanel'
-import { WithinMinute } from './WithinMinute'
+import { NearbyChangesPanel } from './WithinMinute'
 import '../history.css'
 import './object.css'
-import { AuthorWords } from '../AuthorWords'
+import { AuthorText } from '../AuthorWords'
 
 /** Shows all versions of one key on a timeline, and compares any two of them. */
 export function ObjectScreen({ cluster }: { cluster: string }) {
@@ -41,10 +41,10 @@ export function ObjectScreen({ cluster }: { cluster: string }) {
       </div>
     )
   }
-  return <OfKey key={text} cluster={cluster} named={named} />
+  return <KeyHistory key={text} cluster={cluster} named={named} />
 }
 
-function OfKey({
+function KeyHistory({
   cluster,
   named,
 }: {
@@ -55,34 +55,34 @@ function OfKey({
   const removed = useRemoved(cluster, named)
   const newestEpoch = useCluster(cluster).data?.epoch ?? 1
   const versions = log.query.data?.items ?? noVersions
-  const choice = useEnds(versions, newestEpoch)
-  const seeking = useReadOn(log, choice.compared.missing)
+  const selection = useVersionSelection(versions, newestEpoch)
+  const seeking = useAutoLoadOlder(log, selection.compared.missing)
   const newest = versions[0]
   const title = newest ?? { ...named, resource: null, namespace: null, name: null }
   const more = log.query.data !== undefined && log.query.data.nextCursor !== null
   if (newest === undefined) {
     return (
       <div className="stack history">
-        <Crumb cluster={cluster} named={title} />
-        <div className="panel">{stateOf(log)}</div>
+        <Breadcrumb cluster={cluster} named={title} />
+        <div className="panel">{renderLogState(log)}</div>
       </div>
     )
   }
   return (
     <div className="stack history">
-      <Crumb cluster={cluster} named={title}>
-        <StandingWords cluster={cluster} newest={newest} />
+      <Breadcrumb cluster={cluster} named={title}>
+        <CurrentState cluster={cluster} newest={newest} />
         <WorkloadLink cluster={cluster} objectKey={newest.key} />
-        <RollBackVersion cluster={cluster} named={named} version={choice.compared.from} />
-        <ExportVersion cluster={cluster} named={named} version={choice.compared.to} />
-      </Crumb>
-      <TrackPanel cluster={cluster} named={named} versions={versions} more={more} choice={choice} />
+        <RollBackVersion cluster={cluster} named={named} version={selection.compared.from} />
+        <ExportVersion cluster={cluster} named={named} version={selection.compared.to} />
+      </Breadcrumb>
+      <TrackPanel cluster={cluster} named={named} versions={versions} more={more} selection={selection} />
       <div className="with-side" data-open="true">
-        <DiffPanel cluster={cluster} named={named} versions={versions} choice={choice} seeking={seeking} />
+        <DiffPanel cluster={cluster} named={named} versions={versions} selection={selection} seeking={seeking} />
         <div className="stack">
-          <VersionsPanel cluster={cluster} log={log} removed={removed} choice={choice} />
+          <VersionsPanel cluster={cluster} log={log} removed={removed} selection={selection} />
           <ConfigAtStart cluster={cluster} named={newest} />
-          <WithinMinute cluster={cluster} version={choice.compared.to} />
+          <NearbyChangesPanel cluster={cluster} version={selection.compared.to} />
         </div>
       </div>
     </div>
@@ -91,7 +91,7 @@ function OfKey({
 
 const noVersions: readonly Change[] = []
 
-function stateOf({ query }: Log) {
+function renderLogState({ query }: Log) {
   if (!query.isError) return <LoadingState />
   const { error } = query
   if (error instanceof ApiProblem && error.status === 404)
@@ -101,9 +101,9 @@ function stateOf({ query }: Log) {
 
 type Titled = Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>
 
-function Crumb({ cluster, named, children }: { cluster: string; named: Titled; children?: React.ReactNode }) {
+function Breadcrumb({ cluster, named, children }: { cluster: string; named: Titled; children?: React.ReactNode }) {
   const shared = useSharedSearch()
-  const { kind, name, where } = objectWords(named)
+  const { kind, name, where } = objectNameParts(named)
   return (
     <div className="object-crumb">
       <a className="link" href={screenHref(cluster, 'history', {}, shared)}>
@@ -145,13 +145,13 @@ function RollBackVersion({ cluster, named, version }: { cluster: string; named: 
 }
 
 /** Summarizes the newest version: its size or deletion, its time and its author. */
-function StandingWords({ cluster, newest }: { cluster: string; newest: Change }) {
+function CurrentState({ cluster, newest }: { cluster: string; newest: Change }) {
   const { nowMs } = useRange()
   if (newest.op === 'delete') {
     return (
       <p className="mid">
         Deleted <Time value={newest.at} nowMs={nowMs} />
-        <AuthorWords cluster={cluster} change={newest} />
+        <AuthorText cluster={cluster} change={newest} />
       </p>
     )
   }
@@ -159,7 +159,7 @@ function StandingWords({ cluster, newest }: { cluster: string; newest: Change })
     <p className="mid">
       {formatKeyVersion(newest.version)}, <Bytes value={newest.valueBytes} />, last written{' '}
       <Time value={newest.at} nowMs={nowMs} />
-      <AuthorWords cluster={cluster} change={newest} />
+      <AuthorText cluster={cluster} change={newest} />
     </p>
   )
 }

@@ -12,10 +12,10 @@ import { IconButton } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { Change } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
-import { typeWord } from '../objectWords'
+import { significanceLabel } from '../objectWords'
 import { trackSpan } from './prepareTrack'
 import { shapeOf } from './prepareVersions'
-import type { EndsChoice } from './useEnds'
+import type { VersionSelection } from './useEnds'
 import { ShapeGlyph, VersionTrack } from './VersionTrack'
 
 interface TrackPanelProps {
@@ -24,7 +24,7 @@ interface TrackPanelProps {
   readonly versions: readonly Change[]
   /** True if there are older versions that are not loaded. */
   readonly more: boolean
-  readonly choice: EndsChoice
+  readonly selection: VersionSelection
 }
 
 const spans = [
@@ -33,11 +33,11 @@ const spans = [
 ] as const
 
 /** Shows the key, its version counts by type, and the timeline on which two versions are selected. */
-export function TrackPanel({ cluster, named, versions, more, choice }: TrackPanelProps) {
+export function TrackPanel({ cluster, named, versions, more, selection }: TrackPanelProps) {
   const { span: range, nowMs } = useRange()
   const { marks } = useChartScope()
-  const [asked, setAsked] = useUrlParam('track')
-  const { span, which } = trackSpan(versions, range, nowMs, asked)
+  const [trackParam, setTrackParam] = useUrlParam('track')
+  const { span, which } = trackSpan(versions, range, nowMs, trackParam)
   const data = useCluster(cluster).data
   const gaps = useMemo(
     () => historyGaps(data, span).filter((gap) => gap.kind === undefined),
@@ -62,16 +62,18 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
             {counts.map(([shape, count]) => (
               <span key={shape}>
                 <ShapeGlyph shape={shape} />
-                {shape === 'delete' || newest === undefined ? shape : typeWord({ ...newest, significance: shape })}{' '}
+                {shape === 'delete' || newest === undefined
+                  ? shape
+                  : significanceLabel({ ...newest, significance: shape })}{' '}
                 <b>{formatCount(count)}</b>
               </span>
             ))}
           </span>
-          <Segmented label="Timeline range" value={which} options={spans} onChange={(next) => setAsked(next)} />
+          <Segmented label="Timeline range" value={which} options={spans} onChange={(next) => setTrackParam(next)} />
         </div>
       </div>
       <ChartScope cluster={cluster} span={span} marks={marks} gaps={gaps}>
-        <VersionTrack versions={versions} choice={choice} />
+        <VersionTrack versions={versions} selection={selection} />
       </ChartScope>
     </section>
   )

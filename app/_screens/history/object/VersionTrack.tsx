@@ -8,30 +8,30 @@ import { XAxisRow } from '@/app/_charts/XAxisRow'
 import { formatTimestamp } from '@/app/_client/format'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
-import { typeWord } from '../objectWords'
+import { significanceLabel } from '../objectWords'
 import { type LabelSide, labelSides, nearestVersion, prepareTrack } from './prepareTrack'
 import { type End, type Shape, type Step, stepVersion } from './prepareVersions'
-import type { EndsChoice } from './useEnds'
+import type { VersionSelection } from './useEnds'
 
 export function ShapeGlyph({ shape }: { shape: Shape }) {
   return <i className="shape-glyph" data-shape={shape} aria-hidden="true" />
 }
 
-const percent = (place: number) => `${place * 100}%`
+const percent = (position: number) => `${position * 100}%`
 
 /**
  * Draws versions on a timeline with From and To handles. The handles snap to versions when dragged, and respond to
  * arrow keys. With Shift, they jump to the next configuration change.
  */
-export function VersionTrack({ versions, choice }: { versions: readonly Change[]; choice: EndsChoice }) {
+export function VersionTrack({ versions, selection }: { versions: readonly Change[]; selection: VersionSelection }) {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()
   const track = useMemo(() => prepareTrack(versions, scale, width), [versions, scale, width])
-  const { ends } = choice
+  const { ends } = selection
   const dragged = useRef<End | null>(null)
   const [dragging, setDragging] = useState<End | null>(null)
 
-  const pointed = (event: PointerEvent): Change | null => {
+  const versionAtPointer = (event: PointerEvent): Change | null => {
     const box = ref.current?.getBoundingClientRect()
     if (box === undefined || box.width === 0) return null
     return nearestVersion(versions, scale, (event.clientX - box.left) / box.width, box.width)
@@ -44,35 +44,38 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
       const [at, otherAt] = [versions.indexOf(version), versions.indexOf(other)]
       if (end === 'from' ? at <= otherAt : at >= otherAt) return
     }
-    choice.preview(end, version)
+    selection.preview(end, version)
   }
-  const down = (event: PointerEvent) => {
+  const onPointerDown = (event: PointerEvent) => {
     if (event.button !== 0) return
-    const version = pointed(event)
+    const version = versionAtPointer(event)
     if (version === null) return
-    const held = event.target instanceof Element ? event.target.closest('[data-end]')?.getAttribute('data-end') : null
-    const end = held === 'from' || held === 'to' ? held : nearerEnd(version)
+    const grabbed =
+      event.target instanceof Element ? event.target.closest('[data-end]')?.getAttribute('data-end') : null
+    const end = grabbed === 'from' || grabbed === 'to' ? grabbed : nearerEnd(version)
     dragged.current = end
     setDragging(end)
     event.currentTarget.setPointerCapture(event.pointerId)
-    if (held === null || held === undefined) moveTo(end, version)
+    if (grabbed === null || grabbed === undefined) moveTo(end, version)
   }
   const nearerEnd = (version: Change): End => {
     if (ends.from === null || ends.to === null) return 'to'
-    const place = (one: Change) => scale.positionOf(Date.parse(one.at))
-    return Math.abs(place(ends.from) - place(version)) < Math.abs(place(ends.to) - place(version)) ? 'from' : 'to'
+    const position = (one: Change) => scale.positionOf(Date.parse(one.at))
+    return Math.abs(position(ends.from) - position(version)) < Math.abs(position(ends.to) - position(version))
+      ? 'from'
+      : 'to'
   }
-  const move = (event: PointerEvent) => {
-    if (dragged.current !== null) moveTo(dragged.current, pointed(event))
+  const onPointerMove = (event: PointerEvent) => {
+    if (dragged.current !== null) moveTo(dragged.current, versionAtPointer(event))
   }
-  const up = () => {
-    if (dragged.current !== null) choice.settle()
+  const onPointerUp = () => {
+    if (dragged.current !== null) selection.commit()
     dragged.current = null
     setDragging(null)
   }
-  const placeOf = (version: Change | null) => (version === null ? null : scale.positionOf(Date.parse(version.at)))
-  const from = placeOf(ends.from)
-  const to = placeOf(ends.to)
+  const positionOf = (version: Change | null) => (version === null ? null : scale.positionOf(Date.parse(version.at)))
+  const from = positionOf(ends.from)
+  const to = positionOf(ends.to)
   const sides = labelSides(from, to, width)
   return (
     <div className="track">
@@ -80,10 +83,10 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
         ref={ref}
         className="track-plot"
         data-dragging={dragging !== null}
-        onPointerDown={down}
-        onPointerMove={move}
-        onPointerUp={up}
-        onPointerCancel={up}
+        onPointerDown={onPointerDown}
+        onPointerMove={onPointerMove}
+        onPointerUp={onPointerUp}
+        onPointerCancel={onPointerUp}
       >
         {from !== null && to !== null && (
           <div
@@ -97,36 +100,43 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
         <div className="track-marks">
           <MarkLayer widthPx={width} />
         </div>
-        {track.lives.map((life) => (
+        {track.lifetimes.map((life) => (
           <div
             key={life.from}
             className="track-life"
             style={{ left: percent(life.from), width: percent(life.to - life.from) }}
           />
         ))}
-        {track.hairs.map((place) => (
-          <i key={place} className="track-hair" style={{ left: percent(place) }} />
+        {track.ticks.map((position) => (
+          <i key={position} className="track-hair" style={{ left: percent(position) }} />
         ))}
         {track.bars.map((bar) => (
-          <i key={bar.id} className="track-bar" data-shape={bar.shape} style={{ left: percent(bar.place) }} />
+          <i key={bar.id} className="track-bar" data-shape={bar.shape} style={{ left: percent(bar.position) }} />
         ))}
-        <Handle end="from" version={ends.from} place={from} label={sides.from} versions={versions} choice={choice} />
-        <Handle end="to" version={ends.to} place={to} label={sides.to} versions={versions} choice={choice} />
+        <Handle
+          end="from"
+          version={ends.from}
+          position={from}
+          label={sides.from}
+          versions={versions}
+          selection={selection}
+        />
+        <Handle end="to" version={ends.to} position={to} label={sides.to} versions={versions} selection={selection} />
       </div>
       <XAxisRow />
     </div>
   )
 }
 
-const clamp = (place: number) => Math.min(1, Math.max(0, place))
+const clamp = (position: number) => Math.min(1, Math.max(0, position))
 
 interface HandleProps {
   readonly end: End
   readonly version: Change | null
-  readonly place: number | null
+  readonly position: number | null
   readonly label: LabelSide
   readonly versions: readonly Change[]
-  readonly choice: EndsChoice
+  readonly selection: VersionSelection
 }
 
 const stepOfKey: Readonly<Record<string, Step>> = {
@@ -139,18 +149,18 @@ const stepOfKey: Readonly<Record<string, Step>> = {
 }
 
 /** A handle whose version is outside the time span is pinned to the edge, so that it can be dragged back. */
-function Handle({ end, version, place, label, versions, choice }: HandleProps) {
-  if (version === null || place === null) return null
+function Handle({ end, version, position, label, versions, selection }: HandleProps) {
+  if (version === null || position === null) return null
   const key = (event: KeyboardEvent) => {
     const step = stepOfKey[event.key]
     if (step === undefined) return
     event.preventDefault()
-    const next = stepVersion(versions, choice.ends, end, step, event.shiftKey)
-    if (next !== null) choice.set(end, next)
+    const next = stepVersion(versions, selection.ends, end, step, event.shiftKey)
+    if (next !== null) selection.set(end, next)
   }
-  const word = end === 'from' ? 'From' : 'To'
+  const name = end === 'from' ? 'From' : 'To'
   const at = versions.indexOf(version)
-  const outside = place < 0 ? 'before' : place > 1 ? 'after' : null
+  const outside = position < 0 ? 'before' : position > 1 ? 'after' : null
   return (
     <div
       className="track-handle"
@@ -159,16 +169,16 @@ function Handle({ end, version, place, label, versions, choice }: HandleProps) {
       data-low={label.low}
       role="slider"
       tabIndex={0}
-      aria-label={`${word}, arrow keys choose the version, Shift the next configuration change`}
+      aria-label={`${name}, arrow keys choose the version, Shift the next configuration change`}
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
       aria-valuenow={versions.length - 1 - at}
-      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), Date.now())}, ${typeWord(version)}`}
-      style={{ left: percent(clamp(place)) }}
+      aria-valuetext={`revision ${version.revision}, ${formatTimestamp(Date.parse(version.at), Date.now())}, ${significanceLabel(version)}`}
+      style={{ left: percent(clamp(position)) }}
       onKeyDown={key}
     >
       <em>
-        {word} <Revision value={version.revision} /> <Time value={version.at} />
+        {name} <Revision value={version.revision} /> <Time value={version.at} />
         {outside !== null && ` (${outside} this range)`}
       </em>
     </div>

@@ -16,11 +16,12 @@ interface VersionValueProps {
 
 /** Shows the stored value of one version, in each format that applies to it. */
 export function VersionValue({ cluster, named, version }: VersionValueProps) {
-  const isGone = version === null || version.op === 'delete'
+  const isDeleted = version === null || version.op === 'delete'
   const at = version?.revision ?? 'now'
   const epoch = version?.epoch
-  const query = useQuery({ ...valueQuery(cluster, named, { at, epoch }), enabled: !isGone })
-  if (isGone) return <EmptyState title="The key was deleted here">The previous version has the last value.</EmptyState>
+  const query = useQuery({ ...valueQuery(cluster, named, { at, epoch }), enabled: !isDeleted })
+  if (isDeleted)
+    return <EmptyState title="The key was deleted here">The previous version has the last value.</EmptyState>
   const state = queryState(query, { failed: 'The value could not be loaded' })
   if (state !== null || query.data === undefined) return state
   const { valueBytes, leaseId } = query.data

@@ -11,31 +11,31 @@ import { Revision } from '@/app/_ui/Figures'
 import type { Change, RemovedChanges } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { writerOf } from '@/lib/words/author'
-import { ChangeSummary, ChangeTime, managerUnknown, OpMark } from '../ChangeParts'
-import { typeWord } from '../objectWords'
+import { ChangeSummary, ChangeTime, OpMark, unknownManagerReason } from '../ChangeParts'
+import { significanceLabel } from '../objectWords'
 import type { Log } from '../useLog'
-import { matters, prepareVersionRows, shapeOf, type VersionRow } from './prepareVersions'
-import type { EndsChoice } from './useEnds'
+import { isSignificant, prepareVersionRows, shapeOf, type VersionRow } from './prepareVersions'
+import type { VersionSelection } from './useEnds'
 import { ShapeGlyph } from './VersionTrack'
 
 interface VersionsPanelProps {
   readonly cluster: string
   readonly log: Log
   readonly removed: readonly RemovedChanges[]
-  readonly choice: EndsChoice
+  readonly selection: VersionSelection
 }
 
 const ROW_PX = 58
 const noVersions: readonly Change[] = []
 
 /** Lists the versions of the key, newest first. Each can be selected as To or as From. */
-export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelProps) {
+export function VersionsPanel({ cluster, log, removed, selection }: VersionsPanelProps) {
   const versions = log.query.data?.items ?? noVersions
   const [allText, setAll] = useUrlParam('versions')
-  const unimportant = versions.filter((version) => !matters(version)).length
+  const unimportant = versions.filter((version) => !isSignificant(version)).length
   const all = allText === 'all' || unimportant === versions.length
   const data = useCluster(cluster).data
-  const { ends } = choice
+  const { ends } = selection
   const rows = useMemo(() => {
     const oldest = versions[versions.length - 1]
     const newest = versions[0]
@@ -85,7 +85,7 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
                   className="lines-placed"
                   style={{ transform: `translateY(${item.start}px)` }}
                 >
-                  <Row row={row} choice={choice} />
+                  <Row row={row} selection={selection} />
                 </div>
               )
             )
@@ -104,7 +104,7 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
   )
 }
 
-function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
+function Row({ row, selection }: { row: VersionRow; selection: VersionSelection }) {
   if (row.kind === 'gap') {
     return (
       <div className="version-gap">
@@ -137,7 +137,7 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
     )
   }
   const { version } = row
-  const { from, to } = choice.ends
+  const { from, to } = selection.ends
   const end = version === to ? 'To' : version === from ? 'From' : null
   return (
     <div className="version" data-end={end?.toLowerCase()}>
@@ -145,7 +145,7 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
         type="button"
         className="version-main"
         aria-current={version === to ? 'true' : undefined}
-        onClick={() => choice.set('to', version, 'push')}
+        onClick={() => selection.set('to', version, 'push')}
         title="Compare this version with the selected older one"
       >
         <ShapeGlyph shape={shapeOf(version)} />
@@ -155,9 +155,9 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
           </b>
           <small>
             {isKubernetesObject(version) && (
-              <>{writerOf(version) ?? <span title={managerUnknown(version)}>author unknown</span>}, </>
+              <>{writerOf(version) ?? <span title={unknownManagerReason(version)}>author unknown</span>}, </>
             )}
-            {typeWord(version)}
+            {significanceLabel(version)}
             {version.op !== 'delete' && `, ${formatBytes(version.valueBytes)}`}
           </small>
         </span>
@@ -173,7 +173,7 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
           type="button"
           className="version-from"
           aria-label={`Compare from revision ${version.revision}`}
-          onClick={() => choice.set('from', version, 'push')}
+          onClick={() => selection.set('from', version, 'push')}
         >
           From
         </button>

@@ -13,11 +13,11 @@ interface VirtualLinesProps {
 }
 
 /** Up to this many lines are rendered in full, so that page scrolling and the browser's search work as usual. */
-const DRAWN_AT_ONCE = 400
+const MAX_UNVIRTUALIZED_LINES = 400
 
 /** Renders a short list of lines in full, and a long one as a virtualized scrolling region. */
 export function VirtualLines(props: VirtualLinesProps) {
-  if (props.count > DRAWN_AT_ONCE) return <Windowed {...props} />
+  if (props.count > MAX_UNVIRTUALIZED_LINES) return <Windowed {...props} />
   return (
     <div className={`lines ${props.className ?? ''}`}>
       {Array.from({ length: props.count }, (_, index) => (

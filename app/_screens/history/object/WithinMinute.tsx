@@ -16,28 +16,28 @@ import { ChangeSummary, ObjectName } from '../ChangeParts'
 import { rowIdOf } from '../changeId'
 import { nearbyRows } from './prepareNearby'
 
-const REACH_MS = 60_000
-const READ = 500
+const WINDOW_MS = 60_000
+const MAX_CHANGES = 500
 const LIVE_EVERY_MS = 1000
 /** Allows for the lag between etcd and the recorded history. */
-const SETTLED_MS = 5000
+const RECORDING_LAG_MS = 5000
 
 /** Other configuration changes in the same namespace or under the same prefix, within a minute of a version. */
-export function WithinMinute({ cluster, version }: { cluster: string; version: Change | null }) {
+export function NearbyChangesPanel({ cluster, version }: { cluster: string; version: Change | null }) {
   const atMs = version === null ? 0 : Date.parse(version.at)
   const namespace = version?.namespace ?? null
   const parent = version?.key?.replace(/[^/]*$/, '') || undefined
   const around = {
-    from: String(atMs - REACH_MS),
-    to: String(atMs + REACH_MS),
+    from: String(atMs - WINDOW_MS),
+    to: String(atMs + WINDOW_MS),
     significance: ['spec', 'metadata'],
     resource: withoutDerived,
     ...(namespace === null ? { prefix: parent } : { namespace: [namespace] }),
     order: 'asc',
-    limit: READ,
+    limit: MAX_CHANGES,
   } as const
   const { nowMs } = useRange()
-  const settled = nowMs > atMs + REACH_MS + SETTLED_MS
+  const settled = nowMs > atMs + WINDOW_MS + RECORDING_LAG_MS
   const query = useQuery({
     ...changesQuery(cluster, around),
     // A past window cannot change, so use a query key that live updates do not invalidate.

@@ -1,5 +1,5 @@
 import type { BlameResponse } from '@/lib/contract'
-import { unimportantSections } from './prepareFolds'
+import { serverManagedSections } from './prepareFolds'
 
 /** Builds the rows of the blame view: groups lines by version, ranks their age and folds server-managed fields. */
 export type BlameItem =
@@ -24,13 +24,13 @@ export interface BlameOptions {
   readonly opened: ReadonlySet<string>
 }
 
-type Blamed = { readonly lines: readonly BlameLine[] } & Pick<BlameResponse, 'language'>
+type BlameInput = { readonly lines: readonly BlameLine[] } & Pick<BlameResponse, 'language'>
 
-export function prepareBlame({ lines, language }: Blamed, { foldUnimportant, opened }: BlameOptions): BlameItem[] {
+export function prepareBlame({ lines, language }: BlameInput, { foldUnimportant, opened }: BlameOptions): BlameItem[] {
   const sections = foldUnimportant && language === 'yaml' ? sectionsOf(lines) : null
   const ageOf = agesOf(lines)
   const items: BlameItem[] = []
-  let before: BlameLine | null = null
+  let previous: BlameLine | null = null
   for (let at = 0; at < lines.length; ) {
     const name = sections?.[at] ?? null
     const id = `fold-${at}`
@@ -38,23 +38,23 @@ export function prepareBlame({ lines, language }: Blamed, { foldUnimportant, ope
     while (name !== null && end < lines.length && sections?.[end] === name) end += 1
     if (name !== null && !opened.has(id)) {
       items.push({ kind: 'fold', id, name, lines: end - at })
-      before = null
+      previous = null
       at = end
       continue
     }
     for (const upTo = Math.max(end, at + 1); at < upTo; at++) {
       const line = lines[at]
       if (line === undefined) continue
-      const first = before === null || before.revision !== line.revision || before.afterGap !== line.afterGap
+      const first = previous === null || previous.revision !== line.revision || previous.afterGap !== line.afterGap
       items.push({ kind: 'line', id: `line-${at}`, number: at + 1, line, first, age: ageOf(line) })
-      before = line
+      previous = line
     }
   }
   return items
 }
 
 function sectionsOf(lines: readonly BlameLine[]): readonly (string | null)[] {
-  return unimportantSections(
+  return serverManagedSections(
     lines.map(({ text }, i) => ({ left: null, right: { number: i + 1, text, changed: false } })),
   )
 }
@@ -62,11 +62,11 @@ function sectionsOf(lines: readonly BlameLine[]): readonly (string | null)[] {
 /** Assigns ages by rank among this value's versions, so that the scale works whether they span hours or years. */
 function agesOf(lines: readonly BlameLine[]): (line: BlameLine) => Age {
   const times = [...new Set(lines.flatMap(({ at }) => (at === null ? [] : [Date.parse(at)])))].sort((a, b) => a - b)
-  const places = new Map(times.map((ms, place) => [ms, place]))
+  const ranks = new Map(times.map((ms, rank) => [ms, rank]))
   return ({ at }) => {
-    const place = at === null ? undefined : places.get(Date.parse(at))
-    if (place === undefined || times.length < 2) return 0
-    const share = place / (times.length - 1)
+    const rank = at === null ? undefined : ranks.get(Date.parse(at))
+    if (rank === undefined || times.length < 2) return 0
+    const share = rank / (times.length - 1)
     return share === 1 ? 3 : share > 0.5 ? 2 : share > 0 ? 1 : 0
   }
 }

@@ -26,13 +26,13 @@ export interface FoldOptions {
 }
 
 /** The number of equal lines that stay visible around a change. */
-const CONTEXT = 3
+const CONTEXT_LINES = 3
 /** Shorter runs of equal lines are not folded. */
-const LEAST_FOLDED = 4
-const MOST_NAMES = 5
+const MIN_FOLDED_LINES = 4
+const MAX_NAMES = 5
 
 export function prepareDiffItems(rows: readonly LineRow[], options: FoldOptions): readonly DiffItem[] {
-  const sections = options.foldUnimportant && options.language === 'yaml' ? unimportantSections(rows) : null
+  const sections = options.foldUnimportant && options.language === 'yaml' ? serverManagedSections(rows) : null
   const kept = keptRows(rows, sections)
   const items: DiffItem[] = []
   let at = 0
@@ -40,8 +40,8 @@ export function prepareDiffItems(rows: readonly LineRow[], options: FoldOptions)
     const end = foldEnd(rows, kept, sections, at)
     const section = sections?.[at] ?? null
     const id = `fold-${at}`
-    const worthIt = section !== null || end - at >= LEAST_FOLDED
-    if (end > at && worthIt && !options.opened.has(id)) {
+    const isFoldable = section !== null || end - at >= MIN_FOLDED_LINES
+    if (end > at && isFoldable && !options.opened.has(id)) {
       items.push({ kind: 'fold', id, fold: foldOf(rows, at, end, section) })
       at = end
       continue
@@ -74,7 +74,7 @@ function keptRows(rows: readonly LineRow[], sections: readonly (string | null)[]
   const kept = rows.map(() => false)
   rows.forEach((row, index) => {
     if (!isChanged(row) || (sections?.[index] ?? null) !== null) return
-    for (let i = Math.max(0, index - CONTEXT); i <= Math.min(rows.length - 1, index + CONTEXT); i++) {
+    for (let i = Math.max(0, index - CONTEXT_LINES); i <= Math.min(rows.length - 1, index + CONTEXT_LINES); i++) {
       if ((sections?.[i] ?? null) === null) kept[i] = true
     }
   })
@@ -87,8 +87,8 @@ function foldOf(rows: readonly LineRow[], from: number, to: number, section: str
   return {
     from,
     to,
-    names: names.slice(0, MOST_NAMES),
-    moreNames: Math.max(0, names.length - MOST_NAMES),
+    names: names.slice(0, MAX_NAMES),
+    moreNames: Math.max(0, names.length - MAX_NAMES),
     unimportant: section !== null,
     changedLines: inside.filter(isChanged).length,
   }
@@ -115,10 +115,10 @@ function namesOf(rows: readonly LineRow[]): readonly string[] {
 /** kubectl's copy of the whole object, which repeats every difference on one very long line. */
 const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:/
 
-const unimportantFields = ['managedFields', 'resourceVersion', 'selfLink'] as const
+const serverManagedFields = ['managedFields', 'resourceVersion', 'selfLink'] as const
 
 /** Returns the server-managed field of each row, or null. Assumes Kubernetes YAML with two-space indentation. */
-export function unimportantSections(rows: readonly LineRow[]): readonly (string | null)[] {
+export function serverManagedSections(rows: readonly LineRow[]): readonly (string | null)[] {
   const of = (side: 'left' | 'right') => sectionsOfSide(rows.map((row) => row[side]?.text ?? null))
   const left = of('left')
   const right = of('right')
@@ -145,7 +145,8 @@ function sectionsOfSide(lines: readonly (string | null)[]): readonly (string | n
     section = null
     if (indent === 0) inMetadata = line.startsWith('metadata:')
     if (indent === 0 && line.startsWith('status:')) section = { name: 'status', indent }
-    const field = inMetadata && indent === 2 ? unimportantFields.find((one) => line.startsWith(`  ${one}:`)) : undefined
+    const field =
+      inMetadata && indent === 2 ? serverManagedFields.find((one) => line.startsWith(`  ${one}:`)) : undefined
     if (field !== undefined) section = { name: field, indent }
     if (inMetadata && lastApplied.test(line)) section = { name: 'last-applied-configuration', indent }
     return section?.name ?? null
@@ -153,7 +154,7 @@ function sectionsOfSide(lines: readonly (string | null)[]): readonly (string | n
 }
 
 /** Formats "14 lines, equal" or "214 lines, server-managed: 6 changed". */
-export function foldWords({ from, to, unimportant, changedLines }: Fold): string {
+export function foldLabel({ from, to, unimportant, changedLines }: Fold): string {
   const lines = `${(to - from).toLocaleString('en-US')} ${to - from === 1 ? 'line' : 'lines'}`
   if (!unimportant) return `${lines}, equal`
   return `${lines}, server-managed: ${changedLines === 0 ? 'unchanged' : `${changedLines.toLocaleString('en-US')} changed`}`

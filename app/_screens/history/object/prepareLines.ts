@@ -21,10 +21,10 @@ export interface LineRow {
 type Texts = Pick<DiffResponse, 'before' | 'after' | 'unified'>
 
 /** Larger blocks are paired by position, because matching by field name is quadratic. */
-const MOST_MATCHED = 300
+const MAX_MATCHED_LINES = 300
 /** At its limits, the server returns one hunk around all differences. Blocks of this size are diffed again. */
-const REFINE_FROM = 100
-const MOST_EDITS = 2000
+const MIN_REFINED_LINES = 100
+const MAX_EDITS = 2000
 const REFINE_TIMEOUT_MS = 150
 
 export function parseUnified({ before, after, unified }: Texts): readonly LineRow[] {
@@ -88,11 +88,11 @@ export function linesOf(text: string): string[] {
 
 /** Finds equal lines inside a large block. Falls back to plain pairing if too many lines differ. */
 function refineBlock(removed: readonly Line[], added: readonly Line[]): readonly LineRow[] {
-  if (Math.min(removed.length, added.length) < REFINE_FROM) return pairLines(removed, added)
+  if (Math.min(removed.length, added.length) < MIN_REFINED_LINES) return pairLines(removed, added)
   const steps = diffArrays(
     removed.map(({ text }) => text),
     added.map(({ text }) => text),
-    { maxEditLength: MOST_EDITS, timeout: REFINE_TIMEOUT_MS },
+    { maxEditLength: MAX_EDITS, timeout: REFINE_TIMEOUT_MS },
   )
   if (steps === undefined) return pairLines(removed, added)
   const rows: LineRow[] = []
@@ -127,7 +127,7 @@ function pairLines(removed: readonly Line[], added: readonly Line[]): readonly L
   const rows: LineRow[] = []
   let left = 0
   let right = 0
-  const byPlace = (toLeft: number, toRight: number) => {
+  const pairByPosition = (toLeft: number, toRight: number) => {
     while (left < toLeft || right < toRight) {
       rows.push({
         left: left < toLeft ? (removed[left++] ?? null) : null,
@@ -135,13 +135,13 @@ function pairLines(removed: readonly Line[], added: readonly Line[]): readonly L
       })
     }
   }
-  if (removed.length * added.length <= MOST_MATCHED * MOST_MATCHED) {
+  if (removed.length * added.length <= MAX_MATCHED_LINES * MAX_MATCHED_LINES) {
     for (const [i, j] of commonFields(removed.map(fieldOf), added.map(fieldOf))) {
-      byPlace(i, j)
-      byPlace(i + 1, j + 1)
+      pairByPosition(i, j)
+      pairByPosition(i + 1, j + 1)
     }
   }
-  byPlace(removed.length, added.length)
+  pairByPosition(removed.length, added.length)
   return rows
 }
 
@@ -186,19 +186,19 @@ export function countLines(rows: readonly LineRow[], sections: readonly (string 
   let removed = 0
   let places = 0
   let unimportant = 0
-  let inside = false
+  let inHunk = false
   for (const [index, { left, right }] of rows.entries()) {
-    const aside = (sections[index] ?? null) !== null
-    if (aside && (left?.changed === true || right?.changed === true)) unimportant += 1
-    if (aside) {
-      inside = false
+    const isServerManaged = (sections[index] ?? null) !== null
+    if (isServerManaged && (left?.changed === true || right?.changed === true)) unimportant += 1
+    if (isServerManaged) {
+      inHunk = false
       continue
     }
     const changed = left?.changed === true || right?.changed === true
     if (left?.changed === true) removed += 1
     if (right?.changed === true) added += 1
-    if (changed && !inside) places += 1
-    inside = changed
+    if (changed && !inHunk) places += 1
+    inHunk = changed
   }
   return { added, removed, places, unimportant }
 }

@@ -13,24 +13,28 @@ export interface NearbyRow {
   readonly times: number
 }
 
-const MOST_ROWS = 12
+const MAX_ROWS = 12
 
 export function nearbyRows(
   changes: readonly Change[],
   self: Change,
 ): { readonly rows: readonly NearbyRow[]; readonly left: number } {
   const atMs = Date.parse(self.at)
-  const away = (change: Change) => Math.abs(Date.parse(change.at) - atMs)
+  const distanceMs = (change: Change) => Math.abs(Date.parse(change.at) - atMs)
   const nearest = new Map<string, { change: Change; times: number }>()
   for (const change of changes) {
     const key = keyText(change)
     if (key === keyText(self)) continue
     const known = nearest.get(key)
     if (known === undefined) nearest.set(key, { change, times: 1 })
-    else nearest.set(key, { change: away(change) < away(known.change) ? change : known.change, times: known.times + 1 })
+    else
+      nearest.set(key, {
+        change: distanceMs(change) < distanceMs(known.change) ? change : known.change,
+        times: known.times + 1,
+      })
   }
-  const others = [...nearest.values()].sort((a, b) => a.times - b.times || away(a.change) - away(b.change))
-  const shown = others.slice(0, MOST_ROWS)
+  const others = [...nearest.values()].sort((a, b) => a.times - b.times || distanceMs(a.change) - distanceMs(b.change))
+  const shown = others.slice(0, MAX_ROWS)
   const rows = [...shown, { change: self, times: 1 }]
     .sort(
       (a, b) =>
@@ -41,12 +45,12 @@ export function nearbyRows(
       change,
       times,
       self: rowIdOf(change) === rowIdOf(self),
-      offset: offsetWords(Date.parse(change.at) - atMs),
+      offset: formatOffset(Date.parse(change.at) - atMs),
     }))
   return { rows, left: others.length - shown.length }
 }
 
-function offsetWords(ms: number): string {
+function formatOffset(ms: number): string {
   if (ms === 0) return '0 s'
   const seconds = Math.abs(ms) / 1000
   return `${ms < 0 ? '−' : '+'}${seconds < 1 ? seconds.toFixed(1) : Math.round(seconds)} s`

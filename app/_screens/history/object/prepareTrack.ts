@@ -2,17 +2,17 @@ import type { XScale } from '@/app/_charts/xScale'
 import type { Span } from '@/app/_client/urlState'
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
-import { lifeStretches, type Shape, shapeOf } from './prepareVersions'
+import { keyLifetimes, type Shape, shapeOf } from './prepareVersions'
 
 /** Lays out the versions of a key on a timeline: bars for significant changes and thin ticks for status writes. */
 
 export interface TrackBar {
   readonly id: string
-  readonly place: number
+  readonly position: number
   readonly shape: Exclude<Shape, 'status'>
 }
 
-export interface TrackStretch {
+export interface TrackInterval {
   readonly from: number
   readonly to: number
 }
@@ -20,9 +20,9 @@ export interface TrackStretch {
 export interface Track {
   readonly bars: readonly TrackBar[]
   /** Positions of status writes, at most one per pixel. */
-  readonly hairs: readonly number[]
+  readonly ticks: readonly number[]
   /** The intervals in which the key existed. */
-  readonly lives: readonly TrackStretch[]
+  readonly lifetimes: readonly TrackInterval[]
   /** The number of versions inside the time span. */
   readonly inside: number
 }
@@ -35,26 +35,26 @@ const rank: Readonly<Record<TrackBar['shape'], number>> = { metadata: 0, spec: 1
 export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx: number): Track {
   const width = Math.max(1, widthPx)
   const bars = new Map<string, TrackBar>()
-  const hairs = new Set<number>()
+  const ticks = new Set<number>()
   let inside = 0
   for (const version of versions) {
-    const place = scale.positionOf(Date.parse(version.at))
-    if (place < 0 || place > 1) continue
+    const position = scale.positionOf(Date.parse(version.at))
+    if (position < 0 || position > 1) continue
     inside += 1
     const shape = shapeOf(version)
-    if (shape === 'status') hairs.add(Math.round(place * width) / width)
-    else bars.set(`${shape} ${Math.round((place * width) / BAR_PX)}`, { id: rowIdOf(version), place, shape })
+    if (shape === 'status') ticks.add(Math.round(position * width) / width)
+    else bars.set(`${shape} ${Math.round((position * width) / BAR_PX)}`, { id: rowIdOf(version), position, shape })
   }
-  const lives = lifeStretches(versions).flatMap(({ fromMs, toMs }) => {
+  const lifetimes = keyLifetimes(versions).flatMap(({ fromMs, toMs }) => {
     const from = Math.max(0, scale.positionOf(fromMs))
     const to = toMs === null ? 1 : Math.min(1, scale.positionOf(toMs))
     return to < 0 || from > 1 ? [] : [{ from, to: Math.max(from, to) }]
   })
   return {
     // Draw more significant bars last, on top of the others.
-    bars: [...bars.values()].sort((a, b) => rank[a.shape] - rank[b.shape] || a.place - b.place),
-    hairs: [...hairs].sort((a, b) => a - b),
-    lives,
+    bars: [...bars.values()].sort((a, b) => rank[a.shape] - rank[b.shape] || a.position - b.position),
+    ticks: [...ticks].sort((a, b) => a - b),
+    lifetimes,
     inside,
   }
 }
@@ -63,34 +63,34 @@ export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx
 export function nearestVersion(
   versions: readonly Change[],
   scale: XScale,
-  place: number,
+  position: number,
   widthPx: number,
 ): Change | null {
   const reach = 6 / Math.max(1, widthPx)
   let nearest: { version: Change; score: number } | null = null
   for (const version of versions) {
-    const away = Math.abs(scale.positionOf(Date.parse(version.at)) - place)
+    const distance = Math.abs(scale.positionOf(Date.parse(version.at)) - position)
     const shape = shapeOf(version)
-    const score = away <= reach && shape !== 'status' ? away - (rank[shape] + 1) * reach : away
+    const score = distance <= reach && shape !== 'status' ? distance - (rank[shape] + 1) * reach : distance
     if (nearest === null || score < nearest.score) nearest = { version, score }
   }
   return nearest?.version ?? null
 }
 
 /** The idle time after the newest version is omitted if the key's age exceeds its active period by this factor. */
-const QUIET_FACTOR = 20
+const IDLE_FACTOR = 20
 /** The padding at both ends as a fraction of the span, so that the handles are not clipped. */
-const AIR = 0.02
-const SHORTEST_MS = 10_000
+const PADDING = 0.02
+const MIN_SPAN_MS = 10_000
 
-export function wholeSpan(versions: readonly Change[], nowMs: number): Span {
+export function allVersionsSpan(versions: readonly Change[], nowMs: number): Span {
   const [oldest, newest] = [versions.at(-1), versions[0]]
-  const fromMs = oldest === undefined ? nowMs - SHORTEST_MS : Date.parse(oldest.at)
-  const told = newest === undefined ? 0 : Date.parse(newest.at) - fromMs
+  const fromMs = oldest === undefined ? nowMs - MIN_SPAN_MS : Date.parse(oldest.at)
+  const activeMs = newest === undefined ? 0 : Date.parse(newest.at) - fromMs
   // For a key that has long been idle, extending the axis to now would squeeze all versions into a few pixels.
-  const quiet = told > 0 && nowMs - fromMs > QUIET_FACTOR * told
-  const length = Math.max(SHORTEST_MS, quiet ? told : nowMs - fromMs)
-  return { fromMs: fromMs - length * AIR, toMs: fromMs + length * (1 + AIR) }
+  const isIdle = activeMs > 0 && nowMs - fromMs > IDLE_FACTOR * activeMs
+  const length = Math.max(MIN_SPAN_MS, isIdle ? activeMs : nowMs - fromMs)
+  return { fromMs: fromMs - length * PADDING, toMs: fromMs + length * (1 + PADDING) }
 }
 
 /** Defaults to the page's time range, unless it contains fewer than two versions of the key. */
@@ -98,14 +98,14 @@ export function trackSpan(
   versions: readonly Change[],
   range: Span,
   nowMs: number,
-  asked: string | null,
+  requested: string | null,
 ): { readonly span: Span; readonly which: 'range' | 'all' } {
   const inRange = versions.filter((version) => {
     const ms = Date.parse(version.at)
     return ms >= range.fromMs && ms <= range.toMs
   }).length
-  const which = asked === 'range' || asked === 'all' ? asked : inRange >= 2 ? 'range' : 'all'
-  return { which, span: which === 'range' ? range : wholeSpan(versions, nowMs) }
+  const which = requested === 'range' || requested === 'all' ? requested : inRange >= 2 ? 'range' : 'all'
+  return { which, span: which === 'range' ? range : allVersionsSpan(versions, nowMs) }
 }
 
 export interface LabelSide {
@@ -123,7 +123,7 @@ export function labelSides(
   to: number | null,
   widthPx: number,
 ): { readonly from: LabelSide; readonly to: LabelSide } {
-  const at = (place: number | null) => Math.min(1, Math.max(0, place ?? 0)) * widthPx
+  const at = (position: number | null) => Math.min(1, Math.max(0, position ?? 0)) * widthPx
   const fromSide = at(from) >= LABEL_PX ? 'left' : 'right'
   const toSide = widthPx - at(to) >= LABEL_PX ? 'right' : 'left'
   const fromEnd = at(from) + (fromSide === 'right' ? LABEL_PX : 0)

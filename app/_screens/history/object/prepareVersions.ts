@@ -1,6 +1,6 @@
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, RemovedChanges } from '@/lib/contract'
-import { isNamed, parseChangeId, rowIdOf } from '../changeId'
+import { matchesChangeId, parseChangeId, rowIdOf } from '../changeId'
 
 /** Pure functions that select, step through and list the versions of one key. */
 
@@ -12,10 +12,10 @@ export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'
 }
 
 /** True for spec changes, metadata changes and deletions, which the version list shows by default. */
-export const matters = (version: Change): boolean => shapeOf(version) !== 'status'
+export const isSignificant = (version: Change): boolean => shapeOf(version) !== 'status'
 const isSpec = (version: Change): boolean => shapeOf(version) === 'spec' || shapeOf(version) === 'delete'
 
-export interface Ends {
+export interface VersionPair {
   /** Null if no version is recorded before `to`. */
   readonly from: Change | null
   readonly to: Change | null
@@ -24,25 +24,26 @@ export interface Ends {
 }
 
 /** Resolves the pair in the URL against `versions` (newest first). Defaults to the newest configuration change. */
-export function chosenEnds(
+export function selectVersionPair(
   versions: readonly Change[],
   fromText: string | null,
   toText: string | null,
   newestEpoch: number,
-): Ends {
+): VersionPair {
   const find = (text: string | null) => {
     const id = parseChangeId(text)
     return id === null
       ? null
-      : versions.findIndex((version) => isNamed(version, { ...id, ordinal: version.ordinal }, newestEpoch))
+      : versions.findIndex((version) => matchesChangeId(version, { ...id, ordinal: version.ordinal }, newestEpoch))
   }
   const named = { from: find(fromText), to: find(toText) }
-  const newest = [isSpec, matters, () => true].map((kind) => versions.findIndex(kind)).find((at) => at !== -1) ?? 0
+  const newest =
+    [isSpec, isSignificant, () => true].map((kind) => versions.findIndex(kind)).find((at) => at !== -1) ?? 0
   const missing = named.from === -1 || named.to === -1
-  const asked = { to: named.to ?? newest, from: named.from ?? (named.to ?? newest) + 1 }
+  const requested = { to: named.to ?? newest, from: named.from ?? (named.to ?? newest) + 1 }
   // A hand-written link may have the two versions in the wrong order.
-  const turned = !missing && asked.from < asked.to
-  const [to, from] = turned ? [asked.from, asked.to] : [asked.to, asked.from]
+  const isReversed = !missing && requested.from < requested.to
+  const [to, from] = isReversed ? [requested.from, requested.to] : [requested.to, requested.from]
   return {
     to: versions[to] ?? null,
     from: versions[from] ?? null,
@@ -56,7 +57,7 @@ export type Step = 'older' | 'newer' | 'oldest' | 'newest'
 /** Returns the version that a handle moves to, or null if it cannot move. From always stays older than To. */
 export function stepVersion(
   versions: readonly Change[],
-  ends: Ends,
+  ends: VersionPair,
   end: End,
   step: Step,
   specOnly: boolean,
@@ -79,7 +80,7 @@ export function stepVersion(
 }
 
 /** Returns the next configuration change in the given direction, paired with the version before it. */
-export function stepSpec(versions: readonly Change[], ends: Ends, step: 'older' | 'newer'): Ends | null {
+export function stepSpec(versions: readonly Change[], ends: VersionPair, step: 'older' | 'newer'): VersionPair | null {
   const at = ends.to === null ? -1 : versions.indexOf(ends.to)
   const by = step === 'older' ? 1 : -1
   for (let i = at + by; i >= 0 && i < versions.length; i += by) {
@@ -90,24 +91,24 @@ export function stepSpec(versions: readonly Change[], ends: Ends, step: 'older' 
 }
 
 /** An interval in which the key existed. `toMs` is null if the key still exists. */
-export interface Life {
+export interface Lifetime {
   readonly fromMs: number
   readonly toMs: number | null
 }
 
 /** Returns the intervals in which the key existed, oldest first. A key that was re-created has several. */
-export function lifeStretches(versions: readonly Change[]): readonly Life[] {
-  const lives: { fromMs: number; toMs: number | null }[] = []
+export function keyLifetimes(versions: readonly Change[]): readonly Lifetime[] {
+  const lifetimes: { fromMs: number; toMs: number | null }[] = []
   for (const version of versions.toReversed()) {
     const ms = Date.parse(version.at)
-    const last = lives[lives.length - 1]
+    const last = lifetimes[lifetimes.length - 1]
     const open = last !== undefined && last.toMs === null
     if (version.op === 'delete') {
       if (open) last.toMs = ms
-      else lives.push({ fromMs: ms, toMs: ms })
-    } else if (!open) lives.push({ fromMs: ms, toMs: null })
+      else lifetimes.push({ fromMs: ms, toMs: ms })
+    } else if (!open) lifetimes.push({ fromMs: ms, toMs: null })
   }
-  return lives
+  return lifetimes
 }
 
 export type VersionRow =
@@ -124,7 +125,7 @@ export interface VersionRowsInput {
   readonly removed?: readonly RemovedChanges[]
   /** Whether to include status writes. */
   readonly all: boolean
-  readonly ends: Ends
+  readonly ends: VersionPair
 }
 
 export function prepareVersionRows({
@@ -137,12 +138,12 @@ export function prepareVersionRows({
   const rows: VersionRow[] = []
   const missing = gaps.filter((gap) => gap.kind === undefined)
   versions.forEach((version, index) => {
-    const shown = all || matters(version) || version === ends.from || version === ends.to
+    const shown = all || isSignificant(version) || version === ends.from || version === ends.to
     if (shown) rows.push({ kind: 'version', id: rowIdOf(version), version })
-    const gone = removed.find(
+    const pruned = removed.find(
       ({ epoch, beforeRevision }) => epoch === version.epoch && beforeRevision === version.revision,
     )
-    if (gone !== undefined) rows.push({ kind: 'removed', id: `removed-${rowIdOf(version)}`, removed: gone })
+    if (pruned !== undefined) rows.push({ kind: 'removed', id: `removed-${rowIdOf(version)}`, removed: pruned })
     const older = versions[index + 1]
     if (older === undefined) return
     const [ms, olderMs] = [Date.parse(version.at), Date.parse(older.at)]

@@ -3,65 +3,68 @@
 import { useEffect, useMemo, useState } from 'react'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import type { Change } from '@/lib/contract'
-import { changeIdText } from '../changeId'
-import { chosenEnds, type End, type Ends } from './prepareVersions'
+import { formatChangeId } from '../changeId'
+import { type End, selectVersionPair, type VersionPair } from './prepareVersions'
 
-export interface EndsChoice {
+export interface VersionSelection {
   /** The versions that the handles show. They update immediately during a drag. */
-  readonly ends: Ends
+  readonly ends: VersionPair
   /** The versions in the URL, which are the ones compared. A drag therefore requests only one diff, when it ends. */
-  readonly compared: Ends
+  readonly compared: VersionPair
   /** Selects a version. If it passes the other end, that end moves too, so that From stays older than To. */
   readonly set: (end: End, version: Change, entry?: 'push' | 'replace') => void
   /** Moves a handle without updating the URL. */
   readonly preview: (end: End, version: Change) => void
   /** Writes the previewed pair to the URL. */
-  readonly settle: () => void
-  readonly setBoth: (ends: Ends) => void
+  readonly commit: () => void
+  readonly setBoth: (ends: VersionPair) => void
 }
 
-interface Texts {
+interface PairParams {
   readonly from: string | null
   readonly to: string | null
 }
 
 /** Keeps the two compared versions in the URL. */
-export function useEnds(versions: readonly Change[], newestEpoch: number): EndsChoice {
+export function useVersionSelection(versions: readonly Change[], newestEpoch: number): VersionSelection {
   const [from] = useUrlParam('from')
   const [to] = useUrlParam('to')
-  const [ahead, setAhead] = useState<Texts | null>(null)
+  const [pending, setPending] = useState<PairParams | null>(null)
   // Drop the pending selection whenever the URL changes.
-  useEffect(() => setAhead(null), [from, to])
-  const compared = useMemo(() => chosenEnds(versions, from, to, newestEpoch), [versions, from, to, newestEpoch])
+  useEffect(() => setPending(null), [from, to])
+  const compared = useMemo(() => selectVersionPair(versions, from, to, newestEpoch), [versions, from, to, newestEpoch])
   const ends = useMemo(
-    () => (ahead === null ? compared : chosenEnds(versions, ahead.from, ahead.to, newestEpoch)),
-    [versions, ahead, compared, newestEpoch],
+    () => (pending === null ? compared : selectVersionPair(versions, pending.from, pending.to, newestEpoch)),
+    [versions, pending, compared, newestEpoch],
   )
   const text = (version: Change | null) =>
-    version === null ? null : changeIdText({ ...version, ordinal: 0 }, newestEpoch)
-  const textsOf = (pair: Pick<Ends, 'from' | 'to'>): Texts => ({ from: text(pair.from), to: text(pair.to) })
-  const write = (texts: Texts, entry: 'push' | 'replace') => {
-    setAhead(texts.from === from && texts.to === to ? null : texts)
-    writeParams({ ...texts }, entry)
+    version === null ? null : formatChangeId({ ...version, ordinal: 0 }, newestEpoch)
+  const paramsOf = (pair: Pick<VersionPair, 'from' | 'to'>): PairParams => ({
+    from: text(pair.from),
+    to: text(pair.to),
+  })
+  const write = (params: PairParams, entry: 'push' | 'replace') => {
+    setPending(params.from === from && params.to === to ? null : params)
+    writeParams({ ...params }, entry)
   }
-  const withEnd = (end: End, version: Change): Texts => {
+  const withEnd = (end: End, version: Change): PairParams => {
     const at = versions.indexOf(version)
     if (end === 'to') {
       const fromAt = ends.from === null ? -1 : versions.indexOf(ends.from)
-      return textsOf({ from: fromAt > at ? ends.from : (versions[at + 1] ?? null), to: version })
+      return paramsOf({ from: fromAt > at ? ends.from : (versions[at + 1] ?? null), to: version })
     }
     const toAt = ends.to === null ? -1 : versions.indexOf(ends.to)
     const newer = toAt !== -1 && toAt < at ? ends.to : (versions[Math.max(0, at - 1)] ?? null)
-    return textsOf({ from: version, to: newer })
+    return paramsOf({ from: version, to: newer })
   }
   return {
     ends,
     compared,
     set: (end, version, entry = 'replace') => write(withEnd(end, version), entry),
-    preview: (end, version) => setAhead(withEnd(end, version)),
-    settle: () => {
-      if (ahead !== null) write(ahead, 'replace')
+    preview: (end, version) => setPending(withEnd(end, version)),
+    commit: () => {
+      if (pending !== null) write(pending, 'replace')
     },
-    setBoth: (pair) => write(textsOf(pair), 'push'),
+    setBoth: (pair) => write(paramsOf(pair), 'push'),
   }
 }

@@ -3,16 +3,16 @@
 import type { Query } from '@/app/_client/api'
 import { useDiff } from '@/app/_client/queries'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
-import type { Ends } from './prepareVersions'
+import type { VersionPair } from './prepareVersions'
 
 /** Fetches the diff of the selected versions. If there is no older version, compares the newer one with itself. */
-export function useObjectDiff(cluster: string, named: KeyName, ends: Ends) {
+export function useObjectDiff(cluster: string, named: KeyName, ends: VersionPair) {
   const { from, to, missing } = ends
-  const query = useDiff(cluster, { ...keyParams(named), ...momentsOf(ends) }, { enabled: to !== null && !missing })
-  return { query, alone: from === null }
+  const query = useDiff(cluster, { ...keyParams(named), ...diffParams(ends) }, { enabled: to !== null && !missing })
+  return { query, isOnlyVersion: from === null }
 }
 
-function momentsOf({ from, to }: Ends): Pick<Query<'diff'>, 'from' | 'to' | 'epoch'> {
+function diffParams({ from, to }: VersionPair): Pick<Query<'diff'>, 'from' | 'to' | 'epoch'> {
   if (to === null) return { from: 'now' }
   const older = from ?? to
   // Revisions of different epochs are unrelated, so identify the versions by time.

@@ -7,13 +7,13 @@ import type { RemovedChanges } from '@/lib/contract'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
 import { type Log, useLog } from '../useLog'
 
-const HEAD = 100
-const OLDER = 500
+const FIRST_PAGE_SIZE = 100
+const OLDER_PAGE_SIZE = 500
 /** This many versions load automatically to fill the timeline. Older ones load on request. */
-const READ_AT_ONCE = 1000
+const AUTO_LOAD_VERSIONS = 1000
 /** The maximum number of versions to load in search of one that the URL names. */
-const SOUGHT = 20_000
-const REMOVED_MS = 10_000
+const MAX_SEEK_VERSIONS = 20_000
+const REMOVED_REFRESH_MS = 10_000
 const nothingRemoved: readonly RemovedChanges[] = []
 
 /** Loads the versions of one key, newest first. */
@@ -22,7 +22,7 @@ export function useVersions(cluster: string, named: KeyName): Log {
   return useLog(
     ['changes', cluster, 'versions', key],
     (page, signal) => request('history', { cluster, ...key, ...page }, signal),
-    { head: HEAD, older: OLDER },
+    { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
   )
 }
 
@@ -32,19 +32,19 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
   const query = useQuery({
     queryKey: ['state', cluster, 'removed', key],
     queryFn: async ({ signal }) => (await request('history', { cluster, ...key, limit: 1 }, signal)).removed,
-    meta: { everyMs: REMOVED_MS },
+    meta: { everyMs: REMOVED_REFRESH_MS },
   })
   return query.data ?? nothingRemoved
 }
 
 /** Loads older pages automatically. Returns true while it searches for a version that the URL names (`seek`). */
-export function useReadOn({ query, readOlder, olderFailed }: Log, seek: boolean): boolean {
-  const read = query.data?.items.length ?? 0
+export function useAutoLoadOlder({ query, readOlder, olderFailed }: Log, seek: boolean): boolean {
+  const loadedCount = query.data?.items.length ?? 0
   const more = !olderFailed && query.data !== undefined && query.data.nextCursor !== null
-  const seeking = more && seek && read < SOUGHT
-  const goesOn = seeking || (more && read < READ_AT_ONCE)
+  const seeking = more && seek && loadedCount < MAX_SEEK_VERSIONS
+  const shouldLoadMore = seeking || (more && loadedCount < AUTO_LOAD_VERSIONS)
   useEffect(() => {
-    if (goesOn) readOlder()
-  }, [goesOn, readOlder])
+    if (shouldLoadMore) readOlder()
+  }, [shouldLoadMore, readOlder])
   return seeking
 }

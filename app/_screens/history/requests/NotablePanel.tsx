@@ -20,7 +20,7 @@ const kinds = [
 ] as const
 type Kind = (typeof kinds)[number]['value']
 
-const nothing: Readonly<Record<Kind, string>> = {
+const emptyTitles: Readonly<Record<Kind, string>> = {
   refused: 'No denied requests in this range',
   session: 'No exec or port-forward sessions in this range',
   secret: 'No Secret reads in this range, except by Kubernetes itself',
@@ -41,10 +41,10 @@ export function NotablePanel({ cluster }: { cluster: string }) {
     meta: { everyMs: 15_000 },
   })
   const items = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
-  const blocked = queryState(query, {
+  const fallback = queryState(query, {
     failed: 'The requests could not be loaded',
     isEmpty: items.length === 0,
-    empty: { title: nothing[kind] },
+    empty: { title: emptyTitles[kind] },
   })
   return (
     <Panel
@@ -52,7 +52,7 @@ export function NotablePanel({ cluster }: { cluster: string }) {
       flush
       actions={<Segmented label="Request type" value={kind} options={kinds} onChange={setChosen} />}
     >
-      {blocked ?? (
+      {fallback ?? (
         <DataTable
           id="requests"
           label={kinds.find(({ value }) => value === kind)?.label ?? ''}

@@ -9,11 +9,11 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import { ProcessorChart } from '../../members/ProcessorChart'
+import { CpuChart } from '../../members/ProcessorChart'
 import { ConnectAuditLog } from './ConnectAuditLog'
 import { clientColumns } from './clientColumns'
 import { NotablePanel } from './NotablePanel'
-import { brokenWatchWords, clientSeries, minuteMs, readerSentence } from './prepareClients'
+import { clientSeries, describeFailingWatches, minuteMs, topReaderHeadline } from './prepareClients'
 import { RejectedBatches } from './RejectedBatches'
 import './requests.css'
 
@@ -36,7 +36,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
       </div>
     )
   }
-  const blocked = queryState(query, {
+  const fallback = queryState(query, {
     failed: 'The requests could not be loaded',
     isEmpty: data?.items.length === 0,
     empty: { title: 'No request in this range' },
@@ -44,12 +44,12 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Verdict
-        sentence={data === undefined ? 'Requests' : readerSentence(data.items)}
-        reasons={brokenWatchWords(data?.items ?? [])}
+        sentence={data === undefined ? 'Requests' : topReaderHeadline(data.items)}
+        reasons={describeFailingWatches(data?.items ?? [])}
       />
       <RejectedBatches rejected={data?.webhook.rejected ?? []} />
       <Panel title="Requests by client" note="per minute">
-        {blocked ?? (
+        {fallback ?? (
           <>
             <Chart
               kind="bars"
@@ -60,12 +60,12 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
               heightPx={96}
             />
             <div className="requests-etcd">
-              <ProcessorChart cluster={cluster} />
+              <CpuChart cluster={cluster} />
             </div>
           </>
         )}
       </Panel>
-      {blocked === null && (
+      {fallback === null && (
         <Panel
           title="Clients"
           note={data?.truncated ? `only the ${data.items.length} busiest` : 'by verb and resource'}

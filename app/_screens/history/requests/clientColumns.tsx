@@ -2,7 +2,7 @@ import { formatCount, formatDuration } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import type { ResponseOf } from '@/lib/contract'
 import { shortUser } from '@/lib/words/author'
-import { askedFor } from './prepareClients'
+import { requestLabel } from './prepareClients'
 
 type Client = ResponseOf<'clients'>['items'][number]
 
@@ -29,9 +29,9 @@ export const clientColumns: readonly Column<Client>[] = [
     narrow: 'line',
     head: 'Request',
     width: 'minmax(180px, 2fr)',
-    sort: askedFor,
-    cell: (client) => <span title={askedFor(client)}>{askedFor(client)}</span>,
-    text: askedFor,
+    sort: requestLabel,
+    cell: (client) => <span title={requestLabel(client)}>{requestLabel(client)}</span>,
+    text: requestLabel,
   },
   {
     id: 'requests',

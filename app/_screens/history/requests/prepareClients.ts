@@ -7,10 +7,13 @@ type Client = ResponseOf<'clients'>['items'][number]
 
 export const minuteMs = 60_000
 /** More segments in a stacked bar are hard to distinguish. */
-const chartedMost = 6
+const maxChartedClients = 6
 
-export const askedFor = ({ verb, resource, everywhere }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string =>
-  `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
+export const requestLabel = ({
+  verb,
+  resource,
+  everywhere,
+}: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string => `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
 /** Kubernetes controllers share one binary, so they are identified by their service accounts. */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
@@ -23,24 +26,24 @@ export function clientSeries(
   clients: readonly Client[],
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
 ): readonly ChartSeries[] {
-  const charted = clients.filter(({ points }) => points.length > 0).slice(0, chartedMost)
+  const charted = clients.filter(({ points }) => points.length > 0).slice(0, maxChartedClients)
   return charted.map((client, index) => {
     const counts = new Map(client.points)
     const points: [number, number][] = []
     for (let ms = Math.ceil(fromMs / minuteMs) * minuteMs; ms < toMs; ms += minuteMs)
       points.push([ms, counts.get(ms) ?? 0])
-    const name = `${shortClient(client)}: ${askedFor(client)}`
+    const name = `${shortClient(client)}: ${requestLabel(client)}`
     return { id: `${client.user} ${client.agent} ${name}`, name, points, ...seriesAppearance(index) }
   })
 }
 
 /** Fewer failed watches may just be users who interrupted a command. */
-const brokenFrom = 10
+const minFailedWatches = 10
 
 /** Describes the client whose watches fail most often, or returns "". Each restart begins with a list request. */
-export function brokenWatchWords(clients: readonly Client[]): string {
+export function describeFailingWatches(clients: readonly Client[]): string {
   const [worst] = clients
-    .filter(({ verb, failed }) => verb === 'watch' && failed >= brokenFrom)
+    .filter(({ verb, failed }) => verb === 'watch' && failed >= minFailedWatches)
     .sort((a, b) => b.failed - a.failed)
   if (worst === undefined) return ''
   const who = worst.tool || shortUser(worst.user)
@@ -48,7 +51,7 @@ export function brokenWatchWords(clients: readonly Client[]): string {
 }
 
 /** Names the client with the most cluster-wide lists, which are costly because each reads the whole resource. */
-export function readerSentence(clients: readonly Client[]): string {
+export function topReaderHeadline(clients: readonly Client[]): string {
   const [reader] = clients
     .filter(({ verb, everywhere }) => verb === 'list' && everywhere)
     .sort((a, b) => b.requests - a.requests)

@@ -2,7 +2,7 @@
 
 import { useAlerts } from '@/app/_client/queries'
 import { AlertRows } from '@/app/_screens/alerts/AlertRows'
-import { notifiedWords } from '@/app/_screens/alerts/prepareAlerts'
+import { notifiedText } from '@/app/_screens/alerts/prepareAlerts'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
@@ -16,14 +16,14 @@ export function IncidentAlerts({ cluster, change }: { cluster: string; change: L
   const resolved = useAlerts({ cluster, state: 'resolved', limit: 1000 })
   const alerts = [...(firing.data?.items ?? []), ...(resolved.data?.items ?? [])].filter((one) => isNear(one, change))
   const isPartial = resolved.data?.nextCursor != null
-  const blocked = queryState(resolved, {
+  const fallback = queryState(resolved, {
     failed: 'The alerts could not be loaded',
     isEmpty: alerts.length === 0,
     empty: { title: isPartial ? 'No alert was found' : 'No alert fired around this change' },
   })
   return (
     <Panel title="Related alerts" note={isPartial ? 'among the newest 1,000' : undefined} flush>
-      {blocked ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={notifiedWords} />}
+      {fallback ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={notifiedText} />}
     </Panel>
   )
 }

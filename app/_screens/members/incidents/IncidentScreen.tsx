@@ -14,13 +14,13 @@ import { Verdict } from '@/app/_ui/Verdict'
 import type { LeaderChange } from '@/lib/contract'
 import { incidentHref, screenHref } from '@/lib/contract/plain'
 import { BusiestSections } from '../BusiestSections'
-import { Causes, causeWords } from '../Causes'
+import { Causes, causeTitle } from '../Causes'
 import { ComparisonSection } from '../ComparisonSection'
 import { IncidentFacts } from '../IncidentFacts'
 import { LeaderPanel } from '../LeaderPanel'
-import { inOrder } from '../memberNames'
+import { sortMembers } from '../memberNames'
 import { NearbySection } from '../NearbySection'
-import { windowsOf } from '../prepareComparison'
+import { comparisonWindows } from '../prepareComparison'
 import { useSelectedChange } from '../useSelectedChange'
 import { IncidentAlerts } from './IncidentAlerts'
 import '../members.css'
@@ -61,9 +61,9 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
   const members = useMembers(cluster)
   const changes = useLeaderChanges(cluster, params).data ?? noChanges
   const named = useStableValue(
-    useMemo(() => inOrder(members.data ?? []).map(({ id, name }) => ({ id, name })), [members.data]),
+    useMemo(() => sortMembers(members.data ?? []).map(({ id, name }) => ({ id, name })), [members.data]),
   )
-  const { around, atMs } = windowsOf(change)
+  const { around, atMs } = comparisonWindows(change)
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   const cause = change.causes.find(({ score }) => score > 0)
   const { title, tone } = leaderChangeLabels[change.classification]
@@ -73,7 +73,7 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
         tone={tone}
         sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={
-          cause === undefined ? 'The recorded data shows no cause.' : `${causeWords(cause.kind)}: ${cause.evidence}`
+          cause === undefined ? 'The recorded data shows no cause.' : `${causeTitle(cause.kind)}: ${cause.evidence}`
         }
         actions={
           <>

@@ -10,7 +10,7 @@ import type { EtcdPermission, EtcdUsersResponse } from '@/lib/contract'
 
 const verbs = { read: 'reads', write: 'writes', readwrite: 'reads and writes' } as const
 
-function permissionWords({ type, from, to, prefix }: EtcdPermission): string {
+function describePermission({ type, from, to, prefix }: EtcdPermission): string {
   const first = from.key ?? from.keyBase64 ?? ''
   const isAll = prefix && (first === '' || first === '\0')
   if (isAll) return `${verbs[type]} every key`
@@ -20,20 +20,20 @@ function permissionWords({ type, from, to, prefix }: EtcdPermission): string {
 
 /** Shows etcd's users and roles. They load only on demand, because these requests go through the Raft log. */
 export function EtcdUsersPanel({ cluster }: { cluster: string }) {
-  const [isAsked, setIsAsked] = useState(false)
+  const [isRequested, setIsRequested] = useState(false)
   const query = useQuery({
     queryKey: ['etcd', cluster, 'users'],
     queryFn: ({ signal }) => request('etcdUsers', { cluster }, signal),
-    enabled: isAsked,
+    enabled: isRequested,
   })
   return (
     <Panel title="etcd users and roles">
-      {isAsked ? (
+      {isRequested ? (
         (queryState(query, { failed: 'The users could not be loaded' }) ??
-        (query.data === undefined ? <LoadingState /> : <Users answer={query.data} />))
+        (query.data === undefined ? <LoadingState /> : <Users response={query.data} />))
       ) : (
         <div className="etcd-ask">
-          <Button onClick={() => setIsAsked(true)}>Load from etcd</Button>
+          <Button onClick={() => setIsRequested(true)}>Load from etcd</Button>
           <span className="mid">
             These requests change nothing, but etcd writes them to its Raft log. They are sent only on demand.
           </span>
@@ -43,14 +43,14 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function Users({ answer }: { answer: EtcdUsersResponse }) {
-  const { problem, enabled, users, roles } = answer
+function Users({ response }: { response: EtcdUsersResponse }) {
+  const { problem, enabled, users, roles } = response
   if (problem !== null) return <UnknownState title="Permission denied or no response">{problem}.</UnknownState>
-  const open = enabled === false || (enabled === null && users.length === 0)
+  const isAuthDisabled = enabled === false || (enabled === null && users.length === 0)
   return (
     <>
       <p>
-        {open
+        {isAuthDisabled
           ? 'Authentication is disabled. Any client that reaches etcd can read and write every key.'
           : 'Authentication is enabled for these users and roles.'}
       </p>
@@ -63,7 +63,7 @@ function Users({ answer }: { answer: EtcdUsersResponse }) {
                 {own.length === 0 && <span className="dim">no role</span>}
                 {own.map((role) => (
                   <div key={role}>
-                    <b>{role}</b>: {roleWords(role, roles)}
+                    <b>{role}</b>: {describeRole(role, roles)}
                   </div>
                 ))}
               </dd>
@@ -75,8 +75,8 @@ function Users({ answer }: { answer: EtcdUsersResponse }) {
   )
 }
 
-function roleWords(name: string, roles: EtcdUsersResponse['roles']): string {
+function describeRole(name: string, roles: EtcdUsersResponse['roles']): string {
   if (name === 'root') return 'full access'
   const permissions = roles.find((role) => role.name === name)?.permissions ?? []
-  return permissions.length === 0 ? 'no permissions' : permissions.map(permissionWords).join('; ')
+  return permissions.length === 0 ? 'no permissions' : permissions.map(describePermission).join('; ')
 }

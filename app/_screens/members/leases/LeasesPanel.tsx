@@ -12,7 +12,7 @@ import type { Lease } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
 /** Remaining TTLs change without any write, so they are polled. They need not be accurate to the second. */
-const askEveryMs = 15_000
+const pollIntervalMs = 15_000
 
 function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
   return [
@@ -88,26 +88,26 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
   const query = useQuery({
     queryKey: ['etcd', cluster, 'leases'],
     queryFn: ({ signal }) => request('leases', { cluster }, signal),
-    refetchInterval: askEveryMs,
+    refetchInterval: pollIntervalMs,
   })
-  const answer = query.data
-  const blocked = queryState(query, { failed: 'The leases could not be loaded' })
+  const response = query.data
+  const fallback = queryState(query, { failed: 'The leases could not be loaded' })
   const more =
-    answer?.total != null && answer.total > answer.items.length ? `, ${answer.items.length} of them listed` : ''
+    response?.total != null && response.total > response.items.length ? `, ${response.items.length} of them listed` : ''
   return (
     <Panel
       title="etcd leases"
-      note={answer?.total == null ? 'now' : `${plural(answer.total, 'lease')} now${more}`}
+      note={response?.total == null ? 'now' : `${plural(response.total, 'lease')} now${more}`}
       flush
     >
-      {blocked ??
-        (answer?.problem != null ? (
-          <UnknownState title="The leases are not known">{answer.problem}.</UnknownState>
+      {fallback ??
+        (response?.problem != null ? (
+          <UnknownState title="The leases are not known">{response.problem}.</UnknownState>
         ) : (
           <DataTable
             id="leases"
             label="etcd leases"
-            rows={answer?.items ?? []}
+            rows={response?.items ?? []}
             columns={columnsOf(cluster, shared)}
             rowKey={({ leaseId }) => leaseId}
             holdPlaces="leases"

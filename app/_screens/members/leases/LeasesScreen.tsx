@@ -5,10 +5,16 @@ import { Tracks } from '@/app/_charts/Tracks'
 import { useCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { HolderLanes } from '@/app/_screens/applications/HolderLanes'
-import { byChurn, isLock, leadersSentence, leads, takeoversOf } from '@/app/_screens/applications/prepareApplications'
+import {
+  hasLeaderElection,
+  isLock,
+  leadersHeadline,
+  sortByChurn,
+  takeoversOf,
+} from '@/app/_screens/applications/prepareApplications'
 import { TakeoversPanel } from '@/app/_screens/applications/TakeoversPanel'
 import { useApplications } from '@/app/_screens/applications/useApplications'
-import { ThinnedNote } from '@/app/_screens/ThinnedNote'
+import { PrunedNote } from '@/app/_screens/ThinnedNote'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
@@ -21,10 +27,10 @@ import './leases.css'
 export function LeasesScreen({ cluster }: { cluster: string }) {
   const isEtcd = useCluster(cluster).data?.source === 'etcd'
   const query = useApplications(cluster)
-  const mayAskUsers = useDenialReason('etcdUsers') === null
-  const items = useMemo(() => byChurn(query.data?.items ?? []), [query.data])
-  const [leaders, locks] = useMemo(() => [items.filter(leads), items.filter(isLock)], [items])
-  const blocked = queryState(query, {
+  const mayReadUsers = useDenialReason('etcdUsers') === null
+  const items = useMemo(() => sortByChurn(query.data?.items ?? []), [query.data])
+  const [leaders, locks] = useMemo(() => [items.filter(hasLeaderElection), items.filter(isLock)], [items])
+  const fallback = queryState(query, {
     failed: 'The leaders could not be loaded',
     isEmpty: leaders.length === 0,
     empty: { title: 'No elections, leader keys or Kubernetes Leases in this range' },
@@ -33,14 +39,14 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
     query.data?.truncated || shown.some(({ truncated }) => truncated) ? 'incomplete; choose a shorter range' : undefined
   return (
     <div className="stack">
-      <Verdict sentence={query.data === undefined ? 'Leaders and leases' : leadersSentence(items)} />
+      <Verdict sentence={query.data === undefined ? 'Leaders and leases' : leadersHeadline(items)} />
       <Panel
         title="Application leaders"
         note={noteOf(leaders)}
         className="holders"
-        foot={<ThinnedNote cluster={cluster} />}
+        foot={<PrunedNote cluster={cluster} />}
       >
-        {blocked ?? (
+        {fallback ?? (
           <Tracks>
             <HolderLanes cluster={cluster} title="Leaders" items={leaders} />
           </Tracks>
@@ -55,7 +61,7 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
         </Panel>
       )}
       <Waiters items={items} />
-      {isEtcd && mayAskUsers && <EtcdUsersPanel cluster={cluster} />}
+      {isEtcd && mayReadUsers && <EtcdUsersPanel cluster={cluster} />}
       {/* It comes last, because its length is unknown until it has loaded. */}
       {isEtcd && <LeasesPanel cluster={cluster} />}
     </div>

@@ -15,7 +15,7 @@ import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { connectionStepLabels } from '@/lib/words/connectionWords'
-import { connectionSentence, startCommand } from './prepareConnection'
+import { startCommand, summarizeConnectionTest } from './prepareConnection'
 import './connect.css'
 
 const fields = [
@@ -40,7 +40,7 @@ export function ConnectScreen() {
   })
   const watched = (useClusters().data ?? []).filter(({ source, state }) => source === 'etcd' && state !== 'archived')
   const problem = check.error instanceof ApiProblem ? check.error : null
-  const isElsewhere = check.error !== null && !fields.some(({ name }) => wrongAt(problem, name) !== null)
+  const isFormError = check.error !== null && !fields.some(({ name }) => wrongAt(problem, name) !== null)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     check.mutate(draft)
@@ -60,7 +60,7 @@ export function ConnectScreen() {
       <div className="grid-12">
         <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
           <form className="form" onSubmit={submit}>
-            {isElsewhere && <Wrong>{problemMessage(check.error)}</Wrong>}
+            {isFormError && <Wrong>{problemMessage(check.error)}</Wrong>}
             {fields.map(({ name, label, hint }) => (
               <FormField key={name} label={label} hint={hint} wrong={wrongAt(problem, name)}>
                 <input
@@ -99,7 +99,7 @@ export function ConnectScreen() {
           )}
           {!check.isPending && check.data !== undefined && (
             <Outcome
-              answer={check.data}
+              result={check.data}
               draft={check.variables?.cluster === undefined ? (check.variables ?? null) : null}
               onAdd={addEndpoints}
             />
@@ -126,31 +126,31 @@ const tones: Readonly<Record<ConnectionResponse['endpoints'][number]['steps'][nu
 }
 
 interface OutcomeProps {
-  readonly answer: ConnectionResponse
+  readonly result: ConnectionResponse
   /** What was tested. Null for a cluster that is already configured. */
   readonly draft: ConnectionInput | null
   readonly onAdd: (endpoints: readonly string[]) => void
 }
 
-function Outcome({ answer, draft, onAdd }: OutcomeProps) {
-  const { works, sentence } = connectionSentence(answer)
+function Outcome({ result, draft, onAdd }: OutcomeProps) {
+  const { works, sentence } = summarizeConnectionTest(result)
   return (
     <div className="connect-outcome">
       <p role="status">
         <b>{sentence}</b>
       </p>
-      {draft !== null && answer.discovered.length > 0 && (
+      {draft !== null && result.discovered.length > 0 && (
         <section aria-label="Other members">
           <p>
-            The cluster has other members: <span className="mono">{answer.discovered.join(', ')}</span>. List all of
+            The cluster has other members: <span className="mono">{result.discovered.join(', ')}</span>. List all of
             them, so that etcdscope can start while one is down.
           </p>
-          <Button icon="plus" onClick={() => onAdd(answer.discovered)}>
+          <Button icon="plus" onClick={() => onAdd(result.discovered)}>
             Add them and test again
           </Button>
         </section>
       )}
-      {answer.endpoints.map(({ endpoint, steps }) => (
+      {result.endpoints.map(({ endpoint, steps }) => (
         <section key={endpoint} aria-label={endpoint}>
           <h3 className="mono">{endpoint}</h3>
           <ol>

@@ -2,7 +2,7 @@ import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 
 /** Summarizes a connection test. `works` is true if at least one endpoint passed. */
 
-export function connectionSentence({ endpoints }: ConnectionResponse): {
+export function summarizeConnectionTest({ endpoints }: ConnectionResponse): {
   readonly works: boolean
   readonly sentence: string
 } {

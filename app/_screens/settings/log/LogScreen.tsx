@@ -12,7 +12,7 @@ import { SidePanel, WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { OperatorLogEntry, OperatorLogResponse } from '@/lib/contract'
-import { changedFields, gistOf, verbOf } from './prepareLog'
+import { changedFields, summarizeEntry, verbOf } from './prepareLog'
 import './log.css'
 
 const none: readonly OperatorLogEntry[] = []
@@ -31,16 +31,16 @@ export function LogScreen() {
   const entries = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? none, [query.data])
   const columns = useMemo(() => columnsOf(nowMs), [nowMs])
   const chosen = entries.find(({ seq }) => String(seq) === open) ?? null
-  const blocked = queryState(query, {
+  const fallback = queryState(query, {
     failed: 'The log could not be loaded',
     isEmpty: entries.length === 0,
     empty: { title: 'The operator log is empty' },
   })
   return (
     <WithSide side={chosen && <EntryPanel entry={chosen} onClose={() => setOpen(null)} />} wide>
-      <Verdict {...verdictOf(query.data?.pages[0]?.proof ?? null)} />
+      <Verdict {...headlineOf(query.data?.pages[0]?.proof ?? null)} />
       <Panel title="Operator log" note="of all clusters" flush>
-        {blocked ?? (
+        {fallback ?? (
           <DataTable
             id="operator-log"
             label="Operator log entries"
@@ -104,20 +104,20 @@ function columnsOf(nowMs: number): readonly Column<OperatorLogEntry>[] {
       head: 'What',
       width: 'minmax(200px, 3fr)',
       sort: ({ kind, name }) => `${kind} ${name}`,
-      text: (entry) => `${entry.kind} ${entry.name} ${verbOf(entry)} ${gistOf(entry)}`,
+      text: (entry) => `${entry.kind} ${entry.name} ${verbOf(entry)} ${summarizeEntry(entry)}`,
       cell: (entry) => (
         <div>
           <span title={entry.name}>
             <span className="mid">{entry.kind}</span> {entry.name} {verbOf(entry)}
           </span>
-          <small title={gistOf(entry)}>{gistOf(entry)}</small>
+          <small title={summarizeEntry(entry)}>{summarizeEntry(entry)}</small>
         </div>
       ),
     },
   ]
 }
 
-function verdictOf(proof: OperatorLogResponse['proof']) {
+function headlineOf(proof: OperatorLogResponse['proof']) {
   if (proof === null) return { sentence: 'Who changed what' }
   if (proof.firstBad !== null) {
     return {

@@ -25,7 +25,7 @@ export function verbOf({ before, after }: Pick<OperatorLogEntry, 'before' | 'aft
 }
 
 /** Summarizes an entry in one line, such as "role viewer → editor; a new password". */
-export function gistOf(entry: OperatorLogEntry): string {
+export function summarizeEntry(entry: OperatorLogEntry): string {
   const fields =
     entry.before === null || entry.after === null
       ? []

@@ -15,7 +15,7 @@ const roles = [
   { value: 'editor', label: 'Editor' },
   { value: 'admin', label: 'Admin' },
 ] as const
-const rolesOfTokens = [...roles, { value: 'sender', label: 'Sender' }] as const
+const tokenRoles = [...roles, { value: 'sender', label: 'Sender' }] as const
 
 const hints = {
   viewer: 'reads',
@@ -31,7 +31,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
         <Segmented
           label="Role"
           value={draft.role}
-          options={maySend ? rolesOfTokens : roles}
+          options={maySend ? tokenRoles : roles}
           onChange={(role) => onChange({ role })}
         />
       </FormGroup>

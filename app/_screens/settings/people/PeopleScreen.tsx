@@ -35,32 +35,37 @@ export function PeopleScreen() {
     queryFn: async ({ signal }) => (await request('tokens', {}, signal)).items,
   })
   const [open, setOpen] = useUrlParam('user')
-  const [fresh, setFresh] = useUrlParam('new')
+  const [creating, setCreating] = useUrlParam('new')
   const users = usersQuery.data ?? noUsers
   const tokens = tokensQuery.data ?? noTokens
   const chosen = users.find(({ id }) => id === open) ?? null
-  const ofUsers = useMemo(() => userColumns(nowMs), [nowMs])
-  const ofTokens = useMemo(
+  const userTableColumns = useMemo(() => userColumns(nowMs), [nowMs])
+  const tokenTableColumns = useMemo(
     () =>
-      tokenColumns(nowMs, { id: 'delete', head: 'Delete', width: '92px', cell: (token) => <EndToken token={token} /> }),
+      tokenColumns(nowMs, {
+        id: 'delete',
+        head: 'Delete',
+        width: '92px',
+        cell: (token) => <DeleteTokenButton token={token} />,
+      }),
     [nowMs],
   )
-  const close = () => (fresh === null ? setOpen(null) : setFresh(null))
+  const close = () => (creating === null ? setOpen(null) : setCreating(null))
   const side =
-    fresh === 'token' ? (
+    creating === 'token' ? (
       <TokenForm onClose={close} />
-    ) : fresh === 'user' || chosen !== null ? (
-      <UserForm key={fresh ?? open} user={fresh === null ? chosen : null} nowMs={nowMs} onClose={close} />
+    ) : creating === 'user' || chosen !== null ? (
+      <UserForm key={creating ?? open} user={creating === null ? chosen : null} nowMs={nowMs} onClose={close} />
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict {...verdictOf(signIn?.needed, usersQuery.data)} />
+      <Verdict {...headlineOf(signIn?.needed, usersQuery.data)} />
       <Panel
         title="Users"
         note="of all clusters"
         flush
         actions={
-          <Button icon="plus" onClick={() => setFresh('user')}>
+          <Button icon="plus" onClick={() => setCreating('user')}>
             New user
           </Button>
         }
@@ -74,7 +79,7 @@ export function PeopleScreen() {
             id="users"
             label="Users"
             rows={users}
-            columns={ofUsers}
+            columns={userTableColumns}
             rowKey={({ id }) => id}
             selectedKey={open}
             onOpen={({ id }) => setOpen(id)}
@@ -88,7 +93,7 @@ export function PeopleScreen() {
         note="for scripts and the command line"
         flush
         actions={
-          <Button icon="plus" onClick={() => setFresh('token')}>
+          <Button icon="plus" onClick={() => setCreating('token')}>
             New token
           </Button>
         }
@@ -102,7 +107,7 @@ export function PeopleScreen() {
             id="tokens"
             label="Tokens"
             rows={tokens}
-            columns={ofTokens}
+            columns={tokenTableColumns}
             rowKey={({ id }) => id}
             defaultSort={{ column: 'name', descending: false }}
             twoLines
@@ -114,27 +119,27 @@ export function PeopleScreen() {
 }
 
 /** Requires a second click to confirm, because clients that use the token lose access immediately. */
-function EndToken({ token }: { token: ApiToken }) {
+function DeleteTokenButton({ token }: { token: ApiToken }) {
   const client = useQueryClient()
-  const [sure, setSure] = useState(false)
+  const [isConfirming, setConfirming] = useState(false)
   const remove = useMutation({
     mutationFn: () => request('deleteToken', { id: token.id }),
     onSettled: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
   return (
     <Button
-      tone={sure ? 'danger' : 'plain'}
+      tone={isConfirming ? 'danger' : 'plain'}
       disabled={remove.isPending}
       aria-label={`Delete the token ${token.name}`}
-      onBlur={() => setSure(false)}
-      onClick={() => (sure ? remove.mutate() : setSure(true))}
+      onBlur={() => setConfirming(false)}
+      onClick={() => (isConfirming ? remove.mutate() : setConfirming(true))}
     >
-      {sure ? 'Sure?' : 'Delete'}
+      {isConfirming ? 'Sure?' : 'Delete'}
     </Button>
   )
 }
 
-function verdictOf(isNeeded: boolean | undefined, users: readonly User[] | undefined) {
+function headlineOf(isNeeded: boolean | undefined, users: readonly User[] | undefined) {
   if (isNeeded === undefined || users === undefined) return { sentence: 'Users and tokens' }
   if (!isNeeded) {
     return {

@@ -9,7 +9,7 @@ import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { GrantFields } from './GrantFields'
 import { grantOfDraft, newGrant } from './grantDraft'
-import { ToldOnce } from './ToldOnce'
+import { OneTimeSecret } from './ToldOnce'
 
 const fields = ['name', 'role', 'clusters', 'namespaces', 'expiresAt']
 
@@ -17,10 +17,10 @@ const fields = ['name', 'role', 'clusters', 'namespaces', 'expiresAt']
 export function TokenForm({ onClose }: { onClose: () => void }) {
   const client = useQueryClient()
   const [name, setName] = useState('')
-  const [lasts, setLasts] = useState('90d')
+  const [expiry, setExpiry] = useState('90d')
   const [grant, setGrant] = useState(newGrant)
   const create = useMutation({
-    mutationFn: () => request('createToken', { body: { name, expiresAt: lasts, ...grantOfDraft(grant) } }),
+    mutationFn: () => request('createToken', { body: { name, expiresAt: expiry, ...grantOfDraft(grant) } }),
     onSuccess: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
   const problem = create.error instanceof ApiProblem ? create.error : null
@@ -43,8 +43,8 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
       }
     >
       {create.data !== undefined && (
-        <ToldOnce
-          sentence="Copy it now: only its hash is kept. Scripts send it as Authorization: Bearer …"
+        <OneTimeSecret
+          message="Copy it now: only its hash is kept. Scripts send it as Authorization: Bearer …"
           secret={create.data.token}
         />
       )}
@@ -72,8 +72,8 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
             <input
               className="text-field"
               aria-invalid={wrong('expiresAt') !== null}
-              value={lasts}
-              onChange={(event) => setLasts(event.target.value)}
+              value={expiry}
+              onChange={(event) => setExpiry(event.target.value)}
             />
           </FormField>
         </fieldset>

@@ -12,7 +12,7 @@ import type { User } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
 import { GrantFields } from './GrantFields'
 import { draftOfGrant, grantOfDraft, newGrant } from './grantDraft'
-import { ToldOnce } from './ToldOnce'
+import { OneTimeSecret } from './ToldOnce'
 
 interface UserFormProps {
   /** Null to create a user. */
@@ -41,9 +41,12 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
   })
   const invite = useMutation({
     mutationFn: (id: string) => request('createUserLink', { id }),
-    onSuccess: (answer) => setLink(answer.link),
+    onSuccess: (response) => setLink(response.link),
   })
-  const end = useMutation({ mutationFn: (id: string) => request('endUserSessions', { id }), onSuccess: refresh })
+  const endSessions = useMutation({
+    mutationFn: (id: string) => request('endUserSessions', { id }),
+    onSuccess: refresh,
+  })
   const remove = useMutation({
     mutationFn: (id: string) => request('deleteUser', { id }),
     onSuccess: async () => {
@@ -53,8 +56,8 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
   })
   const problem = save.error instanceof ApiProblem ? save.error : null
   const wrong = (field: string) => wrongAt(problem, field)
-  const elsewhere =
-    [invite.error, end.error, remove.error].find((error) => error !== null) ??
+  const formError =
+    [invite.error, endSessions.error, remove.error].find((error) => error !== null) ??
     (save.error !== null && !fields.some((field) => wrong(field) !== null) ? save.error : null)
   // The form stays open after creation, because it shows the link for setting a password.
   const isCreated = user === null && save.isSuccess
@@ -84,15 +87,15 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       }
     >
       {link !== null && (
-        <ToldOnce
-          sentence={`Give ${name} this link to set a password. It works once, within three days.`}
+        <OneTimeSecret
+          message={`Give ${name} this link to set a password. It works once, within three days.`}
           secret={new URL(withBasePath(link), window.location.href).href}
         />
       )}
       <form id="user-form" onSubmit={submit}>
         <fieldset className="form" disabled={!isLocal || isCreated}>
           <legend className="visually-hidden">The user</legend>
-          {elsewhere != null && <Wrong>{problemMessage(elsewhere)}</Wrong>}
+          {formError != null && <Wrong>{problemMessage(formError)}</Wrong>}
           {!isLocal && <p className="mid">The name and permissions come from the identity provider.</p>}
           <FormField label="Name" hint="or email address" wrong={wrong('name')}>
             <input
@@ -125,7 +128,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
           </ul>
           <div className="form-row">
             {user.sessions.length > 0 && (
-              <Button disabled={end.isPending} onClick={() => end.mutate(user.id)}>
+              <Button disabled={endSessions.isPending} onClick={() => endSessions.mutate(user.id)}>
                 Sign out everywhere
               </Button>
             )}

@@ -4,11 +4,11 @@ import type { Column } from '@/app/_ui/DataTable'
 import type { ApiToken, User } from '@/lib/contract'
 
 const ranks = { admin: 0, editor: 1, viewer: 2, sender: 3 } as const
-const momentOf = (time: string | null, nowMs: number, otherwise: string) =>
+const formatOptionalTime = (time: string | null, nowMs: number, otherwise: string) =>
   time === null ? otherwise : formatTimestamp(Date.parse(time), nowMs)
 
 /** The columns that users and tokens share. */
-function rightsColumns<T extends User | ApiToken>(): readonly Column<T>[] {
+function permissionColumns<T extends User | ApiToken>(): readonly Column<T>[] {
   return [
     {
       id: 'role',
@@ -44,7 +44,7 @@ export function userColumns(nowMs: number): readonly Column<User>[] {
         </div>
       ),
     },
-    ...rightsColumns<User>(),
+    ...permissionColumns<User>(),
     {
       id: 'seen',
       head: 'Last seen',
@@ -53,7 +53,7 @@ export function userColumns(nowMs: number): readonly Column<User>[] {
       text: ({ seenAt }) => seenAt ?? '',
       cell: ({ seenAt, sessions }) => (
         <div>
-          <span title={seenAt ?? undefined}>{momentOf(seenAt, nowMs, 'never')}</span>
+          <span title={seenAt ?? undefined}>{formatOptionalTime(seenAt, nowMs, 'never')}</span>
           <small>{sessions.length === 0 ? 'signed out' : plural(sessions.length, 'session')}</small>
         </div>
       ),
@@ -76,7 +76,7 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
         </div>
       ),
     },
-    ...rightsColumns<ApiToken>(),
+    ...permissionColumns<ApiToken>(),
     {
       id: 'used',
       head: 'Last used',
@@ -85,8 +85,8 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
       text: ({ usedAt }) => usedAt ?? '',
       cell: ({ usedAt, expiresAt }) => (
         <div>
-          <span title={usedAt ?? undefined}>{momentOf(usedAt, nowMs, 'never')}</span>
-          <small>{lifeWords(expiresAt, nowMs)}</small>
+          <span title={usedAt ?? undefined}>{formatOptionalTime(usedAt, nowMs, 'never')}</span>
+          <small>{formatExpiry(expiresAt, nowMs)}</small>
         </div>
       ),
     },
@@ -94,7 +94,7 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
   ]
 }
 
-export function lifeWords(expiresAt: string | null, nowMs: number): string {
+export function formatExpiry(expiresAt: string | null, nowMs: number): string {
   if (expiresAt === null) return 'never expires'
   return `${Date.parse(expiresAt) <= nowMs ? 'ended' : 'ends'} ${formatTimestamp(Date.parse(expiresAt), nowMs)}`
 }

@@ -13,9 +13,9 @@ import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { EncryptionPanel } from './EncryptionPanel'
-import { groupUses, type OldConfig, oldConfigWords } from './groupUses'
+import { groupUses, type OldConfig, oldConfigHeadline } from './groupUses'
 
-const NAMED = 4
+const MAX_PODS_NAMED = 4
 
 const hrefOf = (cluster: string, { key, oldestRevision, currentRevision }: OldConfig) =>
   objectHref(cluster, { key }, { from: oldestRevision ?? undefined, to: currentRevision ?? undefined })
@@ -55,8 +55,8 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
       width: 'minmax(220px, 3fr)',
       cell: ({ pods }) => (
         <span title={pods.join('\n')}>
-          {pods.slice(0, NAMED).join(', ')}
-          {pods.length > NAMED && ` and ${pods.length - NAMED} more`}
+          {pods.slice(0, MAX_PODS_NAMED).join(', ')}
+          {pods.length > MAX_PODS_NAMED && ` and ${pods.length - MAX_PODS_NAMED} more`}
         </span>
       ),
       text: ({ pods }) => pods.join(' '),
@@ -90,11 +90,11 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
   const configs = useMemo(() => groupUses(query.data?.items ?? []), [query.data])
   const columns = useMemo(() => columnsOf(cluster), [cluster])
   const mayRead = useDenialReason('encryption') === null
-  const words = query.data === undefined ? { sentence: 'Pods on old configuration' } : oldConfigWords(configs)
+  const headline = query.data === undefined ? { sentence: 'Pods on old configuration' } : oldConfigHeadline(configs)
   return (
     <div className="stack">
       <Verdict
-        {...words}
+        {...headline}
         {...(query.data !== undefined && { tone: configs.length === 0 ? 'ok' : 'warn' })}
         actions={<LinkButton href={screenHref(cluster, 'workloads')}>All workloads</LinkButton>}
       />

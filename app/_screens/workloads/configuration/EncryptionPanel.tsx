@@ -8,7 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import type { EncryptionUse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-const named = 3
+const maxExamples = 3
 
 /** Shows the key with which the API server encrypted each resource. Renders nothing if no resource is encrypted. */
 export function EncryptionPanel({ cluster }: { cluster: string }) {
@@ -43,12 +43,12 @@ export function EncryptionPanel({ cluster }: { cluster: string }) {
           {data.items.map((use) => (
             <tr key={`${use.resource} ${use.state} ${use.provider} ${use.key}`}>
               <td>{use.resource}</td>
-              <td className="wraps">{wayOf(use)}</td>
+              <td className="wraps">{describeEncryption(use)}</td>
               <td className="wraps">
                 {use.newest ? (
                   <span className="dim">same as the latest write</span>
                 ) : (
-                  <Named cluster={cluster} use={use} />
+                  <ExampleObjects cluster={cluster} use={use} />
                 )}
               </td>
               <td className="num">
@@ -62,23 +62,23 @@ export function EncryptionPanel({ cluster }: { cluster: string }) {
   )
 }
 
-function wayOf({ state, provider, key }: EncryptionUse): string {
+function describeEncryption({ state, provider, key }: EncryptionUse): string {
   if (state === 'plain') return 'not encrypted'
   if (state === 'unknown') return 'not known before the next write'
   return key === null ? `by ${provider}` : `by ${provider} with key ${key}`
 }
 
-function Named({ cluster, use: { keys, objects } }: { cluster: string; use: EncryptionUse }) {
+function ExampleObjects({ cluster, use: { keys, objects } }: { cluster: string; use: EncryptionUse }) {
   return (
     <>
-      {keys.slice(0, named).map((key) => (
+      {keys.slice(0, maxExamples).map((key) => (
         <span key={key}>
           <a className="link" title={key} href={objectHref(cluster, { key }, {})}>
             {key.split('/').slice(-2).join('/')}
           </a>{' '}
         </span>
       ))}
-      {objects > named && <span className="dim">and {objects - named} more</span>}
+      {objects > maxExamples && <span className="dim">and {objects - maxExamples} more</span>}
     </>
   )
 }

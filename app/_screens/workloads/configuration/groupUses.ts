@@ -42,10 +42,13 @@ export function groupUses(items: readonly PodConfigItem[]): readonly OldConfig[]
     .sort((a, b) => b.pods.length - a.pods.length || a.key.localeCompare(b.key))
 }
 
-export function oldConfigWords(configs: readonly OldConfig[]): { readonly sentence: string; readonly reasons: string } {
+export function oldConfigHeadline(configs: readonly OldConfig[]): {
+  readonly sentence: string
+  readonly reasons: string
+} {
   const pods = new Set(configs.flatMap(({ namespace, pods: own }) => own.map((pod) => `${namespace}/${pod}`))).size
   const count = (kind: PodConfigItem['kind']) => configs.filter((one) => one.kind === kind).length
-  const said = [
+  const counts = [
     [count('ConfigMap'), 'ConfigMap'],
     [count('Secret'), 'Secret'],
   ].flatMap(([number, kind]) => (number === 0 ? [] : [`${number} ${kind}${number === 1 ? '' : 's'}`]))
@@ -57,6 +60,6 @@ export function oldConfigWords(configs: readonly OldConfig[]): { readonly senten
   }
   return {
     sentence: `${pods} ${pods === 1 ? 'Pod runs' : 'Pods run'} on old configuration`,
-    reasons: `${said.join(' and ')} changed since the containers started. A restart brings them up to date.`,
+    reasons: `${counts.join(' and ')} changed since the containers started. A restart brings them up to date.`,
   }
 }

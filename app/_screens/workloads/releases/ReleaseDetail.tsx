@@ -12,7 +12,7 @@ import { Verdict } from '@/app/_ui/Verdict'
 import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { objectTitle } from '../../history/objectWords'
-import { authorOf, healthTone, isUnhealthy, outcomeWords, placeName } from '../workloadWords'
+import { authorOf, healthTone, isUnhealthy, namespacedName, outcomeLabels } from '../workloadWords'
 import '../workload/workload.css'
 
 export function releaseTone(status: string | null): StatusTone {
@@ -30,11 +30,14 @@ function explanation({ complete, outcome, workloads, changes, convergedMs }: Rel
   if (!complete) return 'This operation happened before it could be recorded, so its changes are unknown.'
   const broken = workloads.find(({ item }) => isUnhealthy(item))?.item
   if (broken) return `${broken.kind} ${broken.name} is ${broken.health}: ${broken.healthMessage ?? broken.healthReason}`
-  const made = `It made ${plural(changes.length, 'change')}.`
+  const changeCount = `It made ${plural(changes.length, 'change')}.`
   const job = workloads.find(({ item }) => item.kind === 'Job' && (item.available ?? 0) < (item.desired ?? 0))?.item
-  if (outcome === 'failed' && job) return `${made} Job ${job.name} has not completed.`
-  if (outcome === 'failed') return `${made} No workload explains the failure. Run "helm history" for Helm's own error.`
-  return convergedMs === null ? made : `${made} Its workloads converged after ${formatDuration(convergedMs)}.`
+  if (outcome === 'failed' && job) return `${changeCount} Job ${job.name} has not completed.`
+  if (outcome === 'failed')
+    return `${changeCount} No workload explains the failure. Run "helm history" for Helm's own error.`
+  return convergedMs === null
+    ? changeCount
+    : `${changeCount} Its workloads converged after ${formatDuration(convergedMs)}.`
 }
 
 /** Shows what one Helm install, upgrade or rollback changed, and the health of its workloads. */
@@ -56,7 +59,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
     <>
       <Verdict
         tone={status === 'deployed' && isBroken ? 'warn' : releaseTone(status)}
-        sentence={`${placeName(data)}, revision ${version}: ${status ?? 'status unknown'}`}
+        sentence={`${namespacedName(data)}, revision ${version}: ${status ?? 'status unknown'}`}
         reasons={explanation(data)}
       />
       {data.workloads.length > 0 && (
@@ -78,7 +81,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
                 </div>
                 {rollout !== null && (
                   <span className="note-time">
-                    {outcomeWords[rollout.outcome].words}
+                    {outcomeLabels[rollout.outcome].words}
                     {rollout.convergedMs !== null && <small>in {formatDuration(rollout.convergedMs)}</small>}
                   </span>
                 )}

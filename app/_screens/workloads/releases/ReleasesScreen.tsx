@@ -12,10 +12,10 @@ import { SearchField } from '@/app/_ui/SearchField'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { ReleaseRevision } from '@/lib/contract'
-import { authorOf, placeName } from '../workloadWords'
+import { authorOf, namespacedName } from '../workloadWords'
 import { ReleaseDetail, releaseTone } from './ReleaseDetail'
 
-const idOf = (one: ReleaseRevision) => `${placeName(one)}/${one.version}/${one.fromRevision}`
+const idOf = (one: ReleaseRevision) => `${namespacedName(one)}/${one.version}/${one.fromRevision}`
 const statusOf = ({ status, outcome, deleted }: ReleaseRevision) =>
   [...new Set([outcome === 'failed' ? outcome : null, status ?? 'unknown', deleted ? 'deleted' : null])]
     .filter(Boolean)
@@ -27,9 +27,9 @@ const columns: readonly Column<ReleaseRevision>[] = [
     head: 'Release',
     narrow: 'title',
     width: 'minmax(160px, 2fr)',
-    cell: (one) => <b>{placeName(one)}</b>,
-    text: placeName,
-    sort: placeName,
+    cell: (one) => <b>{namespacedName(one)}</b>,
+    text: namespacedName,
+    sort: namespacedName,
   },
   {
     id: 'version',
@@ -72,7 +72,7 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
   )
   const all = query.data?.items
   const rows = useMemo(
-    () => (all ?? []).filter((one) => placeName(one).includes(search?.trim().toLowerCase() ?? '')),
+    () => (all ?? []).filter((one) => namespacedName(one).includes(search?.trim().toLowerCase() ?? '')),
     [all, search],
   )
   const shown = rows.find((one) => idOf(one) === selected) ?? rows[0]

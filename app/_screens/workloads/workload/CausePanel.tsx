@@ -6,12 +6,20 @@ import { Panel } from '@/app/_ui/Panel'
 import type { Change, WorkloadResponse } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { GitopsRows } from '../../history/GitopsRows'
-import { authorOf, placeName } from '../workloadWords'
+import { authorOf, namespacedName } from '../workloadWords'
 
 /** Shows when the current problem began, and the change or Node that caused it. */
-export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer: WorkloadResponse; endMs: number }) {
+export function CausePanel({
+  cluster,
+  workload,
+  endMs,
+}: {
+  cluster: string
+  workload: WorkloadResponse
+  endMs: number
+}) {
   const shared = useSharedSearch()
-  const { cause, current } = answer
+  const { cause, current } = workload
   if (cause === null || current === null) return null
   const { change, node } = cause
   const link = (one: Change) => (
@@ -44,7 +52,7 @@ export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer
             <dd className="cause-links">
               {node.workloads.map((one) => (
                 <a key={one.key} className="link" href={workloadHref(cluster, one, shared)}>
-                  {placeName(one)}
+                  {namespacedName(one)}
                 </a>
               ))}
               {node.truncated && <span className="dim">and possibly more</span>}

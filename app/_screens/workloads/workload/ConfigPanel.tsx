@@ -10,7 +10,7 @@ import { objectHref } from '@/lib/contract/plain'
 
 type Config = WorkloadResponse['config'][number]
 
-const standing = ({ stale }: Config): { readonly tone: StatusTone; readonly word: string } =>
+const staleness = ({ stale }: Config): { readonly tone: StatusTone; readonly word: string } =>
   stale === null
     ? { tone: 'unknown', word: 'unknown' }
     : stale
@@ -37,14 +37,14 @@ export function ConfigPanel({ cluster, config }: { cluster: string; config: read
         </thead>
         <tbody>
           {[...config].sort(staleFirst).map((one) => {
-            const { tone, word } = standing(one)
-            const ends = { from: one.revisionAtStart ?? undefined, to: one.currentRevision ?? undefined }
+            const { tone, word } = staleness(one)
+            const revisions = { from: one.revisionAtStart ?? undefined, to: one.currentRevision ?? undefined }
             const differs = one.revisionAtStart !== one.currentRevision
             const pods = one.stale === true ? `${one.stalePods} of ${one.pods} pods` : plural(one.pods, 'pod')
             return (
               <tr key={`${one.container} ${one.key}`} title={one.reason}>
                 <td>
-                  <a href={objectHref(cluster, { key: one.key }, differs ? ends : {}, shared)} title={one.name}>
+                  <a href={objectHref(cluster, { key: one.key }, differs ? revisions : {}, shared)} title={one.name}>
                     {one.name}
                   </a>
                   <small>

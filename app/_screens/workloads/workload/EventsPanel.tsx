@@ -9,9 +9,9 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-const SHOWN = 8
+const COLLAPSED_EVENTS = 8
 /** The maximum number of events that the API returns. */
-const MOST = 200
+const MAX_EVENTS = 200
 
 const NONE_RECORDED =
   'No Events were recorded for this cluster in this range. If the API server keeps them in a separate etcd (--etcd-servers-overrides), add that etcd as another cluster. Its Events then appear here.'
@@ -31,13 +31,13 @@ export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
   const all = param === 'all' || param === 'all-warnings'
   const warnings = events.filter(({ type }) => type === 'Warning')
   const matching = only ? warnings : events
-  const shown = all ? matching : matching.slice(0, SHOWN)
+  const shown = all ? matching : matching.slice(0, COLLAPSED_EVENTS)
   const write = (next: { only: boolean; all: boolean }) =>
     setParam(next.only ? (next.all ? 'all-warnings' : 'warnings') : next.all ? 'all' : null)
   return (
     <Panel
       title="Events"
-      note={events.length === MOST ? `the newest ${MOST}` : `${formatCount(events.length)} in this range`}
+      note={events.length === MAX_EVENTS ? `the newest ${MAX_EVENTS}` : `${formatCount(events.length)} in this range`}
       actions={
         warnings.length > 0 && warnings.length < events.length ? (
           <ToggleChip on={only} onChange={(on) => write({ only: on, all })}>
@@ -46,7 +46,7 @@ export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
         ) : undefined
       }
       foot={
-        matching.length > SHOWN ? (
+        matching.length > COLLAPSED_EVENTS ? (
           <button type="button" className="link" onClick={() => write({ only, all: !all })}>
             {all ? 'Show fewer' : `All ${formatCount(matching.length)}`}
           </button>

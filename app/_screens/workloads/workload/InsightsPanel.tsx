@@ -5,9 +5,9 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Insight } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { insightWords } from '../workloadWords'
+import { insightLabels } from '../workloadWords'
 
-const OBJECTS = 4
+const MAX_OBJECT_LINKS = 4
 
 /** Lists the findings that etcdscope derived for the workload, with links to the affected objects. */
 export function InsightsPanel({ cluster, insights }: { cluster: string; insights: readonly Insight[] }) {
@@ -20,15 +20,17 @@ export function InsightsPanel({ cluster, insights }: { cluster: string; insights
           <li key={`${insight.kind} ${insight.message}`}>
             <StatusMark tone={insight.severity === 'warning' ? 'warn' : 'info'} />
             <div>
-              <b>{insightWords[insight.kind]}</b>
+              <b>{insightLabels[insight.kind]}</b>
               <small>{insight.message}</small>
               <small className="note-links">
-                {insight.objects.slice(0, OBJECTS).map((object) => (
+                {insight.objects.slice(0, MAX_OBJECT_LINKS).map((object) => (
                   <a key={object.key} className="link" href={objectHref(cluster, { key: object.key }, {}, shared)}>
                     {object.name}
                   </a>
                 ))}
-                {insight.objects.length > OBJECTS && <span>and {insight.objects.length - OBJECTS} more</span>}
+                {insight.objects.length > MAX_OBJECT_LINKS && (
+                  <span>and {insight.objects.length - MAX_OBJECT_LINKS} more</span>
+                )}
               </small>
             </div>
           </li>

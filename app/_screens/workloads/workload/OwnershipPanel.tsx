@@ -8,32 +8,32 @@ import { Panel } from '@/app/_ui/Panel'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { prepareOwnership, type TreeRow, withoutGone } from './prepareOwnership'
+import { prepareOwnership, type TreeRow, withoutDeleted } from './prepareOwnership'
 
-const MOST_ROWS = 200
+const MAX_ROWS = 200
 
 /** Shows the owners and dependents of the workload at the end of the range. Deleted objects are hidden by default. */
-export function OwnershipPanel({ cluster, answer }: { cluster: string; answer: WorkloadResponse }) {
+export function OwnershipPanel({ cluster, workload }: { cluster: string; workload: WorkloadResponse }) {
   const [param, setParam] = useUrlParam('owned')
-  const rows = useMemo(() => prepareOwnership(answer), [answer])
-  const living = useMemo(() => withoutGone(rows), [rows])
-  const gone = rows.length - living.length
+  const rows = useMemo(() => prepareOwnership(workload), [workload])
+  const existing = useMemo(() => withoutDeleted(rows), [rows])
+  const deletedCount = rows.length - existing.length
   const all = param === 'all'
-  const shown = (all ? rows : living).slice(0, MOST_ROWS)
-  const cut = (all ? rows : living).length - shown.length
+  const shown = (all ? rows : existing).slice(0, MAX_ROWS)
+  const omittedCount = (all ? rows : existing).length - shown.length
   return (
     <Panel
       className="ownership-panel"
       title="Ownership"
-      note={`${plural(living.length - 1, 'object')} at the end of the range`}
+      note={`${plural(existing.length - 1, 'object')} at the end of the range`}
       flush
       foot={
-        (gone > 0 || cut > 0) && (
+        (deletedCount > 0 || omittedCount > 0) && (
           <>
-            {cut > 0 && <span>{formatCount(cut)} more are not listed here.</span>}
-            {gone > 0 && (
+            {omittedCount > 0 && <span>{formatCount(omittedCount)} more are not listed here.</span>}
+            {deletedCount > 0 && (
               <button type="button" className="link" onClick={() => setParam(all ? null : 'all')}>
-                {all ? 'Hide deleted' : `Show ${formatCount(gone)} deleted`}
+                {all ? 'Hide deleted' : `Show ${formatCount(deletedCount)} deleted`}
               </button>
             )}
           </>
@@ -63,8 +63,8 @@ function OwnedRow({ cluster, row }: { cluster: string; row: TreeRow }) {
             {row.name}
           </a>
         )}
-        {object !== null && relationWords[object.relation] !== '' && (
-          <span className="dim"> {relationWords[object.relation]}</span>
+        {object !== null && relationLabels[object.relation] !== '' && (
+          <span className="dim"> {relationLabels[object.relation]}</span>
         )}
         {row.node !== null && (
           <span className="mid">
@@ -76,12 +76,12 @@ function OwnedRow({ cluster, row }: { cluster: string; row: TreeRow }) {
           </span>
         )}
       </span>
-      {object !== null && <Standing object={object} />}
+      {object !== null && <ObjectStatus object={object} />}
     </li>
   )
 }
 
-const relationWords: Readonly<Record<OwnedObject['relation'], string>> = {
+const relationLabels: Readonly<Record<OwnedObject['relation'], string>> = {
   owner: 'owns it',
   owned: '',
   autoscaler: 'scales it',
@@ -98,7 +98,7 @@ const tones: Readonly<Record<string, StatusTone>> = {
   Terminating: 'info',
 }
 
-function Standing({ object }: { object: OwnedObject }) {
+function ObjectStatus({ object }: { object: OwnedObject }) {
   if (object.to !== null) {
     return (
       <span className="dim">

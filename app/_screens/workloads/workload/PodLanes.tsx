@@ -8,40 +8,40 @@ import { useWidth } from '@/app/_charts/useWidth'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import type { WorkloadPod } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { phasesOf, phaseWords, podsInOrder, preparePodLanes } from './preparePodLanes'
+import { phaseLabels, phasesOf, preparePodLanes, sortPods } from './preparePodLanes'
 
 interface PodLanesProps {
   readonly cluster: string
   readonly pods: readonly WorkloadPod[]
   /** The number of pods in the time range. It exceeds `pods.length` if only the newest were returned. */
   readonly total: number
-  readonly of: string
+  readonly workloadName: string
   readonly endMs: number
   readonly selectedMarkId: string | null
 }
 
 /** This many lanes fit on a screen. The rest are shown on request. */
-const SHOWN = 16
+const COLLAPSED_LANES = 16
 const CHAR_PX = 5.6
-const ENDS_PX = 12
+const LABEL_PADDING_PX = 12
 
 /** Shows the phases of each pod over time, below the replica chart. */
-export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: PodLanesProps) {
+export function PodLanes({ cluster, pods, total, workloadName, endMs, selectedMarkId }: PodLanesProps) {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()
   const [param, setParam] = useUrlParam('pods')
   const shared = useSharedSearch()
-  const ordered = useMemo(() => podsInOrder(pods), [pods])
-  const shown = param === 'all' ? ordered : ordered.slice(0, SHOWN)
+  const ordered = useMemo(() => sortPods(pods), [pods])
+  const shown = param === 'all' ? ordered : ordered.slice(0, COLLAPSED_LANES)
   const lanes = useMemo(
-    () => preparePodLanes({ pods: shown, of, scale, widthPx: width, endMs }),
-    [shown, of, scale, width, endMs],
+    () => preparePodLanes({ pods: shown, of: workloadName, scale, widthPx: width, endMs }),
+    [shown, workloadName, scale, width, endMs],
   )
   return (
     <div className="pods">
       <div className="pods-head">
         <b>Pods</b>
-        <PhaseKey pods={pods} />
+        <PhaseLegend pods={pods} />
       </div>
       <div className="lanes pod-lanes">
         <div className="lanes-names">
@@ -72,7 +72,7 @@ export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: Po
                   style={{ left: `${segment.from * 100}%`, width: `${(segment.to - segment.from) * 100}%` }}
                 >
                   {segment.words !== '' &&
-                    segment.words.length * CHAR_PX + ENDS_PX <= (segment.to - segment.from) * width && (
+                    segment.words.length * CHAR_PX + LABEL_PADDING_PX <= (segment.to - segment.from) * width && (
                       <em>{segment.words}</em>
                     )}
                 </div>
@@ -88,9 +88,9 @@ export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: Po
           ))}
         </div>
       </div>
-      {ordered.length > SHOWN && (
+      {ordered.length > COLLAPSED_LANES && (
         <button type="button" className="link pods-more" onClick={() => setParam(param === 'all' ? null : 'all')}>
-          {param === 'all' ? `Show ${SHOWN} only` : `Show all ${ordered.length} pods`}
+          {param === 'all' ? `Show ${COLLAPSED_LANES} only` : `Show all ${ordered.length} pods`}
         </button>
       )}
       {total > pods.length && (
@@ -102,13 +102,13 @@ export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: Po
   )
 }
 
-function PhaseKey({ pods }: { pods: readonly WorkloadPod[] }) {
+function PhaseLegend({ pods }: { pods: readonly WorkloadPod[] }) {
   return (
     <span className="legend pod-key">
       {phasesOf(pods).map((phase) => (
         <span key={phase}>
           <i className="pod-segment" data-phase={phase} />
-          {phaseWords[phase]}
+          {phaseLabels[phase]}
         </span>
       ))}
     </span>

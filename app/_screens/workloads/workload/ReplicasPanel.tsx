@@ -24,46 +24,46 @@ import {
 
 interface ReplicasPanelProps {
   readonly cluster: string
-  readonly answer: WorkloadResponse
+  readonly workload: WorkloadResponse
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void
 }
 
 /** More charts would push the rest of the page down. The Services panel lists all Services. */
-const SERVICE_TRACKS = 3
+const MAX_SERVICE_TRACKS = 3
 
 /** Charts desired and actual replicas, pod phases and Service endpoints on one time axis. */
-export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: ReplicasPanelProps) {
+export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: ReplicasPanelProps) {
   const { marks } = useChartScope()
-  const own = useMemo(() => rolloutMarks(answer.rollouts), [answer.rollouts])
+  const own = useMemo(() => rolloutMarks(workload.rollouts), [workload.rollouts])
   const all = useMemo(() => [...marks, ...own], [marks, own])
-  const series = useMemo(() => replicaSeries(answer), [answer])
+  const series = useMemo(() => replicaSeries(workload), [workload])
   const bands = useMemo(() => {
-    const washes = statusBands(answer.timeline, endMs)
-    const chosen = selectedBand(answer, selected, endMs)
-    return chosen === null ? washes : [...washes, chosen]
-  }, [answer, selected, endMs])
+    const healthBands = statusBands(workload.timeline, endMs)
+    const chosen = selectedBand(workload, selected, endMs)
+    return chosen === null ? healthBands : [...healthBands, chosen]
+  }, [workload, selected, endMs])
   const open = (mark: ChartMark) => {
     const generation = generationOf(mark)
     if (generation !== null) onSelect(generation === selected ? null : generation)
   }
   const markId = selected === null ? null : `${ROLLOUT_MARK}${selected}`
-  const living = answer.pods.filter(({ to }) => to === null).length
+  const existingPods = workload.pods.filter(({ to }) => to === null).length
   return (
     <Panel
       className="replicas-panel"
-      title={answer.podsTotal > 0 ? 'Replicas and pods' : 'State'}
-      note={noteOf(answer, living)}
+      title={workload.podsTotal > 0 ? 'Replicas and pods' : 'State'}
+      note={noteOf(workload, existingPods)}
       actions={
         <span className="legend replicas-key">
-          {answer.rollouts.length > 0 && (
+          {workload.rollouts.length > 0 && (
             <span>
               <MarkTag kind="rollout" />
               rollout
             </span>
           )}
-          {answer.truncated && <StaleNote>the newest 20,000 steps of the range</StaleNote>}
+          {workload.truncated && <StaleNote>the newest 20,000 steps of the range</StaleNote>}
         </span>
       }
     >
@@ -81,24 +81,24 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
             markTags
             selectedMarkId={markId}
             onOpenMark={open}
-            track={{ title: answer.kind === 'Job' ? 'Completions' : 'Replicas' }}
+            track={{ title: workload.kind === 'Job' ? 'Completions' : 'Replicas' }}
             state={
-              series.length === 0 && answer.timeline.length === 0 ? (
+              series.length === 0 && workload.timeline.length === 0 ? (
                 <EmptyState plot title="No data in this range" />
               ) : undefined
             }
           />
-          {answer.pods.length > 0 && (
+          {workload.pods.length > 0 && (
             <PodLanes
               cluster={cluster}
-              pods={answer.pods}
-              total={answer.podsTotal}
-              of={answer.name}
+              pods={workload.pods}
+              total={workload.podsTotal}
+              workloadName={workload.name}
               endMs={endMs}
               selectedMarkId={markId}
             />
           )}
-          {answer.services.slice(0, SERVICE_TRACKS).map((service) => (
+          {workload.services.slice(0, MAX_SERVICE_TRACKS).map((service) => (
             <Chart
               kind="step"
               unit="count"
@@ -119,19 +119,19 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
   )
 }
 
-function selectedBand(answer: WorkloadResponse, selected: string | null, endMs: number): Band | null {
-  const rollout = answer.rollouts.find(({ generation }) => generation === selected)
+function selectedBand(workload: WorkloadResponse, selected: string | null, endMs: number): Band | null {
+  const rollout = workload.rollouts.find(({ generation }) => generation === selected)
   if (rollout === undefined) return null
   const toMs = rollout.endedAt === null ? endMs : Date.parse(rollout.endedAt)
   return { fromMs: Date.parse(rollout.startedAt), toMs, tone: 'selected' }
 }
 
-function noteOf({ current, podsTotal }: WorkloadResponse, living: number): string {
+function noteOf({ current, podsTotal }: WorkloadResponse, existingPods: number): string {
   const parts: string[] = []
   if (current?.generation != null) {
     const seen = current.observedGeneration
     parts.push(`generation ${current.generation}${seen === null ? '' : `, observed ${seen}`}`)
   }
-  if (podsTotal > 0) parts.push(`${plural(podsTotal, 'pod')} in this range, ${formatCount(living)} at its end`)
+  if (podsTotal > 0) parts.push(`${plural(podsTotal, 'pod')} in this range, ${formatCount(existingPods)} at its end`)
   return parts.join('; ')
 }

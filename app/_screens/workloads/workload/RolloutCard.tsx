@@ -10,28 +10,28 @@ import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { AuthorRows } from '../../history/AuthorRows'
 import { GitopsRows } from '../../history/GitopsRows'
-import { outcomeWords } from '../workloadWords'
-import { compareWords, failureGroups, rolloutTone, tookMs } from './prepareRollouts'
+import { outcomeLabels } from '../workloadWords'
+import { compareWithUsual, failureGroups, rolloutDurationMs, rolloutTone } from './prepareRollouts'
 
 interface RolloutCardProps {
   readonly cluster: string
-  readonly answer: WorkloadResponse
+  readonly workload: WorkloadResponse
   readonly rollout: Rollout
   readonly endMs: number
   readonly onClose: () => void
 }
 
 /** Shows one rollout: what changed, how long it took and which failures occurred. */
-export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: RolloutCardProps) {
+export function RolloutCard({ cluster, workload, rollout, endMs, onClose }: RolloutCardProps) {
   const shared = useSharedSearch()
-  const compared = compareWords(rollout)
+  const compared = compareWithUsual(rollout)
   return (
     <Panel
       className="rollout-card"
       title={`Rollout of generation ${rollout.generation}`}
       actions={<IconButton icon="x" label="Close" onClick={onClose} />}
       foot={
-        <a className="link" href={objectHref(cluster, { key: answer.key }, { to: rollout.fromRevision }, shared)}>
+        <a className="link" href={objectHref(cluster, { key: workload.key }, { to: rollout.fromRevision }, shared)}>
           Open the change in History
         </a>
       }
@@ -39,7 +39,7 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
       <dl className="kv">
         <dt>Outcome</dt>
         <dd>
-          <Status tone={rolloutTone(rollout, endMs)}>{outcomeWords[rollout.outcome].words}</Status>
+          <Status tone={rolloutTone(rollout, endMs)}>{outcomeLabels[rollout.outcome].words}</Status>
         </dd>
         <dt>Changed</dt>
         <dd>
@@ -47,10 +47,10 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
         </dd>
         <dt>By</dt>
         <dd>{rollout.manager ?? <span className="dim">author unknown</span>}</dd>
-        <AuthorRows cluster={cluster} change={{ revision: rollout.fromRevision, epoch: answer.epoch }} />
+        <AuthorRows cluster={cluster} change={{ revision: rollout.fromRevision, epoch: workload.epoch }} />
         <GitopsRows
           cluster={cluster}
-          change={{ revision: rollout.fromRevision, epoch: answer.epoch, key: answer.key }}
+          change={{ revision: rollout.fromRevision, epoch: workload.epoch, key: workload.key }}
         />
         <dt>Started</dt>
         <dd>
@@ -60,7 +60,7 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
         <dd>{rollout.endedAt === null ? 'not yet' : <Time value={rollout.endedAt} nowMs={endMs} />}</dd>
         <dt>Took</dt>
         <dd>
-          {formatDuration(tookMs(rollout, endMs))}
+          {formatDuration(rolloutDurationMs(rollout, endMs))}
           {compared !== null && <span className="mid">, {compared}</span>}
         </dd>
         <dt>Pods replaced</dt>

@@ -11,34 +11,34 @@ import { Status } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
-import { outcomeWords } from '../workloadWords'
+import { outcomeLabels } from '../workloadWords'
 import {
-  compareWords,
-  convergedWords,
-  failureWords,
+  compareWithUsual,
+  describeConvergeHistory,
   type RolloutBar,
   rolloutBar,
+  rolloutDurationMs,
   rolloutTone,
-  tookMs,
+  summarizeFailures,
 } from './prepareRollouts'
 
 interface RolloutsPanelProps {
   readonly cluster: string
-  readonly answer: WorkloadResponse
+  readonly workload: WorkloadResponse
   readonly endMs: number
   readonly selected: string | null
   readonly onSelect: (generation: string | null) => void
 }
 
 /** Lists the rollouts in the time range, with their outcome and their duration compared with earlier ones. */
-export function RolloutsPanel({ cluster, answer, endMs, selected, onSelect }: RolloutsPanelProps) {
-  const { rollouts, converge, key } = answer
+export function RolloutsPanel({ cluster, workload, endMs, selected, onSelect }: RolloutsPanelProps) {
+  const { rollouts, converge, key } = workload
   const columns = useMemo(() => rolloutColumns({ cluster, key, rollouts, endMs }), [cluster, key, rollouts, endMs])
   return (
     <Panel
       className="rollouts-panel"
       title="Rollouts"
-      note={`${rollouts.length} in this range; ${convergedWords(converge)}`}
+      note={`${rollouts.length} in this range; ${describeConvergeHistory(converge)}`}
       flush
     >
       {rollouts.length === 0 ? (
@@ -70,7 +70,7 @@ interface ColumnsInput {
 }
 
 function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readonly Column<Rollout>[] {
-  const longestMs = Math.max(0, ...rollouts.map((rollout) => tookMs(rollout, endMs)))
+  const longestMs = Math.max(0, ...rollouts.map((rollout) => rolloutDurationMs(rollout, endMs)))
   return [
     {
       id: 'generation',
@@ -102,10 +102,14 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
       narrow: 'line',
       head: 'Duration',
       cell: (rollout) => (
-        <Took rollout={rollout} bar={rolloutBar(rollout, longestMs, endMs)} ms={tookMs(rollout, endMs)} />
+        <DurationCell
+          rollout={rollout}
+          bar={rolloutBar(rollout, longestMs, endMs)}
+          ms={rolloutDurationMs(rollout, endMs)}
+        />
       ),
-      text: (rollout) => String(tookMs(rollout, endMs)),
-      sort: (rollout) => tookMs(rollout, endMs),
+      text: (rollout) => String(rolloutDurationMs(rollout, endMs)),
+      sort: (rollout) => rolloutDurationMs(rollout, endMs),
       width: 'minmax(158px, 1.2fr)',
     },
     {
@@ -114,7 +118,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
       head: 'Outcome',
       cell: (rollout) => (
         <Status tone={rolloutTone(rollout, endMs)}>
-          {rollout.outcome === 'in-progress' ? 'not converged' : outcomeWords[rollout.outcome].words}
+          {rollout.outcome === 'in-progress' ? 'not converged' : outcomeLabels[rollout.outcome].words}
         </Status>
       ),
       text: ({ outcome }) => outcome,
@@ -162,7 +166,7 @@ function ChangeCell({ cluster, objectKey, rollout }: { cluster: string; objectKe
   )
 }
 
-function Took({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar; ms: number }) {
+function DurationCell({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar; ms: number }) {
   return (
     <>
       <span className="took">
@@ -172,19 +176,19 @@ function Took({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar; ms: num
         </span>
         <b>{formatDuration(ms)}</b>
       </span>
-      <small>{compareWords(rollout) ?? 'no earlier rollout to compare with'}</small>
+      <small>{compareWithUsual(rollout) ?? 'no earlier rollout to compare with'}</small>
     </>
   )
 }
 
 function Failures({ rollout }: { rollout: Rollout }) {
-  const words = failureWords(rollout)
-  if (words === null) return <span className="dim">nothing failed</span>
+  const summary = summarizeFailures(rollout)
+  if (summary === null) return <span className="dim">nothing failed</span>
   const [first] = rollout.failures
   return (
     <>
       <span className="tone-warn rollout-failed">
-        <Breakable text={words} />
+        <Breakable text={summary} />
       </span>
       <small title={rollout.failures.map(({ object, reason }) => `${object}: ${reason}`).join('\n')}>
         {first?.object}

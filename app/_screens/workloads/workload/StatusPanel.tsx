@@ -9,7 +9,7 @@ import { objectHref } from '@/lib/contract/plain'
 /** Shows the status that was derived from the stored object, with a link to that revision. */
 export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: WorkloadItem; endMs: number }) {
   const shared = useSharedSearch()
-  const figures = (['desired', 'current', 'updated', 'ready', 'available'] as const).filter(
+  const replicaFields = (['desired', 'current', 'updated', 'ready', 'available'] as const).filter(
     (name) => item[name] !== null,
   )
   return (
@@ -32,10 +32,10 @@ export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: W
         <dd>
           <Time value={item.since} nowMs={endMs} />
         </dd>
-        {figures.length > 0 && (
+        {replicaFields.length > 0 && (
           <>
             <dt>Replicas</dt>
-            <dd>{figures.map((name) => `${name} ${item[name]}`).join(', ')}</dd>
+            <dd>{replicaFields.map((name) => `${name} ${item[name]}`).join(', ')}</dd>
           </>
         )}
         {item.generation !== null && (

@@ -18,13 +18,13 @@ import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { DerivedNote } from '../DerivedNote'
 import { isNotCovered, NotCovered } from '../NotCovered'
-import { useEnd } from '../useEnd'
+import { useRangeEnd } from '../useEnd'
 import { CausePanel } from './CausePanel'
 import { ConfigPanel } from './ConfigPanel'
 import { EventsPanel } from './EventsPanel'
 import { InsightsPanel } from './InsightsPanel'
 import { OwnershipPanel } from './OwnershipPanel'
-import { workloadVerdict } from './prepareVerdict'
+import { workloadHeadline } from './prepareVerdict'
 import { ReplicasPanel } from './ReplicasPanel'
 import { RolloutCard } from './RolloutCard'
 import { RolloutsPanel } from './RolloutsPanel'
@@ -34,7 +34,7 @@ import { StatusPanel } from './StatusPanel'
 import '../workloads.css'
 import './workload.css'
 
-interface OfWorkload {
+interface WorkloadRef {
   readonly cluster: string
   readonly which: WorkloadName
 }
@@ -48,7 +48,7 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
   if (query.data === undefined) {
     return (
       <div className="stack workload">
-        <Crumb cluster={cluster} which={which} />
+        <Breadcrumb cluster={cluster} which={which} />
         <div className="panel">
           {isNotCovered(query.error) ? (
             <NotCovered problem={query.error} />
@@ -61,22 +61,22 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
       </div>
     )
   }
-  return <OfAnswer cluster={cluster} which={which} answer={query.data} stale={query.isError} />
+  return <WorkloadDetails cluster={cluster} which={which} workload={query.data} stale={query.isError} />
 }
 
 /** Returns a range that starts before both the newest rollout and the current problem. An archive keeps its range. */
-function useSinceRollout(cluster: string, answer: WorkloadResponse | undefined): Range | null {
+function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined): Range | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
-  const problemAt = answer?.cause ? answer.current?.healthSince : null
-  const [at = null] = [answer?.lastRolloutAt, problemAt].filter((time) => time != null).sort()
+  const problemAt = workload?.cause ? workload.current?.healthSince : null
+  const [at = null] = [workload?.lastRolloutAt, problemAt].filter((time) => time != null).sort()
   if (at === null || isArchive) return null
-  return { kind: 'relative', duration: fittedDuration((nowMs - Date.parse(at)) * ROOM_BEFORE) }
+  return { kind: 'relative', duration: fittedDuration((nowMs - Date.parse(at)) * RANGE_PADDING_FACTOR) }
 }
-const ROOM_BEFORE = 1.2
+const RANGE_PADDING_FACTOR = 1.2
 
 /** These kinds run once or only start other objects, so they have no rollouts. */
-const withoutRollouts = ['Pod', 'Job', 'CronJob']
+const kindsWithoutRollouts = ['Pod', 'Job', 'CronJob']
 
 const detailTabs = [
   { value: 'events', label: 'Events' },
@@ -84,77 +84,79 @@ const detailTabs = [
   { value: 'status', label: 'Status' },
 ] as const
 
-interface OfAnswerProps extends OfWorkload {
-  readonly answer: WorkloadResponse
+interface WorkloadDetailsProps extends WorkloadRef {
+  readonly workload: WorkloadResponse
   readonly stale: boolean
 }
 
-function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
+function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsProps) {
   const { nowMs } = useRange()
-  const { endMs, live } = useEnd()
+  const { endMs, live } = useRangeEnd()
   const [selected, select] = useUrlParam('rollout')
   const shared = useSharedSearch()
-  const { current } = answer
+  const { current } = workload
   const [wantedTab, setTab] = useUrlParam('tab')
   const tabs = detailTabs.filter(({ value }) => value !== 'status' || current !== null)
   const tab = tabs.find(({ value }) => value === wantedTab)?.value ?? 'events'
-  const verdict = workloadVerdict({ answer, endMs, live, nowMs })
-  const chosen = answer.rollouts.find(({ generation }) => generation === selected)
-  const shares = { cluster, endMs, selected, onSelect: select }
+  const summary = workloadHeadline({ workload, endMs, live, nowMs })
+  const chosen = workload.rollouts.find(({ generation }) => generation === selected)
+  const sharedProps = { cluster, endMs, selected, onSelect: select }
   return (
     <div className="stack workload">
-      <Crumb cluster={cluster} which={{ ...which, kind: answer.kind }}>
-        <DerivedNote through={answer.derivedThrough} revision={answer.revision} />
+      <Breadcrumb cluster={cluster} which={{ ...which, kind: workload.kind }}>
+        <DerivedNote through={workload.derivedThrough} revision={workload.revision} />
         {stale && <StaleNote>Outdated: the refresh failed</StaleNote>}
         <span className="workload-links">
-          <LinkButton icon="history" href={objectHref(cluster, { key: answer.key }, {}, shared)}>
+          <LinkButton icon="history" href={objectHref(cluster, { key: workload.key }, {}, shared)}>
             Object history
           </LinkButton>
         </span>
-      </Crumb>
+      </Breadcrumb>
       <Verdict
-        tone={verdict.tone}
-        sentence={verdict.sentence}
-        reasons={verdict.reasons === '' ? undefined : verdict.reasons}
+        tone={summary.tone}
+        sentence={summary.sentence}
+        reasons={summary.reasons === '' ? undefined : summary.reasons}
       />
-      <CausePanel cluster={cluster} answer={answer} endMs={endMs} />
+      <CausePanel cluster={cluster} workload={workload} endMs={endMs} />
       <div className="workload-parts">
         <div className="stack">
-          <ReplicasPanel {...shares} answer={answer} />
-          {!withoutRollouts.includes(answer.kind) && <RolloutsPanel {...shares} answer={answer} />}
+          <ReplicasPanel {...sharedProps} workload={workload} />
+          {!kindsWithoutRollouts.includes(workload.kind) && <RolloutsPanel {...sharedProps} workload={workload} />}
           <div className="workload-tabs">
             <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
           </div>
-          {tab === 'events' && <EventsPanel cluster={answer.eventsCluster} events={answer.events} endMs={endMs} />}
-          {tab === 'ownership' && <OwnershipPanel cluster={cluster} answer={answer} />}
+          {tab === 'events' && <EventsPanel cluster={workload.eventsCluster} events={workload.events} endMs={endMs} />}
+          {tab === 'ownership' && <OwnershipPanel cluster={cluster} workload={workload} />}
           {tab === 'status' && current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>
         <div className="stack">
           {chosen !== undefined && (
             <RolloutCard
               cluster={cluster}
-              answer={answer}
+              workload={workload}
               endMs={endMs}
               rollout={chosen}
               onClose={() => select(null)}
             />
           )}
           {current !== null && <InsightsPanel cluster={cluster} insights={current.insights} />}
-          {answer.services.length > 0 && <ServicesPanel cluster={cluster} services={answer.services} endMs={endMs} />}
-          {answer.config.length > 0 && <ConfigPanel cluster={cluster} config={answer.config} />}
-          {answer.autoscaler !== null && <AutoscalerPanel cluster={cluster} autoscaler={answer.autoscaler} />}
-          {answer.volumes.length > 0 && <VolumesPanel cluster={cluster} volumes={answer.volumes} />}
+          {workload.services.length > 0 && (
+            <ServicesPanel cluster={cluster} services={workload.services} endMs={endMs} />
+          )}
+          {workload.config.length > 0 && <ConfigPanel cluster={cluster} config={workload.config} />}
+          {workload.autoscaler !== null && <AutoscalerPanel cluster={cluster} autoscaler={workload.autoscaler} />}
+          {workload.volumes.length > 0 && <VolumesPanel cluster={cluster} volumes={workload.volumes} />}
         </div>
       </div>
     </div>
   )
 }
 
-interface CrumbProps extends OfWorkload {
+interface BreadcrumbProps extends WorkloadRef {
   readonly children?: ReactNode
 }
 
-function Crumb({ cluster, which, children }: CrumbProps) {
+function Breadcrumb({ cluster, which, children }: BreadcrumbProps) {
   const shared = useSharedSearch()
   return (
     <div className="workload-crumb">

@@ -20,7 +20,7 @@ export interface TreeRow {
 type Root = Pick<WorkloadResponse, 'key' | 'kind' | 'namespace' | 'name' | 'group' | 'ownership'>
 
 /** Limits the traversal, because stored owner references can form a cycle. */
-const DEEPEST = 8
+const MAX_DEPTH = 8
 
 /** Keeps the order of the response, but lists deleted siblings last. A Node is shown in its pod's row. */
 export function prepareOwnership(root: Root): readonly TreeRow[] {
@@ -57,7 +57,7 @@ export function prepareOwnership(root: Root): readonly TreeRow[] {
     const sorted = [...own.filter(({ to }) => to === null), ...own.filter(({ to }) => to !== null)]
     for (const child of sorted) {
       add(child, child, depth)
-      if (depth < DEEPEST) walk(child.key, depth + 1)
+      if (depth < MAX_DEPTH) walk(child.key, depth + 1)
     }
   }
   owners.forEach((owner, index) => {
@@ -72,7 +72,7 @@ export function prepareOwnership(root: Root): readonly TreeRow[] {
 function ownersOf(root: Root): readonly OwnedObject[] {
   const found: OwnedObject[] = []
   let key = root.key
-  while (found.length < DEEPEST) {
+  while (found.length < MAX_DEPTH) {
     const owner = root.ownership.find((one) => one.relation === 'owner' && one.of === key)
     if (owner === undefined || found.includes(owner)) break
     found.unshift(owner)
@@ -82,7 +82,7 @@ function ownersOf(root: Root): readonly OwnedObject[] {
 }
 
 /** Removes deleted objects and their descendants. */
-export function withoutGone(rows: readonly TreeRow[]): readonly TreeRow[] {
+export function withoutDeleted(rows: readonly TreeRow[]): readonly TreeRow[] {
   const shown: TreeRow[] = []
   let hiddenDepth = Number.POSITIVE_INFINITY
   for (const row of rows) {

@@ -4,7 +4,7 @@ import type { PodPhase, WorkloadPod } from '@/lib/contract'
 
 /** Lays out one lane per pod on the page's time scale, with a bar for each phase. */
 
-export const phaseWords: Readonly<Record<PodPhase, string>> = {
+export const phaseLabels: Readonly<Record<PodPhase, string>> = {
   pending: 'pending',
   notReady: 'not ready',
   ready: 'ready',
@@ -71,12 +71,12 @@ export interface PodLaneInput {
 }
 
 /** Sorts existing pods first, oldest first. Deleted pods follow, most recently deleted first. */
-export function podsInOrder(pods: readonly WorkloadPod[]): readonly WorkloadPod[] {
+export function sortPods(pods: readonly WorkloadPod[]): readonly WorkloadPod[] {
   const from = (pod: WorkloadPod) => Date.parse(pod.from)
   const to = (pod: WorkloadPod) => (pod.to === null ? Number.POSITIVE_INFINITY : Date.parse(pod.to))
-  const living = pods.filter((pod) => pod.to === null).sort((a, b) => from(a) - from(b))
-  const gone = pods.filter((pod) => pod.to !== null).sort((a, b) => to(b) - to(a) || from(a) - from(b))
-  return [...living, ...gone]
+  const existing = pods.filter((pod) => pod.to === null).sort((a, b) => from(a) - from(b))
+  const deleted = pods.filter((pod) => pod.to !== null).sort((a, b) => to(b) - to(a) || from(a) - from(b))
+  return [...existing, ...deleted]
 }
 
 export function phasesOf(pods: readonly WorkloadPod[]): readonly PodPhase[] {
@@ -106,7 +106,7 @@ function segmentsOf(pod: WorkloadPod, scale: XScale, widthPx: number, endMs: num
     if (to < 0 || from > 1 || to < from) continue
     const words = phase === 'ready' || reason === null ? '' : reason
     const why = reason === null ? '' : `, ${reason}`
-    const label = `${phaseWords[phase]}${why}: ${formatClock(fromMs)}, for ${formatDuration(Math.max(0, toMs - fromMs))}`
+    const label = `${phaseLabels[phase]}${why}: ${formatClock(fromMs)}, for ${formatDuration(Math.max(0, toMs - fromMs))}`
     const last = segments[segments.length - 1]
     if (last !== undefined && (to - last.from) * widthPx < 1) {
       const worse = rank[phase] < rank[last.phase]
@@ -122,7 +122,7 @@ function endOf(pod: WorkloadPod): Pick<PodLane, 'end' | 'endTone'> {
   const bad = now === 'waiting' || now === 'failed'
   if (pod.restarts > 0) return { end: plural(pod.restarts, 'restart'), endTone: bad ? 'critical' : null }
   return {
-    end: now === 'waiting' ? 'waiting' : phaseWords[now],
+    end: now === 'waiting' ? 'waiting' : phaseLabels[now],
     endTone: bad ? 'critical' : now === 'ready' || now === 'succeeded' ? null : 'warn',
   }
 }

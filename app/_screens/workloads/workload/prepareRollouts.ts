@@ -1,7 +1,7 @@
 import { formatDuration, formatNumber } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
-import { isLong, outcomeWords } from '../workloadWords'
+import { isOverdue, outcomeLabels } from '../workloadWords'
 
 /** A bar that compares the duration of a rollout with that of earlier ones. */
 
@@ -16,27 +16,35 @@ export interface RolloutBar {
 }
 
 /** The usual duration is at 40% of the bar, so that a rollout that takes twice as long still fits. */
-const USUAL_PLACE = 0.4
+const USUAL_POSITION = 0.4
 
 /** Returns the duration of a rollout, up to `endMs` if it is still running. */
-export function tookMs(rollout: Pick<Rollout, 'startedAt' | 'endedAt' | 'convergedMs'>, endMs: number): number {
+export function rolloutDurationMs(
+  rollout: Pick<Rollout, 'startedAt' | 'endedAt' | 'convergedMs'>,
+  endMs: number,
+): number {
   if (rollout.convergedMs !== null) return rollout.convergedMs
   const end = rollout.endedAt === null ? endMs : Date.parse(rollout.endedAt)
   return Math.max(0, end - Date.parse(rollout.startedAt))
 }
 
 export function rolloutBar(rollout: Rollout, longestMs: number, endMs: number): RolloutBar {
-  const took = tookMs(rollout, endMs)
+  const took = rolloutDurationMs(rollout, endMs)
   const { usualMs } = rollout
-  const slow = usualMs !== null && isLong(took, usualMs) && rollout.outcome !== 'superseded'
+  const slow = usualMs !== null && isOverdue(took, usualMs) && rollout.outcome !== 'superseded'
   if (usualMs === null || usualMs === 0)
     return { share: longestMs === 0 ? 0 : took / longestMs, usual: null, over: false, tone: 'neutral' }
-  const whole = usualMs / USUAL_PLACE
-  return { share: Math.min(1, took / whole), usual: USUAL_PLACE, over: took > whole, tone: slow ? 'warn' : 'neutral' }
+  const whole = usualMs / USUAL_POSITION
+  return {
+    share: Math.min(1, took / whole),
+    usual: USUAL_POSITION,
+    over: took > whole,
+    tone: slow ? 'warn' : 'neutral',
+  }
 }
 
 /** Compares a rollout with those that converged before it, for example "15 times the usual 48 s". */
-export function compareWords({
+export function compareWithUsual({
   ratio,
   usualMs,
   outcome,
@@ -50,19 +58,19 @@ export function compareWords({
 }
 
 /** Covers all rollouts that converged by the end of the range. Scaling is excluded, as its durations differ. */
-export function convergedWords({ count, p50Ms }: WorkloadResponse['converge']): string {
+export function describeConvergeHistory({ count, p50Ms }: WorkloadResponse['converge']): string {
   if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
   if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`
   return `${count} pod templates have converged so far, median ${formatDuration(p50Ms)}`
 }
 
 export function rolloutTone(rollout: Rollout, endMs: number): StatusTone {
-  if (rollout.outcome !== 'in-progress') return outcomeWords[rollout.outcome].tone
-  return isLong(tookMs(rollout, endMs), rollout.usualMs) ? 'warn' : 'progress'
+  if (rollout.outcome !== 'in-progress') return outcomeLabels[rollout.outcome].tone
+  return isOverdue(rolloutDurationMs(rollout, endMs), rollout.usualMs) ? 'warn' : 'progress'
 }
 
 /** Formats "OOMKilled and 3 more", or returns null if nothing failed. */
-export function failureWords({ failures }: Pick<Rollout, 'failures'>): string | null {
+export function summarizeFailures({ failures }: Pick<Rollout, 'failures'>): string | null {
   const reasons = [...new Set(failures.map(({ reason }) => reason))]
   const [first] = reasons
   if (first === undefined) return null
@@ -86,14 +94,14 @@ export function failureGroups({ failures }: Pick<Rollout, 'failures'>): readonly
   const groups = new Map<string, FailureGroup>()
   for (const { reason, message, object, at } of failures) {
     const id = `${reason}\n${message ?? ''}`
-    const known = groups.get(id)
-    const objects = known === undefined ? [object] : known.objects
+    const existing = groups.get(id)
+    const objects = existing === undefined ? [object] : existing.objects
     groups.set(id, {
       reason,
       message,
       objects: objects.includes(object) ? objects : [...objects, object],
-      count: (known?.count ?? 0) + 1,
-      firstAt: known?.firstAt ?? at,
+      count: (existing?.count ?? 0) + 1,
+      firstAt: existing?.firstAt ?? at,
     })
   }
   return [...groups.values()]

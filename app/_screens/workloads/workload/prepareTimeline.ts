@@ -3,12 +3,12 @@ import type { ChartMark } from '@/app/_charts/prepareMarks'
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatClock, formatDuration } from '@/app/_client/format'
 import type { Rollout, WorkloadResponse, WorkloadService } from '@/lib/contract'
-import { statusWashes } from '../prepareItemSteps'
-import { outcomeWords } from '../workloadWords'
+import { unhealthyIntervals } from '../prepareItemSteps'
+import { outcomeLabels } from '../workloadWords'
 
 /** Builds the series, unhealthy bands and rollout marks for the charts of one workload. */
 
-const figures = [
+const replicaCounts = [
   { id: 'desired', color: 'var(--text)', style: 'dashed' },
   { id: 'updated', color: 'var(--chart-3)', style: 'dotted' },
   { id: 'ready', color: 'var(--chart-2)', style: 'dashed' },
@@ -16,10 +16,14 @@ const figures = [
 ] as const
 
 /** The last of these counts that a kind reports is the most informative, so it is always the solid line. */
-const actualLook = { color: 'var(--chart-1)', style: 'solid' } as const
+const actualStyle = { color: 'var(--chart-1)', style: 'solid' } as const
 
 /** A Job counts completions, so its series have different names. */
-const jobWords: Readonly<Record<string, string>> = { desired: 'to complete', ready: 'ready', available: 'succeeded' }
+const jobSeriesNames: Readonly<Record<string, string>> = {
+  desired: 'to complete',
+  ready: 'ready',
+  available: 'succeeded',
+}
 
 /** Builds one series for each replica count that the kind reports. The first is drawn on top. */
 export function replicaSeries({
@@ -29,17 +33,17 @@ export function replicaSeries({
 }: Pick<WorkloadResponse, 'timeline' | 'kind' | 'deletedAt'>): readonly ChartSeries[] {
   const steps = timeline.map((step) => ({ ...step, ms: Date.parse(step.at) }))
   const endMs = deletedAt === null ? null : Date.parse(deletedAt)
-  const known = figures.filter(({ id }) => steps.some((step) => step[id] !== null))
-  return known.map(({ id, color, style }) => ({
+  const reported = replicaCounts.filter(({ id }) => steps.some((step) => step[id] !== null))
+  return reported.map(({ id, color, style }) => ({
     id,
-    name: (kind === 'Job' ? jobWords[id] : undefined) ?? id,
-    ...(id !== 'desired' && id === known.at(-1)?.id ? actualLook : { color, style }),
+    name: (kind === 'Job' ? jobSeriesNames[id] : undefined) ?? id,
+    ...(id !== 'desired' && id === reported.at(-1)?.id ? actualStyle : { color, style }),
     holds: true,
     points: [...steps.map((step) => [step.ms, step[id]] as const), ...(endMs === null ? [] : [[endMs, null] as const])],
   }))
 }
 
-const bandWords = (statuses: readonly string[]): string =>
+const bandLabel = (statuses: readonly string[]): string =>
   statuses.length === 1 && statuses[0] !== 'Progressing' ? (statuses[0] ?? '') : 'not converged'
 
 export function statusBands(timeline: WorkloadResponse['timeline'], endMs: number): readonly Band[] {
@@ -47,11 +51,11 @@ export function statusBands(timeline: WorkloadResponse['timeline'], endMs: numbe
     ms: Date.parse(at),
     status: reason === 'Deleted' || reason === 'NotRecorded' ? null : health,
   }))
-  return statusWashes(steps, endMs).map(({ fromMs, toMs, tone, statuses }) => ({
+  return unhealthyIntervals(steps, endMs).map(({ fromMs, toMs, tone, statuses }) => ({
     fromMs,
     toMs,
     tone: tone === 'unknown' ? 'selected' : tone,
-    label: bandWords(statuses),
+    label: bandLabel(statuses),
   }))
 }
 
@@ -60,7 +64,7 @@ export const ROLLOUT_MARK = 'rollout-'
 export function rolloutMarks(rollouts: readonly Rollout[]): readonly ChartMark[] {
   return rollouts.map((rollout) => {
     const ms = Date.parse(rollout.startedAt)
-    const { words } = outcomeWords[rollout.outcome]
+    const { words } = outcomeLabels[rollout.outcome]
     const took = rollout.convergedMs === null ? words : `${words} in ${formatDuration(rollout.convergedMs)}`
     return {
       id: `${ROLLOUT_MARK}${rollout.generation}`,

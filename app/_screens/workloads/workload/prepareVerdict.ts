@@ -1,18 +1,18 @@
 import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { WorkloadResponse } from '@/lib/contract'
-import { healthForMs, healthTone, reachedWords } from '../workloadWords'
+import { formatReplicaProgress, healthForMs, healthTone } from '../workloadWords'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
 
-export interface WorkloadVerdict {
+export interface WorkloadHeadline {
   readonly tone: StatusTone
   readonly sentence: string
   readonly reasons: string
 }
 
-export interface VerdictInput {
-  readonly answer: Pick<WorkloadResponse, 'current' | 'deletedAt'>
+export interface WorkloadHeadlineInput {
+  readonly workload: Pick<WorkloadResponse, 'current' | 'deletedAt'>
   /** The time at which the workload is shown. */
   readonly endMs: number
   readonly live: boolean
@@ -21,14 +21,14 @@ export interface VerdictInput {
 
 const HEADLINE_LENGTH = 140
 
-const sentences = (parts: readonly (string | null)[]): string =>
+const joinSentences = (parts: readonly (string | null)[]): string =>
   parts
     .filter((part) => part !== null && part !== '')
     .map((part) => (/[.!?]$/.test(part ?? '') ? part : `${part}.`))
     .join(' ')
 
-export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): WorkloadVerdict {
-  const { current, deletedAt } = answer
+export function workloadHeadline({ workload, endMs, live, nowMs }: WorkloadHeadlineInput): WorkloadHeadline {
+  const { current, deletedAt } = workload
   if (current === null) {
     const when = deletedAt === null ? '' : ` at ${formatTimestamp(Date.parse(deletedAt), nowMs)}`
     return {
@@ -37,22 +37,22 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
       reasons: 'Its history in this range is shown below.',
     }
   }
-  const figures = reachedWords(current)
+  const progress = formatReplicaProgress(current)
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
   const { healthReason, healthMessage } = current
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
   // A finding's message is self-explanatory, so the reason code is omitted.
   const isFinding = current.insights.some(({ message }) => message === healthMessage)
   const cause = [isBrief && isFinding ? null : healthReason, isBrief ? healthMessage.replace(/\.$/, '') : null]
-  const headline = cause.filter((part) => part !== null && part !== current.health).join(', ') || figures
+  const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress
   const insights = current.insights.length
   return {
     tone: healthTone(current, endMs),
-    sentence: `${current.health} for ${formatSpan(healthForMs(current, endMs))}${headline === null ? '' : `: ${headline}`}`,
-    reasons: sentences([
+    sentence: `${current.health} for ${formatSpan(healthForMs(current, endMs))}${detail === null ? '' : `: ${detail}`}`,
+    reasons: joinSentences([
       live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`,
       isBrief ? null : healthMessage,
-      headline === figures ? null : figures,
+      detail === progress ? null : progress,
       usual,
       insights === 0 ? null : plural(insights, 'finding'),
     ]),
