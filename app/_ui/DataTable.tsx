@@ -7,7 +7,7 @@ import { Icon } from './Icon'
 import { TableActions, useHiddenColumns } from './TableActions'
 import { type ListProps, TableGrid } from './TableGrid'
 import { type Column, compareValues, parseSort, type Sort, sortText } from './table'
-import { useHeld, usePlaces } from './useHeld'
+import { useDeferredRows, useFrozenOrder } from './useHeld'
 
 export type { Column } from './table'
 
@@ -18,12 +18,12 @@ export interface DataTableProps<T> extends ListProps<T> {
   /** More rows match than were loaded. */
   readonly hasMore?: boolean
   /** For live tables: new rows at the top are not shown while the pointer or the focus is in the table. */
-  readonly holdNew?: boolean
+  readonly deferNewRows?: boolean
   /**
    * For live tables that reorder: rows keep their positions while the pointer or the focus is in the table. The value
    * identifies the list, and changing it resets the order.
    */
-  readonly holdPlaces?: string
+  readonly frozenOrderKey?: string
   /** Rows with a lower rank come first, regardless of the sort. */
   readonly rank?: (row: T) => number
 }
@@ -33,8 +33,8 @@ export interface DataTableProps<T> extends ListProps<T> {
  * values. The table is one tab stop: Up and Down select a row, Left and Right select its controls, and Enter opens it.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
-  const { id, rows, columns, rowKey, holdNew = false } = props
-  const rank = props.rank ?? oneRank
+  const { id, rows, columns, rowKey, deferNewRows = false } = props
+  const rank = props.rank ?? equalRank
   const [hidden, setHidden] = useHiddenColumns(id, columns)
   const visible = useMemo(() => columns.filter((column) => !hidden.includes(column.id)), [columns, hidden])
   const [sortParam, setSortParam] = useUrlParam(`sort-${id}`)
@@ -49,11 +49,11 @@ export function DataTable<T>(props: DataTableProps<T>) {
     () => sortRows(rows, columns, rank, sort?.column, sort?.descending),
     [rows, columns, rank, sort?.column, sort?.descending],
   )
-  const onTop = useHeld(sorted, rowKey, holdNew)
-  const placesOf = props.holdPlaces === undefined ? null : `${props.holdPlaces} ${sortParam ?? ''}`
-  const places = usePlaces(sorted, rowKey, rank, placesOf)
-  const held = placesOf === null ? onTop : places
-  const { shown } = held
+  const deferred = useDeferredRows(sorted, rowKey, deferNewRows)
+  const orderKey = props.frozenOrderKey === undefined ? null : `${props.frozenOrderKey} ${sortParam ?? ''}`
+  const frozen = useFrozenOrder(sorted, rowKey, rank, orderKey)
+  const stable = orderKey === null ? deferred : frozen
+  const { shown } = stable
   const latest = useRef(shown)
   useEffect(() => {
     latest.current = shown
@@ -67,9 +67,10 @@ export function DataTable<T>(props: DataTableProps<T>) {
   return (
     <div className="dt-wrap">
       <div className="dt-tools">
-        {held.waiting > 0 && (
-          <button type="button" className="new-rows" onClick={held.release}>
-            {formatCount(held.waiting)} {placesOf === null ? 'new' : held.waiting === 1 ? 'change' : 'changes'}, show
+        {stable.waiting > 0 && (
+          <button type="button" className="new-rows" onClick={stable.release}>
+            {formatCount(stable.waiting)} {orderKey === null ? 'new' : stable.waiting === 1 ? 'change' : 'changes'},
+            show
           </button>
         )}
         <TableActions
@@ -85,7 +86,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
         {...props}
         rows={shown}
         columns={visible}
-        watch={held.watch}
+        watch={stable.watch}
         heads={visible.map((column) => (
           <HeadCell key={column.id} column={column} sort={sort} onSort={() => sortBy(column)} />
         ))}
@@ -106,7 +107,7 @@ function sortRows<T>(
   return [...rows].sort((a, b) => rankOf(a) - rankOf(b) || compareValues(sortValue(a), sortValue(b), descending))
 }
 
-const oneRank = () => 0
+const equalRank = () => 0
 
 function HeadCell<T>({ column, sort, onSort }: { column: Column<T>; sort: Sort | null; onSort: () => void }) {
   const chosen = sort?.column === column.id

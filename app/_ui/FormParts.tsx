@@ -4,34 +4,34 @@ export interface FormFieldProps {
   readonly label: string
   readonly hint?: string | undefined
   /** The validation error, or null. */
-  readonly wrong?: string | null | undefined
+  readonly error?: string | null | undefined
   readonly children: ReactNode
 }
 
 /** A control with its label above, and its hint or error below. */
-export function FormField({ label, hint, wrong = null, children }: FormFieldProps) {
+export function FormField({ label, hint, error = null, children }: FormFieldProps) {
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
     <label className="labelled">
       <span>{label}</span>
       {children}
-      {wrong !== null ? <Wrong>{wrong}</Wrong> : hint !== undefined && <small>{hint}</small>}
+      {error !== null ? <FieldError>{error}</FieldError> : hint !== undefined && <small>{hint}</small>}
     </label>
   )
 }
 
 /** Several controls with one label. */
-export function FormGroup({ label, hint, wrong = null, children }: FormFieldProps) {
+export function FormGroup({ label, hint, error = null, children }: FormFieldProps) {
   return (
     <fieldset className="form-group">
       <legend className="form-legend">{label}</legend>
       {children}
-      {wrong !== null ? <Wrong>{wrong}</Wrong> : hint !== undefined && <small className="dim">{hint}</small>}
+      {error !== null ? <FieldError>{error}</FieldError> : hint !== undefined && <small className="dim">{hint}</small>}
     </fieldset>
   )
 }
 
-export function Wrong({ children }: { children: ReactNode }) {
+export function FieldError({ children }: { children: ReactNode }) {
   return (
     <span className="form-wrong" role="alert">
       {children}
@@ -40,12 +40,15 @@ export function Wrong({ children }: { children: ReactNode }) {
 }
 
 /** Returns the server's error message if it concerns this field or one of its subfields. */
-export function wrongAt(problem: { parameter: string | null; detail: string } | null, field: string): string | null {
+export function errorForField(
+  problem: { parameter: string | null; detail: string } | null,
+  field: string,
+): string | null {
   const at = problem?.parameter
   if (problem === null || (at !== field && at?.startsWith(`${field}.`) !== true)) return null
   // Remove the API name of the field, which is redundant next to the field.
-  const said = [`${at}: `, `${at} `].find((name) => problem.detail.startsWith(name)) ?? ''
-  if (said === '') return problem.detail
-  const words = problem.detail.slice(said.length)
-  return `${words.charAt(0).toUpperCase()}${words.slice(1)}`
+  const prefix = [`${at}: `, `${at} `].find((name) => problem.detail.startsWith(name)) ?? ''
+  if (prefix === '') return problem.detail
+  const message = problem.detail.slice(prefix.length)
+  return `${message.charAt(0).toUpperCase()}${message.slice(1)}`
 }

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'react'
 import { Icon } from './Icon'
 
-const REST_MS = 180
+const DEBOUNCE_MS = 180
 
 export interface SearchFieldProps {
   readonly label: string
@@ -29,7 +29,7 @@ export function SearchField({ label, placeholder, value, onChange }: SearchField
     const timer = setTimeout(() => {
       sent.current = text
       change.current(text)
-    }, REST_MS)
+    }, DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [text])
   const send = (next: string) => {

@@ -10,12 +10,12 @@ import { StatusMark } from './StatusMark'
  * The common props of the placeholders that a panel or chart shows when it has no data. With `plot`, the placeholder
  * covers a chart's plot area. Otherwise, it is a block.
  */
-interface Placed {
+interface PlaceholderProps {
   readonly plot?: boolean | undefined
 }
 
 /** A skeleton of text lines, which cannot be mistaken for data. */
-export function LoadingState({ plot = false }: Placed) {
+export function LoadingState({ plot = false }: PlaceholderProps) {
   return (
     <div className="state" data-plot={plot} role="status" aria-label="Loading">
       <div className="state-shape" />
@@ -23,7 +23,7 @@ export function LoadingState({ plot = false }: Placed) {
   )
 }
 
-export interface EmptyStateProps extends Placed {
+export interface EmptyStateProps extends PlaceholderProps {
   /** What is missing, such as "No change in this range". */
   readonly title: string
   /** A hint to the nearest data, such as "The newest is from 12:21:40." */
@@ -48,7 +48,7 @@ export function UnknownState({
   title,
   children,
   plot = false,
-}: Placed & { readonly title: string; readonly children?: ReactNode }) {
+}: PlaceholderProps & { readonly title: string; readonly children?: ReactNode }) {
   return (
     <div className="state" data-plot={plot}>
       <p>
@@ -60,7 +60,7 @@ export function UnknownState({
   )
 }
 
-export interface FailedStateProps extends Placed {
+export interface FailedStateProps extends PlaceholderProps {
   readonly title: string
   readonly error: unknown
   readonly onRetry?: (() => void) | undefined
@@ -84,7 +84,7 @@ export function StaleNote({ children }: { children: ReactNode }) {
   return <span className="stale-note">{children}</span>
 }
 
-export interface QueryStateOptions extends Placed {
+export interface QueryStateOptions extends PlaceholderProps {
   /** The error title, such as "The change log could not be read". */
   readonly failed: string
   /** Shown instead of the data if `isEmpty` is true. */

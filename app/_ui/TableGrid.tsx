@@ -3,7 +3,7 @@
 import { type CSSProperties, memo, type ReactNode, useCallback, useEffect, useRef } from 'react'
 import type { Column } from './table'
 import { HEAD_ROW, joinHandlers, useGridKeys } from './useGridKeys'
-import type { useHeld } from './useHeld'
+import type { useDeferredRows } from './useHeld'
 import { OVERSCAN, useVirtualRows } from './useVirtualRows'
 
 /** The rows, columns and row actions of a table. */
@@ -29,7 +29,7 @@ interface TableGridProps<T> extends ListProps<T> {
   /** The parent creates the header cells, so that they do not re-render during scrolling. */
   readonly heads: ReactNode
   /** The parent's pointer and focus handlers. */
-  readonly watch: ReturnType<typeof useHeld>['watch']
+  readonly watch: ReturnType<typeof useDeferredRows>['watch']
 }
 
 /** The scrolling part of a table, with its virtualized rows and keyboard navigation. */
@@ -60,11 +60,11 @@ export function TableGrid<T>(props: TableGridProps<T>) {
     },
   })
   // Keep the callback in a ref, because a new function from each parent render would re-render all rows.
-  const opener = useRef(onOpen)
+  const onOpenRef = useRef(onOpen)
   useEffect(() => {
-    opener.current = onOpen
+    onOpenRef.current = onOpen
   })
-  const open = useCallback((row: T) => opener.current?.(row), [])
+  const open = useCallback((row: T) => onOpenRef.current?.(row), [])
   const lastShown = items[items.length - 1]?.index ?? -1
   const isNearEnd = lastShown >= rows.length - OVERSCAN
   useEffect(() => {

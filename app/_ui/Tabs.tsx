@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'react'
 
 export interface Tab {
   readonly href: string
-  readonly words: string
+  readonly label: string
   readonly count?: number | undefined
   readonly isChosen: boolean
 }
@@ -23,9 +23,9 @@ export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }) {
   }, [chosen, counts])
   return (
     <nav ref={bar} className="tabs" aria-label={label}>
-      {tabs.map(({ href, words, count, isChosen }) => (
-        <a key={words} href={href} aria-current={isChosen ? 'page' : undefined}>
-          {words}
+      {tabs.map(({ href, label: tabLabel, count, isChosen }) => (
+        <a key={tabLabel} href={href} aria-current={isChosen ? 'page' : undefined}>
+          {tabLabel}
           {count !== undefined && <span className="num"> {count}</span>}
         </a>
       ))}

@@ -5,7 +5,7 @@ import { formatClock } from '@/app/_client/format'
 import { useConnectivity } from '@/app/_client/live/contact'
 import { StatusMark, type StatusTone } from './StatusMark'
 
-export interface VerdictProps {
+export interface HeadlineProps {
   readonly tone?: StatusTone | undefined
   /** One sentence that summarizes the screen. */
   readonly sentence: string
@@ -13,13 +13,13 @@ export interface VerdictProps {
   readonly reasons?: ReactNode
   readonly actions?: ReactNode
   /** Reserves a line for the reasons, so that the layout does not shift when they appear or disappear. */
-  readonly keepsLine?: boolean
+  readonly reservesLine?: boolean
 }
 
-export function Verdict({ tone, sentence, reasons, actions, keepsLine = false }: VerdictProps) {
+export function Headline({ tone, sentence, reasons, actions, reservesLine = false }: HeadlineProps) {
   const { asOfMs } = useConnectivity()
   return (
-    <div className="verdict" data-wide={keepsLine || actions !== undefined}>
+    <div className="verdict" data-wide={reservesLine || actions !== undefined}>
       {tone !== undefined && <StatusMark tone={asOfMs === null ? tone : 'unknown'} size={12} />}
       {asOfMs !== null && asOfMs > 0 && <span className="mid">As of {formatClock(asOfMs)}:</span>}
       <h2>{sentence}</h2>

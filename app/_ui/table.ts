@@ -53,7 +53,7 @@ export function compareValues(a: SortValue, b: SortValue, descending: boolean): 
   return descending ? -order : order
 }
 
-export interface Held<T> {
+export interface StableRows<T> {
   readonly shown: readonly T[]
   readonly waiting: number
 }
@@ -62,7 +62,11 @@ export interface Held<T> {
  * Hides the rows that were added above `firstShownKey`. The other rows are still updated. If that row is gone, all rows
  * are shown.
  */
-export function holdBack<T>(rows: readonly T[], keyOf: (row: T) => string, firstShownKey: string | null): Held<T> {
+export function hideNewRows<T>(
+  rows: readonly T[],
+  keyOf: (row: T) => string,
+  firstShownKey: string | null,
+): StableRows<T> {
   if (firstShownKey === null) return { shown: rows, waiting: 0 }
   const index = rows.findIndex((row) => keyOf(row) === firstShownKey)
   return index <= 0 ? { shown: rows, waiting: 0 } : { shown: rows.slice(index), waiting: index }
@@ -72,23 +76,23 @@ export function holdBack<T>(rows: readonly T[], keyOf: (row: T) => string, first
  * Keeps the rows of `frozenRows` in their order, with their latest content. A removed row keeps its last content.
  * `waiting` counts the rows that were added, removed or changed rank.
  */
-export function holdPlaces<T>(
+export function freezeOrder<T>(
   rows: readonly T[],
   keyOf: (row: T) => string,
   rankOf: (row: T) => number,
-  held: readonly T[] | null,
-): Held<T> {
-  if (held === null) return { shown: rows, waiting: 0 }
+  frozenRows: readonly T[] | null,
+): StableRows<T> {
+  if (frozenRows === null) return { shown: rows, waiting: 0 }
   const newest = new Map(rows.map((row) => [keyOf(row), row]))
-  let left = 0
-  let ranked = 0
-  const shown = held.map((row) => {
+  let removed = 0
+  let reranked = 0
+  const shown = frozenRows.map((row) => {
     const now = newest.get(keyOf(row))
-    if (now === undefined) left++
-    else if (rankOf(now) !== rankOf(row)) ranked++
+    if (now === undefined) removed++
+    else if (rankOf(now) !== rankOf(row)) reranked++
     return now ?? row
   })
-  return { shown, waiting: rows.length - (held.length - left) + left + ranked }
+  return { shown, waiting: rows.length - (frozenRows.length - removed) + removed + reranked }
 }
 
 export interface CopyColumn<T> {

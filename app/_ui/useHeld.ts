@@ -1,33 +1,33 @@
 'use client'
 
 import { useMemo, useRef, useState } from 'react'
-import { holdBack, holdPlaces } from './table'
+import { freezeOrder, hideNewRows } from './table'
 
 /** These hooks keep a live table still while the user points at it. The logic is in table.ts. */
 
 /** Hides new rows while the table is hovered or focused. */
-export function useHeld<T>(rows: readonly T[], keyOf: (row: T) => string, on: boolean) {
+export function useDeferredRows<T>(rows: readonly T[], keyOf: (row: T) => string, enabled: boolean) {
   const [firstKey, setFirstKey] = useState<string | null>(null)
-  const pointed = useRef(false)
+  const hovered = useRef(false)
   const focused = useRef(false)
-  const held = useMemo(
-    () => (on ? holdBack(rows, keyOf, firstKey) : { shown: rows, waiting: 0 }),
-    [on, rows, keyOf, firstKey],
+  const stable = useMemo(
+    () => (enabled ? hideNewRows(rows, keyOf, firstKey) : { shown: rows, waiting: 0 }),
+    [enabled, rows, keyOf, firstKey],
   )
-  const first = held.shown[0]
+  const first = stable.shown[0]
   const hold = () => setFirstKey((key) => key ?? (first === undefined ? null : keyOf(first)))
-  const letGo = () => {
-    if (!pointed.current && !focused.current) setFirstKey(null)
+  const releaseIfIdle = () => {
+    if (!hovered.current && !focused.current) setFirstKey(null)
   }
-  const watch = on
+  const watch = enabled
     ? {
         onPointerEnter: () => {
-          pointed.current = true
+          hovered.current = true
           hold()
         },
         onPointerLeave: () => {
-          pointed.current = false
-          letGo()
+          hovered.current = false
+          releaseIfIdle()
         },
         onFocus: () => {
           focused.current = true
@@ -35,46 +35,46 @@ export function useHeld<T>(rows: readonly T[], keyOf: (row: T) => string, on: bo
         },
         onBlur: () => {
           focused.current = false
-          letGo()
+          releaseIfIdle()
         },
       }
     : {}
   const release = () => {
     const newest = rows[0]
-    setFirstKey(pointed.current && newest !== undefined ? keyOf(newest) : null)
+    setFirstKey(hovered.current && newest !== undefined ? keyOf(newest) : null)
   }
-  return { ...held, release, watch }
+  return { ...stable, release, watch }
 }
 
 /**
  * Freezes the row order while the table is hovered or focused. A different `list` releases it, and null disables it.
  */
-export function usePlaces<T>(
+export function useFrozenOrder<T>(
   rows: readonly T[],
   keyOf: (row: T) => string,
   rankOf: (row: T) => number,
   list: string | null,
 ) {
   const [kept, setKept] = useState<{ readonly list: string; readonly rows: readonly T[] } | null>(null)
-  const pointed = useRef(false)
+  const hovered = useRef(false)
   const focused = useRef(false)
-  const places = kept !== null && kept.list === list ? kept.rows : null
-  const held = useMemo(() => holdPlaces(rows, keyOf, rankOf, places), [rows, keyOf, rankOf, places])
-  if (list === null) return { ...held, release: () => {}, watch: {} }
+  const frozenRows = kept !== null && kept.list === list ? kept.rows : null
+  const stable = useMemo(() => freezeOrder(rows, keyOf, rankOf, frozenRows), [rows, keyOf, rankOf, frozenRows])
+  if (list === null) return { ...stable, release: () => {}, watch: {} }
   const hold = () => {
-    if (places === null) setKept({ list, rows })
+    if (frozenRows === null) setKept({ list, rows })
   }
-  const letGo = () => {
-    if (!pointed.current && !focused.current) setKept(null)
+  const releaseIfIdle = () => {
+    if (!hovered.current && !focused.current) setKept(null)
   }
   const watch = {
     onPointerMove: () => {
-      pointed.current = true
+      hovered.current = true
       hold()
     },
     onPointerLeave: () => {
-      pointed.current = false
-      letGo()
+      hovered.current = false
+      releaseIfIdle()
     },
     onFocus: () => {
       focused.current = true
@@ -82,8 +82,8 @@ export function usePlaces<T>(
     },
     onBlur: () => {
       focused.current = false
-      letGo()
+      releaseIfIdle()
     },
   }
-  return { ...held, release: () => setKept(null), watch }
+  return { ...stable, release: () => setKept(null), watch }
 }

@@ -76,16 +76,16 @@ function heightOf(row: Element, entry: ResizeObserverEntry | undefined, list: Vi
 }
 
 /** Tracks the list's offset on the page, which changes when the content above it grows. */
-function useTop(scroller: RefObject<HTMLDivElement | null>, isAsked: boolean): number {
+function useTop(scroller: RefObject<HTMLDivElement | null>, enabled: boolean): number {
   const [topPx, setTopPx] = useState(0)
   useLayoutEffect(() => {
     const element = scroller.current
-    if (!isAsked || element === null) return
-    const look = () => setTopPx(Math.round(element.getBoundingClientRect().top + window.scrollY))
-    look()
-    const watcher = new ResizeObserver(look)
+    if (!enabled || element === null) return
+    const measure = () => setTopPx(Math.round(element.getBoundingClientRect().top + window.scrollY))
+    measure()
+    const watcher = new ResizeObserver(measure)
     watcher.observe(document.body)
     return () => watcher.disconnect()
-  }, [scroller, isAsked])
+  }, [scroller, enabled])
   return topPx
 }

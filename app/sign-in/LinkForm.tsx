@@ -5,7 +5,7 @@ import { type FormEvent, useState } from 'react'
 import { request } from '../_client/api'
 import { ApiProblem, problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
-import { FormField, Wrong, wrongAt } from '../_ui/FormParts'
+import { errorForField, FieldError, FormField } from '../_ui/FormParts'
 
 interface LinkFormProps {
   readonly link: string
@@ -15,48 +15,48 @@ interface LinkFormProps {
 }
 
 /** Sets a password with a single-use link. */
-export function LinkForm({ link, name: given, onDone }: LinkFormProps) {
-  const [name, setName] = useState(given ?? '')
+export function LinkForm({ link, name: linkUser, onDone }: LinkFormProps) {
+  const [name, setName] = useState(linkUser ?? '')
   const [password, setPassword] = useState('')
   const set = useMutation({
-    mutationFn: () => request('signInWithLink', { body: { link, password, ...(given === null ? { name } : {}) } }),
+    mutationFn: () => request('signInWithLink', { body: { link, password, ...(linkUser === null ? { name } : {}) } }),
     onSuccess: onDone,
   })
   const problem = set.error instanceof ApiProblem ? set.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
+  const errorOf = (field: string) => errorForField(problem, field)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     set.mutate()
   }
   return (
     <form className="form" onSubmit={submit}>
-      <h1>{given === null ? 'Become the first admin' : 'Set your password'}</h1>
-      <FormField label="Name" wrong={wrong('name')}>
+      <h1>{linkUser === null ? 'Become the first admin' : 'Set your password'}</h1>
+      <FormField label="Name" error={errorOf('name')}>
         <input
           className="text-field"
           autoComplete="username"
           autoCapitalize="none"
           spellCheck={false}
           required
-          readOnly={given !== null}
-          aria-invalid={wrong('name') !== null}
+          readOnly={linkUser !== null}
+          aria-invalid={errorOf('name') !== null}
           value={name}
           onChange={(event) => setName(event.target.value)}
         />
       </FormField>
-      <FormField label="New password" hint="At least 12 characters" wrong={wrong('password')}>
+      <FormField label="New password" hint="At least 12 characters" error={errorOf('password')}>
         <input
           className="text-field"
           type="password"
           autoComplete="new-password"
           required
-          aria-invalid={wrong('password') !== null}
+          aria-invalid={errorOf('password') !== null}
           value={password}
           onChange={(event) => setPassword(event.target.value)}
         />
       </FormField>
-      {set.isError && wrong('name') === null && wrong('password') === null && (
-        <Wrong>{problemMessage(set.error)}</Wrong>
+      {set.isError && errorOf('name') === null && errorOf('password') === null && (
+        <FieldError>{problemMessage(set.error)}</FieldError>
       )}
       <Button tone="ink" type="submit" disabled={set.isPending || set.isSuccess}>
         Sign in

@@ -5,15 +5,15 @@ import { type FormEvent, useState } from 'react'
 import { request } from '../_client/api'
 import { problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
-import { FormField, Wrong } from '../_ui/FormParts'
+import { FieldError, FormField } from '../_ui/FormParts'
 
 interface PasswordFormProps {
   /** True if there is no identity provider, which makes this form's button the primary one. */
-  readonly isFirst: boolean
+  readonly isPrimary: boolean
   readonly onDone: () => void
 }
 
-export function PasswordForm({ isFirst, onDone }: PasswordFormProps) {
+export function PasswordForm({ isPrimary, onDone }: PasswordFormProps) {
   const [name, setName] = useState('')
   const [password, setPassword] = useState('')
   const signIn = useMutation({ mutationFn: () => request('signIn', { body: { name, password } }), onSuccess: onDone })
@@ -44,9 +44,9 @@ export function PasswordForm({ isFirst, onDone }: PasswordFormProps) {
           onChange={(event) => setPassword(event.target.value)}
         />
       </FormField>
-      {signIn.isError && <Wrong>{problemMessage(signIn.error)}</Wrong>}
-      <Button tone={isFirst ? 'ink' : 'plain'} type="submit" disabled={signIn.isPending || signIn.isSuccess}>
-        {isFirst ? 'Sign in' : 'Sign in with a password'}
+      {signIn.isError && <FieldError>{problemMessage(signIn.error)}</FieldError>}
+      <Button tone={isPrimary ? 'ink' : 'plain'} type="submit" disabled={signIn.isPending || signIn.isSuccess}>
+        {isPrimary ? 'Sign in' : 'Sign in with a password'}
       </Button>
     </form>
   )

@@ -4,35 +4,36 @@ import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { withBasePath } from '@/lib/core/basePath'
 import { endpointHref, request } from '../_client/api'
-import { Wrong } from '../_ui/FormParts'
+import { FieldError } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
 import { LinkForm } from './LinkForm'
 import { PasswordForm } from './PasswordForm'
-import { readSignInAddress, type SignInAddress } from './signInAddress'
+import { readSignInParams, type SignInParams } from './signInAddress'
 import './signIn.css'
 
 /** The sign-in page has no frame, because it must not show any cluster data. */
 export function SignInScreen() {
   // The URL fragment is available only in the browser.
-  const [address, setAddress] = useState<SignInAddress | null>(null)
+  const [address, setAddress] = useState<SignInParams | null>(null)
   useEffect(() => {
-    const read = () => setAddress(readSignInAddress(window.location.search, window.location.hash))
+    const read = () => setAddress(readSignInParams(window.location.search, window.location.hash))
     read()
     window.addEventListener('hashchange', read)
     return () => window.removeEventListener('hashchange', read)
   }, [])
   const session = useQuery({ queryKey: ['session'], queryFn: ({ signal }) => request('session', {}, signal) })
-  const isIn = session.data !== undefined && session.data.user !== null && address !== null && address.link === null
+  const isSignedIn =
+    session.data !== undefined && session.data.user !== null && address !== null && address.link === null
   useEffect(() => {
-    if (isIn) goTo(address.to)
-  }, [isIn, address])
+    if (isSignedIn) goTo(address.to)
+  }, [isSignedIn, address])
   return (
     <main className="sign-in">
       <div className="sign-in-card">
         <p className="sign-in-name">etcdscope</p>
         {session.isError ? (
           <FailedState title="Sign-in is unavailable" error={session.error} onRetry={() => void session.refetch()} />
-        ) : address === null || session.data === undefined || isIn ? (
+        ) : address === null || session.data === undefined || isSignedIn ? (
           <LoadingState />
         ) : address.link !== null ? (
           <LinkForm link={address.link} name={address.name} onDone={() => goTo(address.to)} />
@@ -42,9 +43,9 @@ export function SignInScreen() {
           <>
             <h1>Sign in</h1>
             {session.data.signIn.provider !== null && (
-              <AtProvider name={session.data.signIn.provider} to={address.to} failed={address.failed} />
+              <ProviderSignIn name={session.data.signIn.provider} to={address.to} failed={address.failed} />
             )}
-            <PasswordForm isFirst={session.data.signIn.provider === null} onDone={() => goTo(address.to)} />
+            <PasswordForm isPrimary={session.data.signIn.provider === null} onDone={() => goTo(address.to)} />
           </>
         )}
       </div>
@@ -57,8 +58,8 @@ function goTo(path: string): void {
   window.location.replace(withBasePath(path))
 }
 
-function AtProvider({ name, to, failed }: { name: string; to: string; failed: SignInAddress['failed'] }) {
-  const sentences = {
+function ProviderSignIn({ name, to, failed }: { name: string; to: string; failed: SignInParams['failed'] }) {
+  const messages = {
     provider: `Signing in at ${name} is unavailable. The etcdscope log has the cause.`,
     refused: `Your ${name} account does not have access to etcdscope. An admin can find the reason in the log.`,
     late: 'The sign-in expired or was started in another browser. Try again.',
@@ -69,7 +70,7 @@ function AtProvider({ name, to, failed }: { name: string; to: string; failed: Si
       <a className="btn" data-tone="ink" href={endpointHref('beginSignIn', { to })}>
         Sign in with {name}
       </a>
-      {failed !== null && <Wrong>{sentences[failed]}</Wrong>}
+      {failed !== null && <FieldError>{messages[failed]}</FieldError>}
     </>
   )
 }

@@ -3,7 +3,7 @@ import { ownPath } from '@/lib/core/ownPath'
 
 /** The parameters in the URL of the sign-in page. */
 
-export interface SignInAddress {
+export interface SignInParams {
   /** The page to open after sign-in. It is always a local path, even if the link is crafted. */
   readonly to: string
   /** The single-use token and its user. They are in the URL fragment, which servers and proxies do not log. */
@@ -15,7 +15,7 @@ export interface SignInAddress {
 
 const failures = ['provider', 'refused', 'late'] as const
 
-export function readSignInAddress(search: string, hash: string): SignInAddress {
+export function readSignInParams(search: string, hash: string): SignInParams {
   const secret = new URLSearchParams(hash.replace(/^#/, ''))
   const params = new URLSearchParams(search)
   return {

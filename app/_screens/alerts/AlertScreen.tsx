@@ -10,7 +10,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Alert } from '@/lib/contract'
 import { clusterHealth, formatHealth } from '@/lib/words/clusterHealth'
 import { formatRoundedDuration } from '@/lib/words/format'
@@ -33,7 +33,7 @@ export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   if (alert !== undefined) return <AlertDetails alert={alert} />
   return (
     <div className="stack">
-      <Verdict sentence="Alert" />
+      <Headline sentence="Alert" />
       <div className="panel">{queryState(query, { failed: 'The alert could not be loaded' })}</div>
     </div>
   )
@@ -56,7 +56,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
   )
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         tone={isResolved ? 'ok' : severityTone[alert.severity]}
         sentence={alertSummaryText(alert)}
         reasons={`${alert.rule}: ${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}

@@ -3,7 +3,7 @@
 import { useAlerts, useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
 import { alertsSummary, sortAlerts } from './prepareAlerts'
@@ -28,7 +28,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   })
   return (
     <div className="stack">
-      <Verdict {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
+      <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
         {/* The resolved panel waits for the pending alerts above it, to avoid a layout shift. */}

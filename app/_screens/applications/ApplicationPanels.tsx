@@ -8,7 +8,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Application } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { convergence, hasState } from './prepareApplications'
@@ -33,8 +33,8 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
   return (
     <>
       {isAlone && (
-        <Verdict
-          keepsLine
+        <Headline
+          reservesLine
           {...(items.length === 0 ? { sentence: 'Applications' } : { tone, sentence: value, reasons: detail })}
         />
       )}

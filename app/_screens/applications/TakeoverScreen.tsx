@@ -14,7 +14,7 @@ import { Revision } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { HolderChange } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { memberMetrics } from '../members/memberMetrics'
@@ -76,7 +76,7 @@ function TakeoverPage({ cluster, application, change }: Takeover & { cluster: st
   const range = [span.fromMs, span.toMs].map((ms) => new Date(ms).toISOString()).join('..')
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         tone={tone}
         sentence={`${title} of ${name}: ${change.from ?? 'unknown'} → ${change.to}, ${change.estimated ? 'at or before ' : ''}${formatTimestamp(Date.parse(change.at), nowMs)}`}
         reasons={change.detail ?? undefined}

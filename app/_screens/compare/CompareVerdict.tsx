@@ -3,7 +3,7 @@
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { clusterOpLabels, formatCounts } from './prepareCompare'
 import type { Comparison } from './useComparison'
 
@@ -21,16 +21,16 @@ export function CompareHeadline({ cluster, other, comparison: { query, shown, mo
   if (query.isError && !isEmpty) {
     const uncovered = query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED'
     return uncovered ? (
-      <Verdict tone="unknown" sentence="One of the two times is not recorded" />
+      <Headline tone="unknown" sentence="One of the two times is not recorded" />
     ) : (
-      <Verdict
+      <Headline
         sentence={other === null ? 'The two times could not be compared' : 'The clusters could not be compared'}
       />
     )
   }
-  if (first === undefined) return <Verdict sentence="Compare" />
+  if (first === undefined) return <Headline sentence="Compare" />
   return (
-    <Verdict
+    <Headline
       sentence={formatCounts(shown, more, other === null ? undefined : clusterOpLabels(cluster, other))}
       reasons={
         <>

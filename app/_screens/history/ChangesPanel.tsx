@@ -91,7 +91,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           onOpen={(row) => {
             if (row.kind === 'change') onOpen(row.change)
           }}
-          holdNew
+          deferNewRows
           spanning={(row) => (row.kind === 'change' ? null : <SpanningRow row={row} membersHref={membersHref} />)}
           hasMore={query.data?.nextCursor != null}
           onEnd={readOlder}

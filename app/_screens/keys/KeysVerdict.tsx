@@ -6,7 +6,7 @@ import { useCluster } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
 import { Revision, Time } from '@/app/_ui/Figures'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { compareHref } from '@/lib/contract/plain'
 import type { Level } from './keysQueries'
 import { PointInTimeControl } from './MomentControl'
@@ -34,7 +34,7 @@ export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps
           : 'The keyspace could not be loaded'
         : 'Keys'
   return (
-    <Verdict
+    <Headline
       {...(uncovered ? { tone: 'unknown' as const } : {})}
       sentence={headline}
       reasons={

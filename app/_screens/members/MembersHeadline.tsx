@@ -3,7 +3,7 @@
 import { formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { type MembersSummaryInput, prepareMembersSummary } from './prepareVerdict'
 
 /** A separate component because it reads the database size, which changes often and should not redraw the charts. */
@@ -18,7 +18,7 @@ export function MembersHeadline({
   const rangeLabel = formatDuration(span.toMs - span.fromMs)
   const { tone, sentence, leader, notes } = prepareMembersSummary({ cluster, members, changes, rangeLabel, nowMs })
   return (
-    <Verdict
+    <Headline
       tone={tone}
       sentence={sentence}
       reasons={

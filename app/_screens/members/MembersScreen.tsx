@@ -6,7 +6,7 @@ import { useStableValue } from '@/app/_charts/useSame'
 import { useLeaderChanges, useMembers, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'
-import { Below } from '@/app/_ui/Below'
+import { Deferred } from '@/app/_ui/Below'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
@@ -66,12 +66,12 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
           />
           <MaintenancePanel name={name} members={ordered} />
-          <Below>
+          <Deferred>
             <div className="grid-12">
               <RoundTripPanel cluster={name} members={named} />
               <DatabasePanel cluster={cluster} />
             </div>
-          </Below>
+          </Deferred>
         </WithSide>
       ) : (
         <div className="panel">

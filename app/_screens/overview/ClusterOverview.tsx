@@ -4,10 +4,10 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
-import { Below } from '@/app/_ui/Below'
+import { Deferred } from '@/app/_ui/Below'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { LoadingState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { overviewSummary } from '@/lib/words/overviewVerdict'
 import { takeoversOf } from '../applications/prepareApplications'
 import { TakeoversPanel } from '../applications/TakeoversPanel'
@@ -36,14 +36,14 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   return (
     <>
       {cluster.demo && <DemoBanner cluster={name} />}
-      <Verdict keepsLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
+      <Headline reservesLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <RecordingNotes cluster={cluster} />
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
       <OverviewCharts
         cluster={name}
         hasMembers={cluster.source === 'etcd' && (cluster.state !== 'archived' || cluster.quorum.voters > 0)}
       />
-      <Below>
+      <Deferred>
         <TakeoversPanel cluster={name} takeovers={takeoversOf(applications ?? [])} limit={5} />
         <div className="grid-12">
           <div className="stack col-span-12 lg:col-span-4">
@@ -56,7 +56,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
         {mayReadGrowth && cluster.state !== 'archived' && cluster.coverage.length > 0 && (
           <GrowthPanel cluster={name} named={false} />
         )}
-      </Below>
+      </Deferred>
     </>
   )
 }

@@ -10,7 +10,7 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { Summary } from '@/app/_ui/Summary'
-import { useHeld } from '@/app/_ui/useHeld'
+import { useDeferredRows } from '@/app/_ui/useHeld'
 import type { Change, Cluster } from '@/lib/contract'
 import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
 import { Writer } from '../history/ChangeParts'
@@ -60,7 +60,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   const changes = recentConfigChanges(pages, MAX_ROWS)
   const data = pages.reduce((sum, page) => sum + separateConfiguration(page.changes).data, 0)
   // Hold new rows while the pointer is over the list, until the user shows them or moves away.
-  const held = useHeld(changes, rowId, true)
+  const held = useDeferredRows(changes, rowId, true)
   const [first] = clusters
   const shared = useSharedSearch()
   const [label] = useUrlParam('label')

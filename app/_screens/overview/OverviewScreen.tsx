@@ -5,10 +5,10 @@ import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
-import { Below } from '@/app/_ui/Below'
+import { Deferred } from '@/app/_ui/Below'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { EmptyState, queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Cluster } from '@/lib/contract'
 import { attentionReasons, overviewSummary } from '@/lib/words/overviewVerdict'
 import { ClusterBar } from './ClusterBar'
@@ -51,10 +51,10 @@ export function OverviewScreen() {
   return (
     <>
       {demo !== undefined && <DemoBanner cluster={demo.name} />}
-      <Verdict tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
+      <Headline tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <ClusterBar clusters={query.data ?? []} attentionCount={needingAttention.length} />
       <ClusterTable clusters={clusters} factsOf={factsOf} />
-      <Below>
+      <Deferred>
         <div className="grid-12">
           <div className="stack col-span-12 lg:col-span-8">
             <RecentChangesPanel
@@ -75,7 +75,7 @@ export function OverviewScreen() {
             )}
           </div>
         </div>
-      </Below>
+      </Deferred>
     </>
   )
 }

@@ -3,7 +3,7 @@
 import { useCluster } from '@/app/_client/queries'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { CoveragePanel } from './CoveragePanel'
 import { NoHistoryPanel } from './NothingYet'
 import { VerifyPanel } from './ProofPanel'
@@ -23,7 +23,7 @@ export function RecordScreen({ cluster: name }: { cluster: string }) {
   const [oldest] = cluster.coverage
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         tone={tone}
         sentence={sentence}
         reasons={

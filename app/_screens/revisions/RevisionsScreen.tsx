@@ -4,9 +4,9 @@ import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useActivity, useCluster, useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { Below } from '@/app/_ui/Below'
+import { Deferred } from '@/app/_ui/Below'
 import { EmptyState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { ActivityPanel } from './ActivityPanel'
 import { ConflictsPanel } from './FightsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
@@ -36,7 +36,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   }
   return (
     <div className="stack">
-      <Verdict {...(headline ?? { sentence: 'Writes' })} />
+      <Headline {...(headline ?? { sentence: 'Writes' })} />
       <ActivityPanel cluster={cluster} />
       <div className="grid-12">
         <div className="col-span-12 lg:col-span-7">
@@ -47,9 +47,9 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
           <ConflictsPanel cluster={cluster} />
         </div>
       </div>
-      <Below>
+      <Deferred>
         <KeysHeatPanel cluster={cluster} />
-      </Below>
+      </Deferred>
     </div>
   )
 }

@@ -8,7 +8,7 @@ import { goTo } from '@/app/_client/navigation'
 import { useAbout, useCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { FormField, Wrong } from '@/app/_ui/FormParts'
+import { FieldError, FormField } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
 import { screenHref } from '@/lib/contract/plain'
 
@@ -72,7 +72,7 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
           name stop working.
           {!isArchived && ' Recording pauses until you change the name in the configuration too.'}
         </p>
-        <FormField label="New name" wrong={rename.isError ? problemMessage(rename.error) : null}>
+        <FormField label="New name" error={rename.isError ? problemMessage(rename.error) : null}>
           <input
             className="text-field"
             aria-invalid={rename.isError}
@@ -104,7 +104,7 @@ function ArchivePanel({ name, isInUse, isArchived }: { name: string; isInUse: bo
             ? ' This cluster is archived. To record it again, add it to the configuration.'
             : isInUse && ' To archive this cluster, remove it from the configuration.'}
         </p>
-        {archive.isError && <Wrong>{problemMessage(archive.error)}</Wrong>}
+        {archive.isError && <FieldError>{problemMessage(archive.error)}</FieldError>}
         {!isInUse && !isArchived && (
           <Button disabled={archive.isPending} onClick={() => archive.mutate()}>
             Archive
@@ -136,7 +136,7 @@ function DeletePanel({ name, isInUse }: { name: string; isInUse: boolean }) {
         </p>
         {!isInUse && (
           <>
-            <FormField label={`Type ${name} to confirm`} wrong={remove.isError ? problemMessage(remove.error) : null}>
+            <FormField label={`Type ${name} to confirm`} error={remove.isError ? problemMessage(remove.error) : null}>
               <input
                 className="text-field"
                 autoComplete="off"

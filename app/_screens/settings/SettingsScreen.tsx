@@ -2,7 +2,7 @@
 
 import { useCluster, useRetention } from '@/app/_client/queries'
 import { EmptyState, FailedState, LoadingState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
@@ -30,7 +30,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { tone, sentence } = retentionHeadline(status)
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         tone={tone}
         sentence={sentence}
         reasons="The current version of a key is never removed. Every removal is logged in the hash chain."

@@ -72,7 +72,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
             rowKey={keyOf}
             rank={rowRank}
             twoLines
-            holdPlaces={query.isPlaceholderData ? `${listKey} reading` : listKey}
+            frozenOrderKey={query.isPlaceholderData ? `${listKey} reading` : listKey}
             onOpen={(row) => {
               if (row.kind === 'workload') goTo(workloadHref(cluster, row.item, shared))
             }}

@@ -5,7 +5,7 @@ import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useHasApplications, useHasKubernetes } from '@/app/_client/useContents'
 import { useWorkloads } from '@/app/_client/workloadQueries'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { ApplicationPanels } from '../applications/ApplicationPanels'
 import { DeletionsPanel } from './DeletionsPanel'
 import { isNotCovered } from './NotCovered'
@@ -51,16 +51,16 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const isFiltered = limitsCounts(filters) || viewOf(filters) !== 'all'
   return (
     <div className="stack workloads">
-      {uncovered && <Verdict keepsLine tone="unknown" sentence="Not recorded at this time" />}
+      {uncovered && <Headline reservesLine tone="unknown" sentence="Not recorded at this time" />}
       {summary !== null ? (
-        <Verdict
-          keepsLine
+        <Headline
+          reservesLine
           tone={summary.tone}
           sentence={summary.sentence}
           reasons={summary.reasons === '' ? undefined : summary.reasons}
         />
       ) : (
-        !uncovered && <Verdict keepsLine sentence="Workloads" />
+        !uncovered && <Headline reservesLine sentence="Workloads" />
       )}
       <WorkloadFilterBar cluster={cluster} actions={actions} list={query.data} />
       <div className="workloads-parts">

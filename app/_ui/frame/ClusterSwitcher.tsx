@@ -10,7 +10,7 @@ import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
-import { type Place, placePath, places } from './places'
+import { type NavSection, navSections, sectionPath } from './places'
 
 /** Takes two letters from the last word of a cluster's name, so that prod-eu-1 and prod-us-1 differ. */
 export function clusterGlyph(name: string | null): string {
@@ -19,23 +19,23 @@ export function clusterGlyph(name: string | null): string {
   return (parts[parts.length - 1] ?? name).slice(0, 2)
 }
 
-const shownOf = (clusters: readonly Cluster[]) =>
+const toMenuEntries = (clusters: readonly Cluster[]) =>
   clusters.map((one) => ({
     name: one.name,
     note: one.state === 'archived' ? 'archived' : one.version,
     words: sourceLabel(one),
   }))
 
-export function ClusterSwitcher({ cluster, place }: { cluster: string | null; place: Place | null }) {
+export function ClusterSwitcher({ cluster, section }: { cluster: string | null; section: NavSection | null }) {
   const search = useSharedSearch()
-  const data = useClustersSelector(shownOf)
+  const data = useClustersSelector(toMenuEntries)
   const clusters = data ?? []
   const chosen = clusters.find((one) => one.name === cluster)
   const mayConnect = useDenialReason('checkConnection') === null
   const first = cluster ?? clusters[0]?.name
   const title = cluster ?? 'All clusters'
   const note = cluster === null ? (data === undefined ? ' ' : plural(data.length, 'cluster')) : (chosen?.words ?? ' ')
-  const target = place ?? places[0]
+  const target = section ?? navSections[0]
   return (
     <Menu
       label="Clusters"
@@ -54,12 +54,12 @@ export function ClusterSwitcher({ cluster, place }: { cluster: string | null; pl
       }
     >
       <MenuLabel>Clusters</MenuLabel>
-      <MenuItem onSelect={() => goTo(`${place?.ofAllPath ?? '/clusters'}${search}`)}>All clusters</MenuItem>
+      <MenuItem onSelect={() => goTo(`${section?.allClustersPath ?? '/clusters'}${search}`)}>All clusters</MenuItem>
       {clusters.map((one) => (
         <MenuItem
           key={one.name}
           note={one.note ?? ''}
-          onSelect={() => target !== undefined && goTo(`${placePath(target, one.name)}${search}`)}
+          onSelect={() => target !== undefined && goTo(`${sectionPath(target, one.name)}${search}`)}
         >
           {one.name}
         </MenuItem>

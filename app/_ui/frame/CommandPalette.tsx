@@ -4,7 +4,7 @@ import { Command } from 'cmdk'
 import { useEffect, useRef, useState } from 'react'
 import { goTo } from '@/app/_client/navigation'
 import { Icon } from '../Icon'
-import { useFound } from './useFound'
+import { usePaletteResults } from './useFound'
 
 interface PaletteProps {
   readonly open: boolean
@@ -13,13 +13,13 @@ interface PaletteProps {
 }
 
 /** The delay between the last keystroke and the search request. */
-const REST_MS = 120
+const DEBOUNCE_MS = 120
 
 /** The Ctrl+K search dialog. The first result is preselected, so that Enter opens it. */
 export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   const [text, setText] = useState('')
-  const rested = useRested(text.trim())
-  const { groups, isLooking } = useFound(open, cluster, text.trim(), rested)
+  const debounced = useDebounced(text.trim())
+  const { groups, isSearching } = usePaletteResults(open, cluster, text.trim(), debounced)
   const [first] = groups.flatMap(({ items }) => items)
   const [chosen, choose] = useState('')
   const hasMoved = useRef(false)
@@ -33,7 +33,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   }
   const firstHref = first?.href
   useEffect(() => {
-    if (!goesToFirst || isLooking) return
+    if (!goesToFirst || isSearching) return
     setGoesToFirst(false)
     if (firstHref !== undefined) go(firstHref)
   })
@@ -44,7 +44,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
       label="Search or jump to"
       shouldFilter={false}
       // Results arrive in parts. The first one stays selected until the user moves the selection.
-      value={isLooking ? '' : ids.includes(chosen) ? chosen : (first?.id ?? '')}
+      value={isSearching ? '' : ids.includes(chosen) ? chosen : (first?.id ?? '')}
       onValueChange={(id) => {
         // Ignore cmdk's automatic selection of whichever result arrived first.
         if (hasMoved.current) choose(id)
@@ -66,14 +66,14 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
             hasMoved.current = false
           }}
           onKeyDown={(event) => {
-            if (event.key === 'Enter' && isLooking) setGoesToFirst(true)
+            if (event.key === 'Enter' && isSearching) setGoesToFirst(true)
             if (event.key.startsWith('Arrow')) hasMoved.current = true
           }}
           placeholder="An object, a key, a revision, a screen, a setting, a rule"
         />
       </div>
       <Command.List>
-        <Command.Empty>{isLooking ? 'Searching …' : `Nothing found for “${text}”.`}</Command.Empty>
+        <Command.Empty>{isSearching ? 'Searching …' : `Nothing found for “${text}”.`}</Command.Empty>
         {groups.map(({ heading, items }) => (
           <Command.Group key={heading} heading={heading}>
             {items.map((item) => (
@@ -90,11 +90,11 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   )
 }
 
-function useRested(text: string): string {
-  const [rested, setRested] = useState(text)
+function useDebounced(text: string): string {
+  const [debounced, setDebounced] = useState(text)
   useEffect(() => {
-    const timer = setTimeout(() => setRested(text), REST_MS)
+    const timer = setTimeout(() => setDebounced(text), DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [text])
-  return rested
+  return debounced
 }

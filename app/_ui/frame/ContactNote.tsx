@@ -7,7 +7,7 @@ import { retryNow } from '@/app/_client/live/LiveProvider'
 import { StatusMark } from '../StatusMark'
 
 /** A banner for when the server does not respond. It shows the age of the data and the time until the next retry. */
-export function ContactNote() {
+export function OfflineBanner() {
   const { asOfMs, nextTryAtMs } = useConnectivity()
   const leftS = useSecondsTo(asOfMs === null ? null : nextTryAtMs)
   if (asOfMs === null) return null

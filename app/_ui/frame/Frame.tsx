@@ -18,15 +18,15 @@ import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
-import { ContactNote } from './ContactNote'
+import { OfflineBanner } from './ContactNote'
 import { Header } from './Header'
-import { PlaceTabs } from './PlaceTabs'
-import { fitted, hasRange, type Place, placeOf } from './places'
+import { SectionTabs } from './PlaceTabs'
+import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './places'
 import { Rail } from './Rail'
 import { Tour } from './Tour'
 
 /** These sections chart member measurements, so their default range starts when polling began. */
-const measuredPlaces = ['overview', 'members', 'metrics']
+const measuredSections = ['overview', 'members', 'metrics']
 
 /** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
@@ -42,18 +42,18 @@ export function Frame() {
   )
   const cluster = found?.cluster ?? null
   const hasKubernetes = useHasKubernetes(cluster)
-  const place = useMemo(() => {
-    const own = placeOf(found)
-    return own && fitted(own, hasKubernetes)
+  const section = useMemo(() => {
+    const own = sectionOfScreen(found)
+    return own && adaptTitle(own, hasKubernetes)
   }, [found, hasKubernetes])
   const { asOfMs } = useConnectivity()
-  const [finding, setFinding] = useState(false)
+  const [isSearchOpen, setSearchOpen] = useState(false)
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (event.key.toLowerCase() !== 'k' || !(event.ctrlKey || event.metaKey)) return
       event.preventDefault()
       // The input must have the focus before the next keystroke.
-      flushSync(() => setFinding((open) => !open))
+      flushSync(() => setSearchOpen((open) => !open))
     }
     document.addEventListener('keydown', onKey)
     return () => document.removeEventListener('keydown', onKey)
@@ -68,7 +68,7 @@ export function Frame() {
   return (
     <RangeProvider
       cluster={cluster}
-      fits={measuredPlaces.includes(place?.id ?? '') ? 'members' : 'history'}
+      fits={measuredSections.includes(section?.id ?? '') ? 'members' : 'history'}
       minTickMs={minTickMs[found.path] ?? 2_000}
     >
       <CursorProvider>
@@ -77,33 +77,33 @@ export function Frame() {
         </a>
         <div className="app" data-old={asOfMs !== null}>
           <nav className="rail" aria-label="Main">
-            <Rail cluster={cluster} place={place} />
+            <Rail cluster={cluster} section={section} />
           </nav>
           <div className="app-body">
             <PageScope cluster={cluster}>
               <Header
-                title={place?.title ?? 'Not found'}
+                title={section?.title ?? 'Not found'}
                 cluster={cluster}
-                place={place}
+                section={section}
                 hasRange={hasRange(found.path)}
-                onFind={() => setFinding(true)}
+                onFind={() => setSearchOpen(true)}
               />
-              <Title cluster={cluster} place={place} />
-              <ContactNote />
+              <Title cluster={cluster} section={section} />
+              <OfflineBanner />
               <ConfigurationNote />
               <main id="main">
-                {landing === undefined ? <LoadingState /> : <Content found={found} place={place} />}
+                {landing === undefined ? <LoadingState /> : <Content found={found} section={section} />}
               </main>
             </PageScope>
           </div>
         </div>
-        <CommandPalette open={finding} onOpenChange={setFinding} cluster={cluster} />
+        <CommandPalette open={isSearchOpen} onOpenChange={setSearchOpen} cluster={cluster} />
       </CursorProvider>
     </RangeProvider>
   )
 }
 
-function Content({ found, place }: { found: FoundScreen; place: Place | null }) {
+function Content({ found, section }: { found: FoundScreen; section: NavSection | null }) {
   const { cluster, path } = found
   const { isSettled } = useRange()
   const zone = useTimeZone()
@@ -115,7 +115,7 @@ function Content({ found, place }: { found: FoundScreen; place: Place | null }) 
   }
   return (
     <>
-      {cluster !== null && place !== null && <PlaceTabs cluster={cluster} place={place} path={path} />}
+      {cluster !== null && section !== null && <SectionTabs cluster={cluster} section={section} path={path} />}
       {isSettled ? (
         // Changing the key re-renders all timestamps in the new zone.
         <Fragment key={zone}>
@@ -129,8 +129,8 @@ function Content({ found, place }: { found: FoundScreen; place: Place | null }) 
   )
 }
 
-function Title({ cluster, place }: { cluster: string | null; place: Place | null }) {
-  const parts = [place?.title ?? 'Not found', cluster, 'etcdscope'].filter((part) => part !== null)
+function Title({ cluster, section }: { cluster: string | null; section: NavSection | null }) {
+  const parts = [section?.title ?? 'Not found', cluster, 'etcdscope'].filter((part) => part !== null)
   return <title>{parts.join(' · ')}</title>
 }
 

@@ -11,14 +11,14 @@ import { IconButton } from '../Button'
 import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
 import { LiveSwitch } from './LiveSwitch'
-import type { Place } from './places'
+import type { NavSection } from './places'
 import { Rail } from './Rail'
 import { RangePicker } from './RangePicker'
 
 interface HeaderProps {
   readonly title: string
   readonly cluster: string | null
-  readonly place: Place | null
+  readonly section: NavSection | null
   readonly onFind: () => void
   readonly hasRange: boolean
 }
@@ -29,14 +29,14 @@ const axes = [
 ] as const
 
 /** The page title and the search, axis, range and live controls, which every screen shares. */
-export function Header({ title, cluster, place, onFind, hasRange }: HeaderProps) {
+export function Header({ title, cluster, section, onFind, hasRange }: HeaderProps) {
   const [state, update] = useUrlState()
   const zone = useTimeZone()
   const { isSettled } = useRange()
   const namespaces = useSession().data?.user?.namespaces?.join(', ')
   return (
     <header className="header">
-      <NarrowMenu cluster={cluster} place={place} />
+      <NarrowMenu cluster={cluster} section={section} />
       <h1>{title}</h1>
       {namespaces !== undefined && (
         <small className="header-scope" title={`You can see only these namespaces: ${namespaces}`}>
@@ -64,7 +64,7 @@ export function Header({ title, cluster, place, onFind, hasRange }: HeaderProps)
 }
 
 /** Below 640 px, the sidebar becomes a drawer. */
-function NarrowMenu({ cluster, place }: { cluster: string | null; place: Place | null }) {
+function NarrowMenu({ cluster, section }: { cluster: string | null; section: NavSection | null }) {
   const [open, setOpen] = useState(false)
   return (
     <Dialog.Root open={open} onOpenChange={setOpen}>
@@ -75,7 +75,7 @@ function NarrowMenu({ cluster, place }: { cluster: string | null; place: Place |
         <Dialog.Overlay className="scrim" />
         <Dialog.Content className="rail rail-drawer" aria-describedby={undefined}>
           <Dialog.Title className="visually-hidden">Menu</Dialog.Title>
-          <Rail cluster={cluster} place={place} onGo={() => setOpen(false)} />
+          <Rail cluster={cluster} section={section} onGo={() => setOpen(false)} />
         </Dialog.Content>
       </Dialog.Portal>
     </Dialog.Root>

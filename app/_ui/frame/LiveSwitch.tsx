@@ -18,7 +18,7 @@ export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
     if (!isStopped) return update({ pausedAtMs: Math.floor(Date.now() / 1000) * 1000 })
     update({ pausedAtMs: null, zoom: null, ...(state.range.kind === 'absolute' && { range: lastHour }) })
   }
-  const words = () => {
+  const label = () => {
     if (pausedAtMs !== null) return `Paused at ${formatClock(pausedAtMs)}`
     if (asOfMs !== null) return asOfMs === 0 ? 'Not connected' : `As of ${formatClock(asOfMs)}`
     if (isStopped) return 'Fixed range'
@@ -36,7 +36,7 @@ export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
       onClick={toggle}
     >
       {isStopped ? <Icon name="pause" size={14} /> : <i className="live-dot" />}
-      <span>{words()}</span>
+      <span>{label()}</span>
     </button>
   )
 }

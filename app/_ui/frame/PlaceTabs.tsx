@@ -8,20 +8,20 @@ import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
 import { Tabs } from '../Tabs'
-import { needsKubernetes, type Place } from './places'
+import { type NavSection, needsKubernetes } from './places'
 
-interface PlaceTabsProps {
+interface SectionTabsProps {
   readonly cluster: string
-  readonly place: Place
+  readonly section: NavSection
   readonly path: ScreenPath
 }
 
 /** The tabs of a sidebar entry, in the same position on every screen. */
-export function PlaceTabs(props: PlaceTabsProps) {
-  return props.place.id === 'alerts' ? <AlertTabs {...props} /> : <TabRow {...props} counts={{}} />
+export function SectionTabs(props: SectionTabsProps) {
+  return props.section.id === 'alerts' ? <AlertTabs {...props} /> : <TabRow {...props} counts={{}} />
 }
 
-function AlertTabs(props: PlaceTabsProps) {
+function AlertTabs(props: SectionTabsProps) {
   const silences = useSilences({ enabled: useDenialReason('silences') === null })
   const counts = {
     alerts: useFiringAlerts(props.cluster).data?.items.length,
@@ -32,22 +32,22 @@ function AlertTabs(props: PlaceTabsProps) {
   return <TabRow {...props} counts={counts} />
 }
 
-function TabRow({ cluster, place, path, counts }: PlaceTabsProps & { counts: Record<string, number | undefined> }) {
+function TabRow({ cluster, section, path, counts }: SectionTabsProps & { counts: Record<string, number | undefined> }) {
   const search = useSharedSearch()
   const user = useSession().data?.user
   const hasKubernetes = useHasKubernetes(cluster)
-  const tabs = (place.tabs ?? [])
+  const tabs = (section.tabs ?? [])
     .filter(([screen]) => hasKubernetes || !needsKubernetes(screen))
-    .filter(([, , asks]) => user == null || endpointDenialReason(routes[asks], user) === null)
+    .filter(([, , endpoint]) => user == null || endpointDenialReason(routes[endpoint], user) === null)
   if (tabs.length < 2) return null
   const chosen = tabs.findLast(([screen]) => `${path}/`.startsWith(`${screen}/`))
   return (
     <div className="place-tabs">
       <Tabs
-        label={place.title}
+        label={section.title}
         tabs={tabs.map((tab) => ({
           href: screenHref(cluster, tab[0], {}, search),
-          words: tab[1],
+          label: tab[1],
           count: counts[tab[0]],
           isChosen: tab === chosen,
         }))}

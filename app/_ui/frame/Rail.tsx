@@ -11,26 +11,34 @@ import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 import { StatusMark } from '../StatusMark'
 import { ClusterSwitcher } from './ClusterSwitcher'
-import { type Place, placePath, placesOf } from './places'
+import { type NavSection, sectionPath, visibleSections } from './places'
 import { AlertCount, AllWorkloadsCount, WorkloadCount } from './RailCounts'
-import { recorderWords } from './recorder'
+import { recordingStatus } from './recorder'
 import { SessionMenu } from './SessionMenu'
 import { ThemeToggle } from './ThemeToggle'
 
 /** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
-export function Rail({ cluster, place, onGo }: { cluster: string | null; place: Place | null; onGo?: () => void }) {
+export function Rail({
+  cluster,
+  section,
+  onGo,
+}: {
+  cluster: string | null
+  section: NavSection | null
+  onGo?: () => void
+}) {
   const search = useSharedSearch()
   const clusters = useClustersSelector(namesOf)
-  const who = useSession().data?.user
+  const user = useSession().data?.user
   // Without a selected cluster, links go to the only cluster. If there are several, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
   return (
     <>
-      <ClusterSwitcher cluster={cluster} place={place} />
+      <ClusterSwitcher cluster={cluster} section={section} />
       <div className="rail-places">
-        {placesOf(who, hasKubernetes).map((one) => {
-          const inside = (
+        {visibleSections(user, hasKubernetes).map((one) => {
+          const content = (
             <>
               <Icon name={one.icon} />
               <span>{one.title}</span>
@@ -47,16 +55,16 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
                 align="start"
                 trigger={
                   <button type="button" title={`${one.title}: choose a cluster`}>
-                    {inside}
+                    {content}
                   </button>
                 }
               >
                 <MenuLabel>Cluster</MenuLabel>
-                {one.ofAllPath !== undefined && (
+                {one.allClustersPath !== undefined && (
                   <MenuItem
                     onSelect={() => {
                       onGo?.()
-                      goTo(`${one.ofAllPath}${search}`)
+                      goTo(`${one.allClustersPath}${search}`)
                     }}
                   >
                     All clusters
@@ -67,7 +75,7 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
                     key={name}
                     onSelect={() => {
                       onGo?.()
-                      goTo(`${placePath(one, name)}${search}`)
+                      goTo(`${sectionPath(one, name)}${search}`)
                     }}
                   >
                     {name}
@@ -79,12 +87,12 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
           return (
             <a
               key={one.id}
-              href={`${placePath(one, target)}${search}`}
-              aria-current={one.id === place?.id ? 'page' : undefined}
+              href={`${sectionPath(one, target)}${search}`}
+              aria-current={one.id === section?.id ? 'page' : undefined}
               title={one.title}
               {...(onGo !== undefined && { onClick: onGo })}
             >
-              {inside}
+              {content}
             </a>
           )
         })}
@@ -100,19 +108,19 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
 
 const namesOf = (clusters: readonly Cluster[]) => clusters.map(({ name }) => name)
 
-const away = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is not responding' } as const
-const asking = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
+const offlineStatus = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is not responding' } as const
+const loadingStatus = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
 
 function Recorder({ cluster }: { readonly cluster: string | null }) {
   const { asOfMs } = useConnectivity()
-  const found = useClustersSelector((clusters) => recorderWords(clusters, cluster))
-  const words = asOfMs !== null ? away : (found ?? asking)
+  const found = useClustersSelector((clusters) => recordingStatus(clusters, cluster))
+  const status = asOfMs !== null ? offlineStatus : (found ?? loadingStatus)
   return (
-    <div className="recorder" title={`${words.title}: ${words.detail}`}>
-      <StatusMark tone={words.tone} />
+    <div className="recorder" title={`${status.title}: ${status.detail}`}>
+      <StatusMark tone={status.tone} />
       <span>
-        <b>{words.title}</b>
-        <small>{words.detail}</small>
+        <b>{status.title}</b>
+        <small>{status.detail}</small>
       </span>
     </div>
   )

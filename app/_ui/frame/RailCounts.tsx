@@ -34,11 +34,13 @@ export function WorkloadCount({ cluster }: { readonly cluster: string }) {
 /** The count for all clusters, from the overview's query. Archived clusters are excluded. */
 export function AllWorkloadsCount() {
   const { data: clusters = [] } = useClusters()
-  const living = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))
+  const activeClusters = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))
   const items = useOverview().data?.items ?? []
   return (
     <NotCurrent
-      counts={items.flatMap((one) => (living.has(one.cluster) && one.workloadHealth ? [one.workloadHealth] : []))}
+      counts={items.flatMap((one) =>
+        activeClusters.has(one.cluster) && one.workloadHealth ? [one.workloadHealth] : [],
+      )}
     />
   )
 }

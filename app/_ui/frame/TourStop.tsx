@@ -4,7 +4,7 @@ import { useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { screenHref } from '@/lib/contract/plain'
 import { Button, LinkButton } from '../Button'
-import { tourStops, tourWords } from './tourStops'
+import { tourLiveText, tourStops } from './tourStops'
 
 interface TourStopProps {
   readonly cluster: string
@@ -26,7 +26,7 @@ export function TourStop({ cluster, at, onEnd }: TourStopProps) {
     <section className="tour panel" aria-label="Tour">
       <p>
         <b>{stop.title}</b> {stop.meaning}{' '}
-        {known !== undefined && tourWords(stop.id, { cluster: known, changes, workloads })}
+        {known !== undefined && tourLiveText(stop.id, { cluster: known, changes, workloads })}
       </p>
       <div>
         <small className="dim">

@@ -8,7 +8,7 @@ import type { IconName } from '../Icon'
 
 /** A search result in the command palette. */
 
-export interface Item {
+export interface PaletteItem {
   readonly id: string
   readonly icon: IconName
   readonly label: string
@@ -18,48 +18,48 @@ export interface Item {
   readonly href: string
 }
 
-export interface ItemGroup {
+export interface PaletteGroup {
   readonly heading: string
-  readonly items: readonly Item[]
+  readonly items: readonly PaletteItem[]
 }
 
 /** The search results of one cluster. */
-export interface FoundIn {
+export interface ClusterResults {
   readonly cluster: string
   readonly search: SearchResponse | undefined
   readonly workloads: readonly WorkloadItem[] | undefined
 }
 
-const LISTED = 8
+const MAX_GROUP_ITEMS = 8
 
 /** The groups are separate because the palette lists pages between live and deleted objects. */
-export interface FoundGroups {
-  readonly live: readonly ItemGroup[]
-  readonly gone: ItemGroup
+export interface ResultGroups {
+  readonly live: readonly PaletteGroup[]
+  readonly gone: PaletteGroup
 }
 
 /** If `several` is true, more than one cluster was searched, so each result names its cluster. */
-export function foundGroups(
-  found: readonly FoundIn[],
+export function groupResults(
+  found: readonly ClusterResults[],
   text: string,
   nowMs: number,
   several = found.length > 1,
-): FoundGroups {
+): ResultGroups {
   const note = (cluster: string, parts: readonly (string | null)[]) =>
     [...parts, several ? cluster : null].filter((part) => part !== null).join(', ')
-  const group = (heading: string, itemsOf: (one: FoundIn) => readonly Item[]): ItemGroup => ({
+  const group = (heading: string, itemsOf: (one: ClusterResults) => readonly PaletteItem[]): PaletteGroup => ({
     heading,
     // Exact name matches come first.
     items: found
       .flatMap(itemsOf)
-      .toSorted((a, b) => Number(isNamed(b, text)) - Number(isNamed(a, text)))
-      .slice(0, LISTED),
+      .toSorted((a, b) => Number(isExactMatch(b, text)) - Number(isExactMatch(a, text)))
+      .slice(0, MAX_GROUP_ITEMS),
   })
-  const objects = (isLive: boolean) => (one: FoundIn) => {
+  const objects = (isLive: boolean) => (one: ClusterResults) => {
     const known = new Set(one.workloads?.map(({ key }) => key))
     return (one.search?.objects ?? [])
       .filter((item) => item.isLive === isLive && !known.has(item.key ?? ''))
-      .map((item): Item => {
+      .map((item): PaletteItem => {
         const { kind, name, where } = objectNameParts(item)
         return {
           id: `object ${one.cluster} ${keyText(item)}`,
@@ -107,4 +107,5 @@ export function foundGroups(
   }
 }
 
-const isNamed = ({ label }: Item, text: string) => label.toLowerCase().split('/').at(-1) === text.toLowerCase()
+const isExactMatch = ({ label }: PaletteItem, text: string) =>
+  label.toLowerCase().split('/').at(-1) === text.toLowerCase()

@@ -1,7 +1,7 @@
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { endpointDenialReason, type Grant, type RouteName, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
-import { needsKubernetes, placePath, placesOf } from './places'
+import { needsKubernetes, sectionPath, visibleSections } from './places'
 
 /** A screen, or a part of one, that the command palette finds by its title or keywords. */
 
@@ -12,119 +12,131 @@ export interface FoundPage {
   readonly href: string
 }
 
-interface Part {
+interface IndexEntry {
   readonly title: string
   readonly icon: IconName
   /** The path relative to the cluster's URL. */
   readonly screen: string
   readonly params?: Readonly<Record<string, string>>
   /** Additional search terms. */
-  readonly words: string
-  readonly asks: RouteName
+  readonly keywords: string
+  readonly endpoint: RouteName
 }
 
-const parts: readonly Part[] = [
-  { title: 'Compare', icon: 'split', screen: 'compare', words: 'diff rollback restore', asks: 'compare' },
+const entries: readonly IndexEntry[] = [
+  { title: 'Compare', icon: 'split', screen: 'compare', keywords: 'diff rollback restore', endpoint: 'compare' },
   ...metricPanels.map(
-    ({ id, title, group }): Part => ({
+    ({ id, title, group }): IndexEntry => ({
       title,
       icon: 'metrics',
       screen: 'metrics',
       params: { panel: id },
-      words: `${group} metrics chart`,
-      asks: 'series',
+      keywords: `${group} metrics chart`,
+      endpoint: 'series',
     }),
   ),
   {
     title: 'Helm releases',
     icon: 'workloads',
     screen: 'workloads/releases',
-    words: 'chart upgrade install rollback',
-    asks: 'releases',
+    keywords: 'chart upgrade install rollback',
+    endpoint: 'releases',
   },
   {
     title: 'Pods on old configuration',
     icon: 'workloads',
     screen: 'workloads/configuration',
-    words: 'config secret configmap stale outdated restart',
-    asks: 'podConfig',
+    keywords: 'config secret configmap stale outdated restart',
+    endpoint: 'podConfig',
   },
   {
     title: 'Leaders and leases',
     icon: 'members',
     screen: 'members/leases',
-    words: 'lock election holder failover controller ttl users roles permissions',
-    asks: 'leases',
+    keywords: 'lock election holder failover controller ttl users roles permissions',
+    endpoint: 'leases',
   },
   {
     title: 'Requests',
     icon: 'history',
     screen: 'history/requests',
-    words: 'audit log who reads clients refused exec shell secrets apiserver load',
-    asks: 'requests',
+    keywords: 'audit log who reads clients refused exec shell secrets apiserver load',
+    endpoint: 'requests',
   },
   {
     title: 'Connect a cluster',
     icon: 'plus',
     screen: 'settings/connect',
-    words: 'add connection test endpoint tls certificate check tour',
-    asks: 'checkConnection',
+    keywords: 'add connection test endpoint tls certificate check tour',
+    endpoint: 'checkConnection',
   },
   {
     title: 'Retention',
     icon: 'settings',
     screen: 'settings',
-    words: 'keep delete old space disk size',
-    asks: 'retention',
+    keywords: 'keep delete old space disk size',
+    endpoint: 'retention',
   },
-  { title: 'Redaction', icon: 'settings', screen: 'settings', words: 'secrets hide mask', asks: 'redaction' },
+  { title: 'Redaction', icon: 'settings', screen: 'settings', keywords: 'secrets hide mask', endpoint: 'redaction' },
   {
     title: 'Users and tokens',
     icon: 'user',
     screen: 'settings/people',
-    words: 'people access sign in password api token',
-    asks: 'users',
+    keywords: 'people access sign in password api token',
+    endpoint: 'users',
   },
   {
     title: 'Operator log',
     icon: 'settings',
     screen: 'settings/log',
-    words: 'who changed what audit',
-    asks: 'operatorLog',
+    keywords: 'who changed what audit',
+    endpoint: 'operatorLog',
   },
-  { title: 'Alert rules', icon: 'alerts', screen: 'alerts/rules', words: 'thresholds conditions', asks: 'alertRules' },
+  {
+    title: 'Alert rules',
+    icon: 'alerts',
+    screen: 'alerts/rules',
+    keywords: 'thresholds conditions',
+    endpoint: 'alertRules',
+  },
   {
     title: 'New alert rule',
     icon: 'plus',
     screen: 'alerts/rules/new',
-    words: 'add create alert',
-    asks: 'createAlertRule',
+    keywords: 'add create alert',
+    endpoint: 'createAlertRule',
   },
-  { title: 'Silences', icon: 'alerts', screen: 'alerts/silences', words: 'mute maintenance quiet', asks: 'silences' },
+  {
+    title: 'Silences',
+    icon: 'alerts',
+    screen: 'alerts/silences',
+    keywords: 'mute maintenance quiet',
+    endpoint: 'silences',
+  },
   {
     title: 'Channels',
     icon: 'alerts',
     screen: 'alerts/channels',
-    words: 'slack mail e-mail pagerduty webhook alertmanager notify',
-    asks: 'channels',
+    keywords: 'slack mail e-mail pagerduty webhook alertmanager notify',
+    endpoint: 'channels',
   },
   {
     title: 'Integrity',
     icon: 'check',
     screen: 'record',
-    words: 'record missing proof prove verify hash chain audit gaps complete',
-    asks: 'verify',
+    keywords: 'record missing proof prove verify hash chain audit gaps complete',
+    endpoint: 'verify',
   },
   {
     title: 'Database growth',
     icon: 'revisions',
     screen: 'revisions',
-    words: 'fills quota space size full',
-    asks: 'growth',
+    keywords: 'fills quota space size full',
+    endpoint: 'growth',
   },
 ]
 
-export function findPages(given: {
+export function findPages(options: {
   readonly text: string
   readonly who: Grant | null | undefined
   readonly clusters: readonly string[]
@@ -132,29 +144,29 @@ export function findPages(given: {
   readonly cluster: string | null
   readonly hasKubernetes?: boolean
 }): readonly FoundPage[] {
-  const { text, who, clusters, cluster, hasKubernetes = true } = given
+  const { text, who, clusters, cluster, hasKubernetes = true } = options
   const words = text.split(/\s+/).filter((word) => word !== '')
-  const fits = (said: string) => words.every((word) => said.toLowerCase().includes(word))
-  const places = placesOf(who, hasKubernetes)
-    .filter(({ id, title }) => (id === 'overview' || cluster !== null) && fits(title))
-    .map((place) => ({
-      title: place.title,
+  const matches = (candidate: string) => words.every((word) => candidate.toLowerCase().includes(word))
+  const sections = visibleSections(who, hasKubernetes)
+    .filter(({ id, title }) => (id === 'overview' || cluster !== null) && matches(title))
+    .map((section) => ({
+      title: section.title,
       note: cluster ?? 'all clusters',
-      icon: place.icon,
-      href: placePath(place, cluster),
+      icon: section.icon,
+      href: sectionPath(section, cluster),
     }))
   const named = clusters
-    .filter((name) => words.length > 0 && fits(name))
+    .filter((name) => words.length > 0 && matches(name))
     .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
-  const found = parts
+  const found = entries
     .filter(({ screen }) => hasKubernetes || !needsKubernetes(screen))
-    .filter(({ asks }) => who == null || endpointDenialReason(routes[asks], who) === null)
-    .filter((part) => cluster !== null && words.length > 0 && fits(`${part.title} ${part.words}`))
+    .filter(({ endpoint }) => who == null || endpointDenialReason(routes[endpoint], who) === null)
+    .filter((part) => cluster !== null && words.length > 0 && matches(`${part.title} ${part.keywords}`))
     .map(({ title, icon, screen, params }) => ({
       title,
       note: cluster ?? '',
       icon,
       href: screenHref(cluster ?? '', screen, params),
     }))
-  return [...named, ...places, ...found]
+  return [...named, ...sections, ...found]
 }

@@ -11,50 +11,56 @@ import { withBasePath } from '@/lib/core/basePath'
 import type { IconName } from '../Icon'
 
 /** An entry of the sidebar. */
-export interface Place {
+export interface NavSection {
   readonly id: string
   readonly title: string
   readonly icon: IconName
   /** The path of the same page for all clusters. */
-  readonly ofAllPath?: string
+  readonly allClustersPath?: string
   /** The section is hidden from users who may not call this endpoint. */
-  readonly asks: EndpointName
+  readonly endpoint: EndpointName
   readonly tabs?: readonly (readonly [screen: ScreenPath, title: string, endpoint: EndpointName])[]
 }
 
-export const places: readonly Place[] = [
-  { id: 'overview', title: 'Overview', icon: 'overview', ofAllPath: withBasePath('/clusters'), asks: 'clusters' },
+export const navSections: readonly NavSection[] = [
+  {
+    id: 'overview',
+    title: 'Overview',
+    icon: 'overview',
+    allClustersPath: withBasePath('/clusters'),
+    endpoint: 'clusters',
+  },
   {
     id: 'members',
     title: 'Members',
     icon: 'members',
-    asks: 'members',
+    endpoint: 'members',
     tabs: [
       ['members', 'Members', 'members'],
       ['members/leases', 'Leaders and leases', 'leases'],
     ],
   },
-  { id: 'metrics', title: 'Metrics', icon: 'metrics', asks: 'series' },
-  { id: 'revisions', title: 'Revisions', icon: 'revisions', asks: 'activity' },
-  { id: 'workloads', title: 'Workloads', icon: 'workloads', asks: 'workloads' },
+  { id: 'metrics', title: 'Metrics', icon: 'metrics', endpoint: 'series' },
+  { id: 'revisions', title: 'Revisions', icon: 'revisions', endpoint: 'activity' },
+  { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
   {
     id: 'history',
     title: 'History',
     icon: 'history',
-    ofAllPath: allHistoryPath,
-    asks: 'changes',
+    allClustersPath: allHistoryPath,
+    endpoint: 'changes',
     tabs: [
       ['history', 'Changes', 'changes'],
       ['compare', 'Compare', 'compare'],
       ['history/requests', 'Requests', 'requests'],
     ],
   },
-  { id: 'keys', title: 'Keys', icon: 'keys', asks: 'keys' },
+  { id: 'keys', title: 'Keys', icon: 'keys', endpoint: 'keys' },
   {
     id: 'alerts',
     title: 'Alerts',
     icon: 'alerts',
-    asks: 'alerts',
+    endpoint: 'alerts',
     tabs: [
       ['alerts', 'Firing', 'alerts'],
       ['alerts/rules', 'Rules', 'alertRules'],
@@ -67,7 +73,7 @@ export const places: readonly Place[] = [
     id: 'settings',
     title: 'Settings',
     icon: 'settings',
-    asks: 'retention',
+    endpoint: 'retention',
     tabs: [
       ['settings', 'Storage', 'retention'],
       ['record', 'Integrity', 'verify'],
@@ -82,26 +88,29 @@ export const places: readonly Place[] = [
 export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)
 
 /** Returns the sections that a user may see. All are returned while the user is unknown. */
-export function placesOf(who: Grant | null | undefined, hasKubernetes = true): readonly Place[] {
-  return places
-    .filter(({ asks }) => who == null || endpointDenialReason(routes[asks], who) === null)
-    .map((place) => fitted(place, hasKubernetes))
+export function visibleSections(user: Grant | null | undefined, hasKubernetes = true): readonly NavSection[] {
+  return navSections
+    .filter(({ endpoint }) => user == null || endpointDenialReason(routes[endpoint], user) === null)
+    .map((section) => adaptTitle(section, hasKubernetes))
 }
 
-export const fitted = (place: Place, hasKubernetes: boolean): Place =>
-  place.id === 'workloads' && !hasKubernetes ? { ...place, title: 'Applications' } : place
+export const adaptTitle = (section: NavSection, hasKubernetes: boolean): NavSection =>
+  section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
 
 /** Screens that show nothing for a cluster without Kubernetes. */
 export const needsKubernetes = (screen: string): boolean => /^(workloads\/|history\/requests)/.test(screen)
 
 /** Returns the path of a section. Without a cluster, it is the all-clusters page or else the home page. */
-export function placePath(place: Place, cluster: string | null): string {
-  return cluster !== null ? screenHref(cluster, place.id) : (place.ofAllPath ?? withBasePath('/'))
+export function sectionPath(section: NavSection, cluster: string | null): string {
+  return cluster !== null ? screenHref(cluster, section.id) : (section.allClustersPath ?? withBasePath('/'))
 }
 
 /** Returns the section that a screen belongs to. */
-export function placeOf(found: FoundScreen | null): Place | null {
+export function sectionOfScreen(found: FoundScreen | null): NavSection | null {
   if (found === null) return null
   const [id] = found.path.replace(/^all\//, '').split('/')
-  return places.find((place) => place.id === (id || 'overview') || place.tabs?.some(([path]) => path === id)) ?? null
+  return (
+    navSections.find((section) => section.id === (id || 'overview') || section.tabs?.some(([path]) => path === id)) ??
+    null
+  )
 }

@@ -4,7 +4,7 @@ import { backfillProgress } from '@/lib/words/clusterWords'
 import type { StatusTone } from '../StatusMark'
 
 /** The recording status in two short lines, for the bottom of the sidebar. */
-export interface RecorderWords {
+export interface RecordingStatus {
   readonly tone: StatusTone
   readonly title: string
   readonly detail: string
@@ -25,7 +25,7 @@ const titleOf = {
   archived: 'Archived',
 } as const
 
-function ofOne(cluster: Cluster): RecorderWords {
+function statusOfCluster(cluster: Cluster): RecordingStatus {
   const { state, lagMs, backfill, storedRevision, error } = cluster
   if (state === 'archived') {
     return { tone: toneOf[state], title: titleOf[state], detail: `up to revision ${storedRevision ?? 0}` }
@@ -39,13 +39,13 @@ function ofOne(cluster: Cluster): RecorderWords {
   }
 }
 
-export function recorderWords(clusters: readonly Cluster[], chosen: string | null): RecorderWords {
+export function recordingStatus(clusters: readonly Cluster[], chosen: string | null): RecordingStatus {
   const one = clusters.find((cluster) => cluster.name === chosen) ?? (clusters.length === 1 ? clusters[0] : undefined)
-  if (one !== undefined) return ofOne(one)
+  if (one !== undefined) return statusOfCluster(one)
   const watched = clusters.filter((cluster) => cluster.state !== 'archived')
   const recording = watched.filter((cluster) => cluster.state === 'live' || cluster.state === 'backfilling')
-  const away = watched.filter((cluster) => !recording.includes(cluster))
-  if (away.length === 0) {
+  const notRecording = watched.filter((cluster) => !recording.includes(cluster))
+  if (notRecording.length === 0) {
     const lag = Math.max(0, ...watched.map((cluster) => cluster.lagMs ?? 0))
     return {
       tone: 'ok',
@@ -56,6 +56,6 @@ export function recorderWords(clusters: readonly Cluster[], chosen: string | nul
   return {
     tone: 'warn',
     title: `Recording ${recording.length} of ${watched.length}`,
-    detail: `${away.map((cluster) => cluster.name).join(', ')} not recorded`,
+    detail: `${notRecording.map((cluster) => cluster.name).join(', ')} not recorded`,
   }
 }

@@ -44,14 +44,14 @@ export const tourStops: readonly TourStop[] = [
   },
 ]
 
-interface Known {
+interface TourData {
   readonly cluster: Pick<Cluster, 'storedRevision' | 'leader'>
   readonly changes: readonly LeaderChange[] | undefined
   readonly workloads: WorkloadsResponse['healthCounts'] | undefined
 }
 
 /** Describes the cluster's current state for a stop. It is empty while the data is loading. */
-export function tourWords(stop: TourStop['id'], { cluster, changes, workloads }: Known): string {
+export function tourLiveText(stop: TourStop['id'], { cluster, changes, workloads }: TourData): string {
   if (stop === 'revision') {
     return cluster.storedRevision === null
       ? ''

@@ -5,37 +5,37 @@ import { useSession } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
-import { foundGroups, type Item, type ItemGroup } from './foundItems'
+import { groupResults, type PaletteGroup, type PaletteItem } from './foundItems'
 import { findPages } from './pageIndex'
 
-const FOUND = 8
+const MAX_RULES = 8
 
 /** `text` is the current input, and `debouncedText` is what the server is searched for. */
-export function useFound(
+export function usePaletteResults(
   open: boolean,
-  given: string | null,
+  cluster: string | null,
   text: string,
-  rested: string,
-): { readonly groups: readonly ItemGroup[]; readonly isLooking: boolean } {
+  debouncedText: string,
+): { readonly groups: readonly PaletteGroup[]; readonly isSearching: boolean } {
   const shared = useSharedSearch()
   const { data: clusters = [] } = useClusters()
-  const who = useSession().data?.user
-  const first = given ?? clusters[0]?.name ?? null
-  const asks = open && rested !== ''
-  const found = useSearch(given, rested, { enabled: asks })
-  const isLooking = text !== rested || (asks && found.isPending)
+  const user = useSession().data?.user
+  const first = cluster ?? clusters[0]?.name ?? null
+  const shouldSearch = open && debouncedText !== ''
+  const found = useSearch(cluster, debouncedText, { enabled: shouldSearch })
+  const isSearching = text !== debouncedText || (shouldSearch && found.isPending)
   const rules = useAlertRules(first, { enabled: open }).data ?? []
   const hasKubernetes = useHasKubernetes(first)
-  const words = text.toLowerCase()
+  const lowerCaseText = text.toLowerCase()
 
   const pages = findPages({
-    text: words,
-    who,
+    text: lowerCaseText,
+    who: user,
     clusters: clusters.map(({ name }) => name),
     cluster: first,
     hasKubernetes,
   }).map(
-    ({ title, note, icon, href }): Item => ({
+    ({ title, note, icon, href }): PaletteItem => ({
       id: `page ${href}`,
       icon,
       label: title,
@@ -43,20 +43,20 @@ export function useFound(
       href: `${href}${href.includes('?') ? shared.replace('?', '&') : shared}`,
     }),
   )
-  const goTo: ItemGroup = { heading: 'Go to', items: pages }
-  if (!asks || first === null) return { groups: pages.length === 0 ? [] : [goTo], isLooking }
+  const goTo: PaletteGroup = { heading: 'Go to', items: pages }
+  if (!shouldSearch || first === null) return { groups: pages.length === 0 ? [] : [goTo], isSearching }
 
-  const several = given === null && clusters.length > 1
+  const several = cluster === null && clusters.length > 1
   const inClusters = (found.data?.items ?? []).map((item) => ({ ...item, search: item }))
-  const { live, gone } = foundGroups(inClusters, rested, Date.now(), several)
-  const groups: readonly ItemGroup[] = [
+  const { live, gone } = groupResults(inClusters, debouncedText, Date.now(), several)
+  const groups: readonly PaletteGroup[] = [
     ...live,
     goTo,
     {
       heading: 'Alert rules',
       items: rules
-        .filter(({ name }) => name.toLowerCase().includes(words))
-        .slice(0, FOUND)
+        .filter(({ name }) => name.toLowerCase().includes(lowerCaseText))
+        .slice(0, MAX_RULES)
         .map((rule) => ({
           id: `rule ${rule.id}`,
           icon: 'alerts',
@@ -72,12 +72,12 @@ export function useFound(
         {
           id: 'everywhere',
           icon: 'search',
-          label: `Changes with “${rested}”`,
+          label: `Changes with “${debouncedText}”`,
           note: several ? 'of all clusters' : 'name, key or what changed',
-          href: several ? allHistoryHref({ q: rested }) : screenHref(first, 'history', { q: rested }),
+          href: several ? allHistoryHref({ q: debouncedText }) : screenHref(first, 'history', { q: debouncedText }),
         },
       ],
     },
   ]
-  return { groups: groups.filter(({ items }) => items.length > 0), isLooking }
+  return { groups: groups.filter(({ items }) => items.length > 0), isSearching }
 }

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { describeGrantScope } from '@/app/_client/limitWords'
 import { changedFields, summarizeEntry, verbOf } from '@/app/_screens/settings/log/prepareLog'
 import { draftOfGrant, grantOfDraft } from '@/app/_screens/settings/people/grantDraft'
-import { placesOf } from '@/app/_ui/frame/places'
-import { readSignInAddress, signInHref } from '@/app/sign-in/signInAddress'
+import { visibleSections } from '@/app/_ui/frame/places'
+import { readSignInParams, signInHref } from '@/app/sign-in/signInAddress'
 import type { Grant, OperatorLogEntry } from '@/lib/contract'
 
 describe('grant form', () => {
@@ -27,7 +27,7 @@ describe('navigation', () => {
   ])('shows only the sections that the grant %j permits', (limits, ids) => {
     const grant: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
-      placesOf(grant)
+      visibleSections(grant)
         .map(({ id }) => id)
         .join(' '),
     ).toBe(ids)
@@ -37,12 +37,12 @@ describe('navigation', () => {
 describe('sign-in URL', () => {
   it('returns to the requested page and never to another site', () => {
     const url = new URL(signInHref('/c/prod/history?op=delete'), 'http://localhost')
-    expect(readSignInAddress(url.search, url.hash)).toMatchObject({ to: '/c/prod/history?op=delete', link: null })
-    expect(readSignInAddress('?to=//evil.example', '').to).toBe('/')
-    expect(readSignInAddress('?failed=<b>', '').failed).toBe(null)
+    expect(readSignInParams(url.search, url.hash)).toMatchObject({ to: '/c/prod/history?op=delete', link: null })
+    expect(readSignInParams('?to=//evil.example', '').to).toBe('/')
+    expect(readSignInParams('?failed=<b>', '').failed).toBe(null)
   })
   it('reads the sign-in link from the fragment, which servers do not receive', () => {
-    expect(readSignInAddress('', '#link=secret&name=bob')).toMatchObject({ link: 'secret', name: 'bob' })
+    expect(readSignInParams('', '#link=secret&name=bob')).toMatchObject({ link: 'secret', name: 'bob' })
   })
 })
 

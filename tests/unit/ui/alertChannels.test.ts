@@ -22,7 +22,7 @@ import {
   matchersText,
   newSilence,
 } from '@/app/_screens/alerts/silences/silenceDraft'
-import { wrongAt } from '@/app/_ui/FormParts'
+import { errorForField } from '@/app/_ui/FormParts'
 import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/contract'
 
 const nowMs = Date.parse('2026-11-28T12:00:00.000Z')
@@ -99,7 +99,7 @@ describe('the channel form', () => {
 
   it('shows an error at its field and at the parents of that field', () => {
     const problem = { parameter: 'target.url', detail: 'no' }
-    expect(['target.url', 'target', 'name', 'target.u'].map((field) => wrongAt(problem, field))).toEqual([
+    expect(['target.url', 'target', 'name', 'target.u'].map((field) => errorForField(problem, field))).toEqual([
       'no',
       'no',
       null,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findScreen } from '@/app/_screens/screenPaths'
 import { startCommand, summarizeConnectionTest } from '@/app/_screens/settings/connect/prepareConnection'
-import { tourStops, tourWords } from '@/app/_ui/frame/tourStops'
+import { tourLiveText, tourStops } from '@/app/_ui/frame/tourStops'
 
 const endpoint = (outcome: 'passed' | 'failed') => ({
   endpoint: 'http://10.0.0.1:2379',
@@ -48,9 +48,9 @@ describe('demo tour', () => {
   })
 
   it('describes the current state of the cluster and omits what is unknown', () => {
-    expect(tourWords('revision', state as never)).toContain('4')
-    expect(tourWords('leader', state as never)).toBe('There is no leader now.')
-    expect(tourWords('drift', state as never)).toBe('1 of 6 workloads have not converged.')
-    expect(tourWords('drift', { ...state, workloads: undefined } as never)).toBe('')
+    expect(tourLiveText('revision', state as never)).toContain('4')
+    expect(tourLiveText('leader', state as never)).toBe('There is no leader now.')
+    expect(tourLiveText('drift', state as never)).toBe('1 of 6 workloads have not converged.')
+    expect(tourLiveText('drift', { ...state, workloads: undefined } as never)).toBe('')
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type FoundIn, foundGroups } from '@/app/_ui/frame/foundItems'
+import { type ClusterResults, groupResults } from '@/app/_ui/frame/foundItems'
 
 const key = (text: string) => ({ key: text, resource: null, namespace: null, name: null, isLive: true })
 const object = (name: string, isLive = true) => ({
@@ -9,14 +9,17 @@ const object = (name: string, isLive = true) => ({
   name,
   isLive,
 })
-const found = (cluster: string, ...objects: (ReturnType<typeof key> | ReturnType<typeof object>)[]): FoundIn => ({
+const found = (
+  cluster: string,
+  ...objects: (ReturnType<typeof key> | ReturnType<typeof object>)[]
+): ClusterResults => ({
   cluster,
   search: { objects, changes: [], incidents: [] } as never,
   workloads: [],
 })
 
 describe('search results from several clusters', () => {
-  const { live, gone } = foundGroups(
+  const { live, gone } = groupResults(
     [found('a', key('/app/flags/x'), key('/app/flags/y')), found('b', object('flags'), object('flags-old', false))],
     'flags',
     0,

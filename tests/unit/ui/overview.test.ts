@@ -3,8 +3,8 @@ import { historyGaps } from '@/app/_charts/prepareGaps'
 import { newestRate } from '@/app/_screens/overview/clusterFigures'
 import { recentConfigChanges } from '@/app/_screens/overview/latelyChanged'
 import { findScreen } from '@/app/_screens/screenPaths'
-import { placeOf, placePath, places } from '@/app/_ui/frame/places'
-import { recorderWords } from '@/app/_ui/frame/recorder'
+import { navSections, sectionOfScreen, sectionPath } from '@/app/_ui/frame/places'
+import { recordingStatus } from '@/app/_ui/frame/recorder'
 import type { Change, Cluster, LeaderChange, SeriesResponse, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
 import { clusterHealth } from '@/lib/words/clusterHealth'
@@ -368,9 +368,9 @@ it('excludes derived objects and leased keys from recent changes', () => {
 
 describe('application layout', () => {
   it('resolves the path of every section back to that section', () => {
-    for (const place of places) {
-      const found = findScreen(placePath(place, 'prod-1'))
-      expect([found?.cluster, placeOf(found)]).toEqual(['prod-1', place])
+    for (const place of navSections) {
+      const found = findScreen(sectionPath(place, 'prod-1'))
+      expect([found?.cluster, sectionOfScreen(found)]).toEqual(['prod-1', place])
     }
   })
 
@@ -406,6 +406,6 @@ describe('application layout', () => {
     ],
     ['an archive', [cluster({ name: 'old', state: 'archived' })], 'old', 'Archived', 'up to revision 98'],
   ])('shows the recording status for %s', (_, clusters, chosen, title, detail) => {
-    expect(recorderWords(clusters, chosen)).toMatchObject({ title, detail })
+    expect(recordingStatus(clusters, chosen)).toMatchObject({ title, detail })
   })
 })

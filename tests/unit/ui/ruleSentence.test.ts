@@ -4,7 +4,7 @@ import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/
 import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
 import { defaultLookback, lookbackSpan } from '@/app/_screens/alerts/rules/prepareBacktest'
 import { kindConditions, needsKubernetes, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
-import { wrongAt } from '@/app/_ui/FormParts'
+import { errorForField } from '@/app/_ui/FormParts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { windowedStates } from '@/lib/alerts/rules/words'
@@ -93,7 +93,7 @@ describe('the rule editor', () => {
     [{ parameter: 'thresholds.0.value', detail: 'Too large.' }, 'thresholds', 'Too large.'],
     [{ parameter: 'name', detail: 'name: give a name' }, 'labels', null],
   ])('shows a server error at its field: %j', (problem, field, expected) => {
-    expect(wrongAt(problem, field)).toBe(expected)
+    expect(errorForField(problem, field)).toBe(expected)
   })
 })
 

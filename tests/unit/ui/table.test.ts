@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compareValues, holdBack, holdPlaces, parseSort, sortText, toCsv } from '@/app/_ui/table'
+import { compareValues, freezeOrder, hideNewRows, parseSort, sortText, toCsv } from '@/app/_ui/table'
 
 describe('table sorting', () => {
   it('sorts numbers in names numerically', () => {
@@ -27,15 +27,15 @@ describe('new rows while the pointer is over the table', () => {
   const key = (row: string) => row
 
   it('holds back rows above the first visible one', () => {
-    expect(holdBack(['e', 'd', 'c', 'b'], key, 'c')).toEqual({ shown: ['c', 'b'], waiting: 2 })
+    expect(hideNewRows(['e', 'd', 'c', 'b'], key, 'c')).toEqual({ shown: ['c', 'b'], waiting: 2 })
   })
 
   it('shows all rows if none is held', () => {
-    expect(holdBack(['e', 'd'], key, null)).toEqual({ shown: ['e', 'd'], waiting: 0 })
+    expect(hideNewRows(['e', 'd'], key, null)).toEqual({ shown: ['e', 'd'], waiting: 0 })
   })
 
   it('shows all rows if the held row no longer exists', () => {
-    expect(holdBack(['x', 'y'], key, 'c')).toEqual({ shown: ['x', 'y'], waiting: 0 })
+    expect(hideNewRows(['x', 'y'], key, 'c')).toEqual({ shown: ['x', 'y'], waiting: 0 })
   })
 })
 
@@ -47,7 +47,7 @@ describe('reordered rows while the pointer is over the table', () => {
   }
   const row = (id: string, rank = 0, text = '') => ({ id, rank, text })
   const hold = (rows: readonly Row[], held: readonly Row[] | null) =>
-    holdPlaces(
+    freezeOrder(
       rows,
       ({ id }) => id,
       ({ rank }) => rank,

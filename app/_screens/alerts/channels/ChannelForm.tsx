@@ -7,7 +7,7 @@ import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { FormField, FormGroup, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { Status } from '@/app/_ui/StatusMark'
@@ -64,7 +64,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const denialReason = useDenialReason('changeChannel')
   const readOnly = denialReason !== null || (channel?.readOnly ?? false)
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const errorOf = (field: string) => wrongAt(problem, field)
+  const errorOf = (field: string) => errorForField(problem, field)
   const formError =
     remove.error ?? (save.error !== null && !inlineErrorFields.test(problem?.parameter ?? '') ? save.error : null)
   const submit = (event: FormEvent) => {
@@ -105,8 +105,8 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
-          {formError !== null && <Wrong>{problemMessage(formError)}</Wrong>}
-          <FormField label="Name" wrong={errorOf('name')}>
+          {formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
+          <FormField label="Name" error={errorOf('name')}>
             <input
               className="text-field"
               aria-invalid={errorOf('name') !== null}
@@ -121,7 +121,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             stored={channel?.secretSet === true ? channel.target.kind : null}
             errorOf={errorOf}
           />
-          <FormGroup label="Minimum severity" wrong={errorOf('minSeverity')}>
+          <FormGroup label="Minimum severity" error={errorOf('minSeverity')}>
             <Segmented
               label="Minimum severity"
               value={draft.minSeverity}
@@ -132,7 +132,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           <FormGroup
             label="Only alerts with these labels"
             hint="Leave empty to receive all alerts."
-            wrong={errorOf('matchers')}
+            error={errorOf('matchers')}
           >
             <MatcherFields
               matchers={draft.matchers}
@@ -216,7 +216,7 @@ function AdvancedFields({ draft, change, errorOf }: AdvancedFieldsProps) {
         <FormField
           label="Group by"
           hint="Comma-separated labels, in addition to those of the rule."
-          wrong={errorOf('groupBy')}
+          error={errorOf('groupBy')}
         >
           <input
             className="text-field"
@@ -226,7 +226,7 @@ function AdvancedFields({ draft, change, errorOf }: AdvancedFieldsProps) {
           />
         </FormField>
         {[...durationFields, ...templateFields].map(({ field, name, label, hint }) => (
-          <FormField key={field} label={label} hint={hint} wrong={errorOf(name)}>
+          <FormField key={field} label={label} hint={hint} error={errorOf(name)}>
             {field === 'body' ? (
               <textarea
                 className="text-field"

@@ -10,7 +10,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Channel } from '@/lib/contract'
 import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
@@ -39,7 +39,7 @@ export function ChannelsScreen() {
   const side = open !== null && <ChannelSide id={open} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
   return (
     <WithSide side={side} wide>
-      <Verdict {...channelsSummary(query.data)} />
+      <Headline {...channelsSummary(query.data)} />
       <Panel
         title="Channels"
         note="for alerts of all clusters"

@@ -1,6 +1,6 @@
 import { Button, IconButton } from '@/app/_ui/Button'
 import { ToggleChip } from '@/app/_ui/Chip'
-import { Wrong } from '@/app/_ui/FormParts'
+import { FieldError } from '@/app/_ui/FormParts'
 import { newQuietHours, type QuietHours } from './channelDraft'
 
 const days = ['Su', 'Mo', 'Tu', 'We', 'Th', 'Fr', 'Sa']
@@ -74,7 +74,7 @@ export function QuietFields({ hours, onChange, errorOf }: QuietFieldsProps) {
             />
             still send critical alerts
           </label>
-          {errorOf(`quietHours.${index}`) !== null && <Wrong>{errorOf(`quietHours.${index}`)}</Wrong>}
+          {errorOf(`quietHours.${index}`) !== null && <FieldError>{errorOf(`quietHours.${index}`)}</FieldError>}
         </div>
       ))}
       <Button icon="plus" onClick={() => onChange([...hours, { ...newQuietHours, timeZone: browserTimeZone }])}>

@@ -23,7 +23,7 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
   const { kind, target } = draft
   return (
     <>
-      <FormGroup label="Kind" wrong={errorOf('target.kind')}>
+      <FormGroup label="Kind" error={errorOf('target.kind')}>
         <Select
           label="Channel type"
           value={kind}
@@ -57,7 +57,7 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
   const { label, hint, type, optional, secret } = field
   if (type === 'encryption') {
     return (
-      <FormGroup label={label} wrong={error}>
+      <FormGroup label={label} error={error}>
         <Select
           label="Connection security"
           value={encryptions.find((one) => one.value === value)?.value ?? 'starttls'}
@@ -68,7 +68,7 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
     )
   }
   return (
-    <FormField label={optional ? `${label}, optional` : label} hint={hint} wrong={error}>
+    <FormField label={optional ? `${label}, optional` : label} hint={hint} error={error}>
       <input
         className="text-field"
         type={secret === undefined ? 'text' : 'password'}

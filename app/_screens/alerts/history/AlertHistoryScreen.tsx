@@ -10,7 +10,7 @@ import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { eventColumns } from './eventColumns'
 import '../alerts.css'
 
@@ -39,7 +39,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const fired = events.filter(({ kind }) => kind === 'firing').length
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         sentence={query.data === undefined ? 'Alert history' : `Alerts fired ${plural(fired, 'time')}`}
         reasons={
           query.hasNextPage ? `Among the newest ${events.length} events. Older events load as you scroll.` : undefined
@@ -59,7 +59,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
             columns={columns}
             rowKey={({ id }) => id}
             twoLines
-            holdNew
+            deferNewRows
             hasMore={query.hasNextPage}
             onEnd={() => {
               if (query.hasNextPage && !query.isFetchingNextPage) void query.fetchNextPage()

@@ -40,7 +40,7 @@ export function DetailFields({
     >
       <fieldset className="rule-details" disabled={readOnly}>
         <legend className="visually-hidden">Name and notification texts</legend>
-        <FormField label="Name" wrong={errorOf('name')}>
+        <FormField label="Name" error={errorOf('name')}>
           <input
             className="text-field"
             aria-invalid={errorOf('name') !== null}
@@ -52,7 +52,7 @@ export function DetailFields({
         </FormField>
         <FormField
           label="Summary"
-          wrong={errorOf('annotations')}
+          error={errorOf('annotations')}
           hint="Placeholders: {{ cluster }}, {{ value }}, {{ threshold }}, {{ window }}, {{ labels.member }}"
         >
           <input
@@ -70,7 +70,7 @@ export function DetailFields({
             onChange={(event) => annotate({ description: event.target.value })}
           />
         </FormField>
-        <FormField label="Runbook URL" wrong={errorOf('runbookUrl')} hint="Linked from notifications.">
+        <FormField label="Runbook URL" error={errorOf('runbookUrl')} hint="Linked from notifications.">
           <input
             className="text-field"
             type="url"
@@ -81,7 +81,7 @@ export function DetailFields({
         </FormField>
         <FormField
           label="Clusters"
-          wrong={errorOf('clusters')}
+          error={errorOf('clusters')}
           hint={`Leave empty for all clusters: ${(clusters.data ?? []).map(({ name }) => name).join(', ')}`}
         >
           <input
@@ -93,7 +93,7 @@ export function DetailFields({
         </FormField>
         <FormField
           label="Group by"
-          wrong={errorOf('groupBy')}
+          error={errorOf('groupBy')}
           hint="Comma-separated labels. Alerts with the same values share a notification."
         >
           <input
@@ -103,7 +103,7 @@ export function DetailFields({
             onChange={(event) => change({ groupBy: listOf(event.target.value) ?? [] })}
           />
         </FormField>
-        <FormField label="Additional labels" wrong={errorOf('labels')} hint="One name=value pair per line.">
+        <FormField label="Additional labels" error={errorOf('labels')} hint="One name=value pair per line.">
           <textarea
             className="text-field mono"
             rows={2}

@@ -7,7 +7,7 @@ import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import type { AlertRule, AlertRuleInput } from '@/lib/contract'
@@ -43,7 +43,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const readOnly = denialReason !== null || (rule?.readOnly ?? false)
   const changed = rule === null || !isSame(draft, original)
   const problem = saving.error instanceof ApiProblem ? saving.error : null
-  const errorOf = (field: string) => wrongAt(problem, field)
+  const errorOf = (field: string) => errorForField(problem, field)
   const hasInlineError = inlineErrorFields.some((field) => errorOf(field) !== null)
   const fieldProps = { draft, change, readOnly, errorOf }
   const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft
@@ -79,7 +79,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           <legend className="visually-hidden">When the rule fires</legend>
           <MeasureFields cluster={cluster} {...fieldProps} />
           <ThresholdFields unit={unit} {...fieldProps} />
-          {errorOf('thresholds') !== null && <Wrong>{errorOf('thresholds')}</Wrong>}
+          {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
           <NotifyLine cluster={cluster} draft={named} onOpenChannel={setChannelId} />
         </fieldset>
         <BacktestPanel

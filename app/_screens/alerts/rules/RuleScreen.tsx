@@ -4,7 +4,7 @@ import { useSearchParams } from 'next/navigation'
 import { useAlertRules } from '@/app/_client/queries'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { queryState, UnknownState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { draftOf, newRuleFrom } from './draft'
 import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
@@ -20,7 +20,7 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   const exists = id === 'new' || rule !== undefined
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         sentence={id === 'new' ? 'New rule' : (rule?.name ?? 'Rule')}
         reasons={rule === undefined ? undefined : shortExpression(rule.expression)}
       />

@@ -10,7 +10,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Icon } from '@/app/_ui/Icon'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { ImportRules } from './ImportRules'
@@ -36,7 +36,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   })
   return (
     <div className="stack">
-      <Verdict {...rulesSummary(rules)} />
+      <Headline {...rulesSummary(rules)} />
       <Panel
         title="Rules"
         note={`${plural(shown.length, 'rule')} for ${cluster}`}

@@ -6,7 +6,7 @@ import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useDenialReason, useSession } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { FormField, FormGroup, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import type { Silence } from '@/lib/contract'
@@ -57,9 +57,10 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   })
   const end = useMutation({ mutationFn: (id: string) => request('deleteSilence', { id }), onSuccess: done })
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const errorOf = (field: string) => wrongAt(problem, field)
+  const errorOf = (field: string) => errorForField(problem, field)
   const formError = [save.error, end.error].find(
-    (error) => error !== null && !fields.some((field) => wrongAt(error instanceof ApiProblem ? error : null, field)),
+    (error) =>
+      error !== null && !fields.some((field) => errorForField(error instanceof ApiProblem ? error : null, field)),
   )
   const isExpired = silence?.state === 'expired'
   const submit = (event: FormEvent) => {
@@ -91,7 +92,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
       <form id="silence-form" onSubmit={submit}>
         <fieldset className="form" disabled={denialReason !== null}>
           <legend className="visually-hidden">The silence</legend>
-          {formError !== undefined && formError !== null && <Wrong>{problemMessage(formError)}</Wrong>}
+          {formError !== undefined && formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
           {silence === null && matchersFor(labels, scope) !== null && (
             <FormGroup label="Silence">
               <Segmented
@@ -108,7 +109,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           <FormGroup
             label="Alerts with these labels"
             hint="All labels must match. A pattern must match the entire value."
-            wrong={errorOf('matchers')}
+            error={errorOf('matchers')}
           >
             <MatcherFields
               matchers={draft.matchers}
@@ -116,7 +117,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onChange={(matchers) => change({ matchers })}
             />
           </FormGroup>
-          <FormField label="Reason" wrong={errorOf('reason')}>
+          <FormField label="Reason" error={errorOf('reason')}>
             <input
               className="text-field"
               aria-invalid={errorOf('reason') !== null}
@@ -126,7 +127,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
             />
           </FormField>
           {!isSignedIn && (
-            <FormField label="Your name" wrong={errorOf('author')}>
+            <FormField label="Your name" error={errorOf('author')}>
               <input
                 className="text-field"
                 aria-invalid={errorOf('author') !== null}
@@ -136,7 +137,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               />
             </FormField>
           )}
-          <FormField label="From" hint="Leave empty to start now." wrong={errorOf('startsAt')}>
+          <FormField label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
             <input
               type="datetime-local"
               step={1}
@@ -145,7 +146,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onChange={(event) => change({ starts: event.target.value })}
             />
           </FormField>
-          <FormGroup label="For" wrong={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
+          <FormGroup label="For" error={errorOf('endsAt')} hint="Alerts that are still firing afterwards are sent.">
             <Segmented
               label="Duration"
               value={draft.lasts}

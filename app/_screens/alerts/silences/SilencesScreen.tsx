@@ -12,7 +12,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Silence } from '@/lib/contract'
 import { SilenceForm } from './SilenceForm'
 import { silenceColumns } from './silenceColumns'
@@ -55,7 +55,7 @@ export function SilencesScreen() {
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict {...silencesSummary(query.data, nowMs)} />
+      <Headline {...silencesSummary(query.data, nowMs)} />
       <Panel
         title="Silences"
         note="of all clusters"

@@ -110,7 +110,7 @@ export function AllHistoryScreen() {
               onOpen={(row) => {
                 if (row.kind === 'change') open(row.change)
               }}
-              holdNew
+              deferNewRows
               hasMore={log.query.data?.nextCursor != null}
               onEnd={log.readOlder}
             />

@@ -8,7 +8,7 @@ import { useRange } from '@/app/_client/range'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { CpuChart } from '../../members/ProcessorChart'
 import { ConnectAuditLog } from './ConnectAuditLog'
 import { clientColumns } from './clientColumns'
@@ -30,7 +30,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   if (data?.span === null) {
     return (
       <div className="stack">
-        <Verdict sentence="No audit events have been received for this cluster" />
+        <Headline sentence="No audit events have been received for this cluster" />
         <RejectedBatches rejected={data.webhook.rejected} />
         <ConnectAuditLog cluster={cluster} webhook={data.webhook} />
       </div>
@@ -43,7 +43,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   })
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         sentence={data === undefined ? 'Requests' : topReaderHeadline(data.items)}
         reasons={describeFailingWatches(data?.items ?? [])}
       />
@@ -81,7 +81,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
             }
             defaultSort={{ column: 'requests', descending: true }}
             hasMore={data?.truncated === true}
-            holdPlaces="clients"
+            frozenOrderKey="clients"
             maxHeightPx={480}
           />
         </Panel>

@@ -10,7 +10,7 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { LeaderChange } from '@/lib/contract'
 import { incidentHref, screenHref } from '@/lib/contract/plain'
 import { BusiestSections } from '../BusiestSections'
@@ -69,7 +69,7 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
   const { title, tone } = leaderChangeLabels[change.classification]
   return (
     <div className="stack members">
-      <Verdict
+      <Headline
         tone={tone}
         sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={

@@ -110,7 +110,7 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
             rows={response?.items ?? []}
             columns={columnsOf(cluster, shared)}
             rowKey={({ leaseId }) => leaseId}
-            holdPlaces="leases"
+            frozenOrderKey="leases"
             maxHeightPx={420}
             empty="etcd has no leases."
           />

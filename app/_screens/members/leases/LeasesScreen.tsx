@@ -17,7 +17,7 @@ import { useApplications } from '@/app/_screens/applications/useApplications'
 import { PrunedNote } from '@/app/_screens/ThinnedNote'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { Application } from '@/lib/contract'
 import { EtcdUsersPanel } from './EtcdUsersPanel'
 import { LeasesPanel } from './LeasesPanel'
@@ -39,7 +39,7 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
     query.data?.truncated || shown.some(({ truncated }) => truncated) ? 'incomplete; choose a shorter range' : undefined
   return (
     <div className="stack">
-      <Verdict sentence={query.data === undefined ? 'Leaders and leases' : leadersHeadline(items)} />
+      <Headline sentence={query.data === undefined ? 'Leaders and leases' : leadersHeadline(items)} />
       <Panel
         title="Application leaders"
         note={noteOf(leaders)}

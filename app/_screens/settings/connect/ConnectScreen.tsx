@@ -8,11 +8,11 @@ import { useClusters } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
-import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { connectionStepLabels } from '@/lib/words/connectionWords'
 import { startCommand, summarizeConnectionTest } from './prepareConnection'
@@ -40,7 +40,7 @@ export function ConnectScreen() {
   })
   const watched = (useClusters().data ?? []).filter(({ source, state }) => source === 'etcd' && state !== 'archived')
   const problem = check.error instanceof ApiProblem ? check.error : null
-  const isFormError = check.error !== null && !fields.some(({ name }) => wrongAt(problem, name) !== null)
+  const isFormError = check.error !== null && !fields.some(({ name }) => errorForField(problem, name) !== null)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     check.mutate(draft)
@@ -53,23 +53,23 @@ export function ConnectScreen() {
   if (refusal !== null) return <UnknownState title="Only admins can test connections">{refusal}</UnknownState>
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         sentence="Connect your own cluster"
         reasons="The test runs on the etcdscope server. Nothing is written to etcd."
       />
       <div className="grid-12">
         <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
           <form className="form" onSubmit={submit}>
-            {isFormError && <Wrong>{problemMessage(check.error)}</Wrong>}
+            {isFormError && <FieldError>{problemMessage(check.error)}</FieldError>}
             {fields.map(({ name, label, hint }) => (
-              <FormField key={name} label={label} hint={hint} wrong={wrongAt(problem, name)}>
+              <FormField key={name} label={label} hint={hint} error={errorForField(problem, name)}>
                 <input
                   className="text-field"
                   type={name === 'password' ? 'password' : 'text'}
                   autoComplete="off"
                   autoCapitalize="none"
                   spellCheck={false}
-                  aria-invalid={wrongAt(problem, name) !== null}
+                  aria-invalid={errorForField(problem, name) !== null}
                   value={draft[name]}
                   onChange={(event) => setDraft((before) => ({ ...before, [name]: event.target.value }))}
                 />

@@ -10,7 +10,7 @@ import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { SidePanel, WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { OperatorLogEntry, OperatorLogResponse } from '@/lib/contract'
 import { changedFields, summarizeEntry, verbOf } from './prepareLog'
 import './log.css'
@@ -38,7 +38,7 @@ export function LogScreen() {
   })
   return (
     <WithSide side={chosen && <EntryPanel entry={chosen} onClose={() => setOpen(null)} />} wide>
-      <Verdict {...headlineOf(query.data?.pages[0]?.proof ?? null)} />
+      <Headline {...headlineOf(query.data?.pages[0]?.proof ?? null)} />
       <Panel title="Operator log" note="of all clusters" flush>
         {fallback ?? (
           <DataTable

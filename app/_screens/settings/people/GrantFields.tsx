@@ -27,7 +27,7 @@ const hints = {
 export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFieldsProps) {
   return (
     <>
-      <FormGroup label="Role" hint={hints[draft.role]} wrong={wrong('role')}>
+      <FormGroup label="Role" hint={hints[draft.role]} error={wrong('role')}>
         <Segmented
           label="Role"
           value={draft.role}
@@ -35,7 +35,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
           onChange={(role) => onChange({ role })}
         />
       </FormGroup>
-      <FormField label="Only these clusters" hint="empty: all" wrong={wrong('clusters')}>
+      <FormField label="Only these clusters" hint="empty: all" error={wrong('clusters')}>
         <input
           className="text-field mono"
           aria-invalid={wrong('clusters') !== null}
@@ -46,7 +46,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
       <FormField
         label="Only these namespaces"
         hint="Leave empty for all namespaces and cluster-scoped objects"
-        wrong={wrong('namespaces')}
+        error={wrong('namespaces')}
       >
         <input
           className="text-field mono"

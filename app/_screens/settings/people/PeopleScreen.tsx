@@ -12,7 +12,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { ApiToken, User } from '@/lib/contract'
 import { tokenColumns, userColumns } from './accessColumns'
 import { TokenForm } from './TokenForm'
@@ -59,7 +59,7 @@ export function PeopleScreen() {
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict {...headlineOf(signIn?.needed, usersQuery.data)} />
+      <Headline {...headlineOf(signIn?.needed, usersQuery.data)} />
       <Panel
         title="Users"
         note="of all clusters"

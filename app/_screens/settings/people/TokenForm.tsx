@@ -5,7 +5,7 @@ import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
-import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { GrantFields } from './GrantFields'
 import { grantOfDraft, newGrant } from './grantDraft'
@@ -24,7 +24,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
     onSuccess: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
   const problem = create.error instanceof ApiProblem ? create.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
+  const wrong = (field: string) => errorForField(problem, field)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     create.mutate()
@@ -52,9 +52,9 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
         <fieldset className="form" disabled={create.isSuccess}>
           <legend className="visually-hidden">The token</legend>
           {create.isError && !fields.some((field) => wrong(field) !== null) && (
-            <Wrong>{problemMessage(create.error)}</Wrong>
+            <FieldError>{problemMessage(create.error)}</FieldError>
           )}
-          <FormField label="Description" wrong={wrong('name')}>
+          <FormField label="Description" error={wrong('name')}>
             <input
               className="text-field"
               aria-invalid={wrong('name') !== null}
@@ -68,7 +68,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
             wrong={wrong}
           />
-          <FormField label="Expires" hint="such as 90d, a date, or never" wrong={wrong('expiresAt')}>
+          <FormField label="Expires" hint="such as 90d, a date, or never" error={wrong('expiresAt')}>
             <input
               className="text-field"
               aria-invalid={wrong('expiresAt') !== null}

@@ -6,7 +6,7 @@ import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { formatTimestamp, plural } from '@/app/_client/format'
 import { Button } from '@/app/_ui/Button'
-import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import type { User } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
@@ -55,7 +55,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
     },
   })
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const wrong = (field: string) => wrongAt(problem, field)
+  const wrong = (field: string) => errorForField(problem, field)
   const formError =
     [invite.error, endSessions.error, remove.error].find((error) => error !== null) ??
     (save.error !== null && !fields.some((field) => wrong(field) !== null) ? save.error : null)
@@ -95,9 +95,9 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       <form id="user-form" onSubmit={submit}>
         <fieldset className="form" disabled={!isLocal || isCreated}>
           <legend className="visually-hidden">The user</legend>
-          {formError != null && <Wrong>{problemMessage(formError)}</Wrong>}
+          {formError != null && <FieldError>{problemMessage(formError)}</FieldError>}
           {!isLocal && <p className="mid">The name and permissions come from the identity provider.</p>}
-          <FormField label="Name" hint="or email address" wrong={wrong('name')}>
+          <FormField label="Name" hint="or email address" error={wrong('name')}>
             <input
               className="text-field"
               autoCapitalize="none"

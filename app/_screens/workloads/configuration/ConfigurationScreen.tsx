@@ -10,7 +10,7 @@ import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { EncryptionPanel } from './EncryptionPanel'
 import { groupUses, type OldConfig, oldConfigHeadline } from './groupUses'
@@ -93,7 +93,7 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
   const headline = query.data === undefined ? { sentence: 'Pods on old configuration' } : oldConfigHeadline(configs)
   return (
     <div className="stack">
-      <Verdict
+      <Headline
         {...headline}
         {...(query.data !== undefined && { tone: configs.length === 0 ? 'ok' : 'warn' })}
         actions={<LinkButton href={screenHref(cluster, 'workloads')}>All workloads</LinkButton>}

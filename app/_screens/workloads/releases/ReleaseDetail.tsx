@@ -8,7 +8,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { objectTitle } from '../../history/objectWords'
@@ -57,7 +57,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
   const isBroken = data.workloads.some(({ item }) => isUnhealthy(item))
   return (
     <>
-      <Verdict
+      <Headline
         tone={status === 'deployed' && isBroken ? 'warn' : releaseTone(status)}
         sentence={`${namespacedName(data)}, revision ${version}: ${status ?? 'status unknown'}`}
         reasons={explanation(data)}

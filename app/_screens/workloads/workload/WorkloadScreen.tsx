@@ -13,7 +13,7 @@ import { Icon } from '@/app/_ui/Icon'
 import { NotFound } from '@/app/_ui/NotFound'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState, StaleNote } from '@/app/_ui/States'
-import { Verdict } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Verdict'
 import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { DerivedNote } from '../DerivedNote'
@@ -112,7 +112,7 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
           </LinkButton>
         </span>
       </Breadcrumb>
-      <Verdict
+      <Headline
         tone={summary.tone}
         sentence={summary.sentence}
         reasons={summary.reasons === '' ? undefined : summary.reasons}
