@@ -1,5 +1,5 @@
-import { textAnswer } from '../api/_http/answers'
-import { checked } from '../api/_http/routeOf'
+import { textResponse } from '../api/_http/answers'
+import { publicRouteOf } from '../api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = checked('livez', async () => textAnswer('ok\n'))
+export const { GET, POST, PUT, PATCH, DELETE } = publicRouteOf('livez', async () => textResponse('ok\n'))

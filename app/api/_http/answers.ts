@@ -3,29 +3,30 @@ import { ScopeError } from '@/lib/core/errors'
 import { stringifyExactJson } from '@/lib/core/exactJson'
 import { problemOf, retryAfterOf } from '@/lib/http/problem'
 
-const never = { 'cache-control': 'no-store' }
+const noStore = { 'cache-control': 'no-store' }
 
-export function jsonAnswer(body: unknown, headers = new Headers()): Response {
-  for (const [name, value] of Object.entries({ ...never, 'content-type': 'application/json' })) headers.set(name, value)
+export function jsonResponse(body: unknown, headers = new Headers()): Response {
+  for (const [name, value] of Object.entries({ ...noStore, 'content-type': 'application/json' }))
+    headers.set(name, value)
   return new Response(stringifyExactJson(body), { headers })
 }
 
-export function textAnswer(text: string, status = 200, contentType = 'text/plain; charset=utf-8'): Response {
-  return new Response(text, { status, headers: { ...never, 'content-type': contentType } })
+export function textResponse(text: string, status = 200, contentType = 'text/plain; charset=utf-8'): Response {
+  return new Response(text, { status, headers: { ...noStore, 'content-type': contentType } })
 }
 
-export function problemAnswer(problem: Problem, headers: Record<string, string> = {}): Response {
+export function problemResponse(problem: Problem, headers: Record<string, string> = {}): Response {
   return new Response(JSON.stringify(problem), {
     status: problem.status,
-    headers: { ...never, 'content-type': 'application/problem+json', ...headers },
+    headers: { ...noStore, 'content-type': 'application/problem+json', ...headers },
   })
 }
 
 /** Converts any error to a problem response. Internal errors are logged, without request data or recorded values. */
-export function errorAnswer(error: unknown, endpoint: string): Response {
+export function errorResponse(error: unknown, endpoint: string): Response {
   const problem = problemOf(error)
-  if (problem.status >= 500 && problem.code === 'INTERNAL' && !isLeave(error)) logFault(error, endpoint)
-  return problemAnswer(problem, headersOf(problem, error))
+  if (problem.status >= 500 && problem.code === 'INTERNAL' && !isClientAbort(error)) logInternalError(error, endpoint)
+  return problemResponse(problem, headersOf(problem, error))
 }
 
 function headersOf({ status }: Problem, error: unknown): Record<string, string> {
@@ -35,14 +36,14 @@ function headersOf({ status }: Problem, error: unknown): Record<string, string> 
 }
 
 /** The client cancelled the request, as a rule preview does on every edit. Next.js calls that ResponseAborted. */
-function isLeave(error: unknown): boolean {
+function isClientAbort(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
 /** Logs the stack frames, and the message only for a ScopeError, because parser messages can quote input. */
-function logFault(error: unknown, endpoint: string): void {
-  const own = error instanceof ScopeError ? `: ${error.message}` : ''
+function logInternalError(error: unknown, endpoint: string): void {
+  const detail = error instanceof ScopeError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error
   const frames = error instanceof Error ? (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line)) : []
-  console.error([`${endpoint} failed with ${name}${own}`, ...frames.slice(0, 12)].join('\n'))
+  console.error([`${endpoint} failed with ${name}${detail}`, ...frames.slice(0, 12)].join('\n'))
 }

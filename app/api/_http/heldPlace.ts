@@ -2,12 +2,12 @@
  * Calls `release` when the response body is fully sent, fails or is cancelled. An export keeps its concurrency slot
  * until then, because it reads the database during the entire download.
  */
-export function heldUntilSent(response: Response, request: Request, leave: () => void): Response {
+export function releaseWhenSent(response: Response, request: Request, release: () => void): Response {
   // The body is never read in these cases, and Next.js does not cancel it even if the client has disconnected.
-  if (response.body === null || request.method === 'HEAD') leave()
+  if (response.body === null || request.method === 'HEAD') release()
   if (response.body === null) return response
-  request.signal.addEventListener('abort', leave, { once: true })
-  if (request.signal.aborted) leave()
+  request.signal.addEventListener('abort', release, { once: true })
+  if (request.signal.aborted) release()
   const reader = response.body.getReader()
   const body = new ReadableStream<Uint8Array>(
     {
@@ -19,10 +19,10 @@ export function heldUntilSent(response: Response, request: Request, leave: () =>
         } catch (error) {
           controller.error(error)
         }
-        leave()
+        release()
       },
       async cancel(reason) {
-        leave()
+        release()
         await reader.cancel(reason)
       },
     },

@@ -61,6 +61,6 @@ function depthOf(text: string): number {
   return deepest
 }
 
-function badBody(sentence: string, field = 'body'): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field.slice(0, 100) })
+function badBody(message: string, field = 'body'): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field.slice(0, 100) })
 }

@@ -28,8 +28,8 @@ export function parsePath<P extends z.ZodObject>(schema: P, params: Record<strin
   throw new ScopeError('NOT_FOUND', `There is no such ${name}.`, { subject: name })
 }
 
-function badParameter(name: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: name.slice(0, 100) })
+function badParameter(name: string, message: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: name.slice(0, 100) })
 }
 
 function listOf(known: readonly string[]): string {

@@ -1,7 +1,7 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { HostPolicy } from '@/lib/http/ownNames'
 
-const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
+const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /**
  * Protects against cross-site request forgery. A write must come from the web UI or from a client that is not a
@@ -12,11 +12,11 @@ const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
  * never granted.
  */
 export function checkWrite(method: string, headers: Headers, names: HostPolicy): void {
-  if (reading.has(method)) return
+  if (safeMethods.has(method)) return
   const site = headers.get('sec-fetch-site')
-  if (site !== null && site !== 'same-origin' && site !== 'none') throw foreign()
+  if (site !== null && site !== 'same-origin' && site !== 'none') throw crossOriginError()
   const origin = headers.get('origin')
-  if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw foreign()
+  if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw crossOriginError()
   const type = headers.get('content-type')
   if (type !== null && !/^application\/json(\s*;|$)/i.test(type)) {
     throw new ScopeError('BAD_REQUEST', 'The request body must be JSON. Send Content-Type: application/json.', {
@@ -25,6 +25,6 @@ export function checkWrite(method: string, headers: Headers, names: HostPolicy):
   }
 }
 
-function foreign(): ScopeError {
+function crossOriginError(): ScopeError {
   return new ScopeError('PERMISSION_DENIED', 'Write requests from another origin are not allowed.')
 }

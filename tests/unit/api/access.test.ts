@@ -7,7 +7,7 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { openAccessStore, openAuditStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, scenario } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Calls every endpoint as every kind of caller. The endpoints come from the contract, so none can be missed. */
 
@@ -20,8 +20,8 @@ const grants = {
   'admin of another cluster': { role: 'admin', clusters: ['other'], namespaces: null },
   'admin of one namespace': { role: 'admin', clusters: null, namespaces: ['shop'] },
 } as const satisfies Record<string, Grant>
-type Known = keyof typeof grants
-const unknown = ['nobody', 'expired', 'forged', 'deleted'] as const
+type CallerName = keyof typeof grants
+const unauthenticated = ['nobody', 'expired', 'forged', 'deleted'] as const
 
 const rule = (clusters: string[]) => ({
   name: clusters.length === 1 ? `Of${clusters}` : 'OfBoth',
@@ -32,10 +32,10 @@ const rule = (clusters: string[]) => ({
 })
 
 const headersOf = new Map<string, Record<string, string>>([['nobody', {}]])
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 
 async function tokenFor(name: string, grant: Grant, expiresAt: string | null = null): Promise<string> {
-  const created = await ask('createToken', {}, { body: { ...grant, name, expiresAt } })
+  const created = await callRoute('createToken', {}, { body: { ...grant, name, expiresAt } })
   expect(created.status, name).toBe(200)
   const { token } = await created.json()
   headersOf.set(name, { authorization: `Bearer ${token}` })
@@ -61,8 +61,8 @@ beforeAll(async () => {
   const clock = { nowMs: () => Date.now() + lateMs }
   const nothing = { at: '2026-03-01T12:00:00.000Z', problem: null }
   const audit = await openAuditStore({ databaseUrl, clock: systemClock })
-  undo.push(audit.close)
-  const served = {
+  cleanups.push(audit.close)
+  const context = {
     notify: noChannels,
     audit,
     etcd: {
@@ -79,31 +79,31 @@ beforeAll(async () => {
       clusters: ['prod', 'other'].map((name) => ({ name, endpoints: [`http://${name}.example:2379`] })),
     },
   }
-  const withdrawOpen = provideServerContext({ ...served, access: { ...openToAll, store } })
+  const disposeOpen = provideServerContext({ ...context, access: { ...openToAll, store } })
   for (const [name, grant] of Object.entries(grants)) await tokenFor(name, grant)
   await tokenFor('expired', grants.admin, '1h')
   const forged = (await tokenFor('forged', grants.admin)).replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'))
   headersOf.set('forged', { authorization: `Bearer ${forged}` })
   await tokenFor('deleted', grants.admin)
-  const { items } = await (await ask('tokens')).json()
+  const { items } = await (await callRoute('tokens')).json()
   const { id } = items.find(({ name }: { name: string }) => name === 'deleted')
-  expect((await ask('deleteToken', {}, { params: { id } })).status).toBe(200)
-  withdrawOpen()
+  expect((await callRoute('deleteToken', {}, { params: { id } })).status).toBe(200)
+  disposeOpen()
 
   lateMs = 2 * 3_600_000
-  const withdraw = provideServerContext({
-    ...served,
+  const dispose = provideServerContext({
+    ...context,
     access: createAccess({ store, operator, clock, settings: accessSettings({ signIn: true }), log: () => {} }),
   })
-  undo.push(withdraw, store.close, operator.close, close)
+  cleanups.push(dispose, store.close, operator.close, close)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 const names = Object.keys(endpoints) as EndpointName[]
 const pathOf = (name: EndpointName) => endpoints[name].path
-const isOfCluster = (name: EndpointName) => pathOf(name).includes('{cluster}')
+const hasClusterParam = (name: EndpointName) => pathOf(name).includes('{cluster}')
 
 const event = {
   auditID: '85dbdfc0-8bc9-42ca-9a1f-ac823fd965dd',
@@ -135,25 +135,25 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   previewRetention: { body: keepAll },
 }
 
-async function asked(name: EndpointName, who: string, cluster = 'prod') {
-  const headers = headersOf.get(who)
-  if (headers === undefined) throw new Error(`unknown caller: ${who}`)
-  const leave = new AbortController()
+async function requestAs(name: EndpointName, caller: string, cluster = 'prod') {
+  const headers = headersOf.get(caller)
+  if (headers === undefined) throw new Error(`unknown caller: ${caller}`)
+  const abort = new AbortController()
   const { query, body } = inputs[name] ?? {}
-  const response = await ask(name, query ?? {}, { cluster, headers, body, signal: leave.signal })
+  const response = await callRoute(name, query ?? {}, { cluster, headers, body, signal: abort.signal })
   const isStream = response.headers.get('content-type')?.startsWith('text/event-stream') ?? false
   const text = isStream ? '' : await response.text()
-  leave.abort()
+  abort.abort()
   return { status: response.status, text, headers: response.headers }
 }
 
 describe('an unauthenticated caller', () => {
   it.each(names)('can call %s only if it is public', async (name) => {
-    for (const who of unknown) {
-      const { status, text, headers } = await asked(name, who)
-      if (endpoints[name].needs === 'anyone') expect([200, 400, 404, 503], `${who}: ${text}`).toContain(status)
+    for (const caller of unauthenticated) {
+      const { status, text, headers } = await requestAs(name, caller)
+      if (endpoints[name].needs === 'anyone') expect([200, 400, 404, 503], `${caller}: ${text}`).toContain(status)
       else {
-        expect(status, who).toBe(401)
+        expect(status, caller).toBe(401)
         expect(headers.get('www-authenticate')).toBe('Bearer')
         expect(JSON.parse(text)).toMatchObject({ code: 'UNAUTHENTICATED' })
       }
@@ -161,8 +161,8 @@ describe('an unauthenticated caller', () => {
   })
 
   it('gets the reason why a token is invalid', async () => {
-    expect((await asked('health', 'expired')).text).toContain('expired on')
-    expect((await asked('health', 'forged')).text).toContain('not valid')
+    expect((await requestAs('health', 'expired')).text).toContain('expired on')
+    expect((await requestAs('health', 'forged')).text).toContain('not valid')
   })
 })
 
@@ -170,66 +170,72 @@ const order = ['anyone', 'viewer', 'editor', 'sender', 'admin']
 
 describe('a role', () => {
   it.each(names)('determines access to %s', async (name) => {
-    for (const who of ['viewer', 'editor', 'admin'] as const) {
-      const { status, text } = await asked(name, who)
-      const isEnough = order.indexOf(who) >= order.indexOf(endpoints[name].needs)
+    for (const caller of ['viewer', 'editor', 'admin'] as const) {
+      const { status, text } = await requestAs(name, caller)
+      const isEnough = order.indexOf(caller) >= order.indexOf(endpoints[name].needs)
       // An authorized request can still fail because its body or target is missing.
-      if (isEnough) expect([200, 400, 404, 503], `${who}: ${text}`).toContain(status)
-      else expect({ who, status }).toEqual({ who, status: 403 })
+      if (isEnough) expect([200, 400, 404, 503], `${caller}: ${text}`).toContain(status)
+      else expect({ who: caller, status }).toEqual({ who: caller, status: 403 })
     }
   })
 })
 
 describe('a sender token', () => {
   it.each(names)('can call %s only if it is public or for senders', async (name) => {
-    const { status } = await asked(name, 'sender')
+    const { status } = await requestAs(name, 'sender')
     if (['anyone', 'sender'].includes(endpoints[name].needs)) expect([200, 400, 404, 503]).toContain(status)
     else expect(status).toBe(403)
   })
 
   it('stores audit events that other users can read', async () => {
-    expect((await asked('sendAuditEvents', 'sender')).status).toBe(200)
+    expect((await requestAs('sendAuditEvents', 'sender')).status).toBe(200)
     const headers = headersOf.get('viewer') ?? {}
-    const answer = await ask('requests', { kind: 'refused', from: '2026-12-17', to: '2026-12-18' }, { headers })
-    expect((await answer.json()).items).toMatchObject([{ user: 'eve', verb: 'delete', resource: 'secrets', code: 403 }])
-    const nothing = await ask('sendAuditEvents', {}, { headers: headersOf.get('sender') ?? {}, body: { kind: 'Pod' } })
+    const response = await callRoute('requests', { kind: 'refused', from: '2026-12-17', to: '2026-12-18' }, { headers })
+    expect((await response.json()).items).toMatchObject([
+      { user: 'eve', verb: 'delete', resource: 'secrets', code: 403 },
+    ])
+    const nothing = await callRoute(
+      'sendAuditEvents',
+      {},
+      { headers: headersOf.get('sender') ?? {}, body: { kind: 'Pod' } },
+    )
     expect(nothing.status).toBe(400)
   })
 
   it('has a role that cannot be assigned to a user', async () => {
     const body = { name: 'ann', role: 'sender' }
-    expect((await ask('createUser', {}, { headers: headersOf.get('admin') ?? {}, body })).status).toBe(400)
+    expect((await callRoute('createUser', {}, { headers: headersOf.get('admin') ?? {}, body })).status).toBe(400)
   })
 })
 
 describe('a caller limited to another cluster', () => {
-  const who: Known = 'admin of another cluster'
-  it.each(names.filter(isOfCluster))(
+  const caller: CallerName = 'admin of another cluster'
+  it.each(names.filter(hasClusterParam))(
     'gets the same response from %s as for a cluster that does not exist',
     async (name) => {
-      const [theirs, ghost] = [await asked(name, who, 'prod'), await asked(name, who, 'ghost')]
+      const [existing, nonexistent] = [await requestAs(name, caller, 'prod'), await requestAs(name, caller, 'ghost')]
       const isNeverAllowed = endpoints[name].limited === 'never'
-      expect(theirs.status).toBe(isNeverAllowed ? 403 : 404)
-      expect(theirs.text.replaceAll('prod', 'ghost')).toBe(ghost.text)
-      expect(isNeverAllowed ? [403] : [200, 404]).toContain((await asked(name, who, 'other')).status)
+      expect(existing.status).toBe(isNeverAllowed ? 403 : 404)
+      expect(existing.text.replaceAll('prod', 'ghost')).toBe(nonexistent.text)
+      expect(isNeverAllowed ? [403] : [200, 404]).toContain((await requestAs(name, caller, 'other')).status)
     },
   )
 
-  it.each(names.filter((name) => !isOfCluster(name)))('sees no data of other clusters in %s', async (name) => {
-    const { status, text } = await asked(name, who)
+  it.each(names.filter((name) => !hasClusterParam(name)))('sees no data of other clusters in %s', async (name) => {
+    const { status, text } = await requestAs(name, caller)
     if (endpoints[name].limited === 'refused') expect(status).toBe(403)
     else expect(text).not.toMatch(/prod(?!uc)/)
   })
 
   it('cannot subscribe to the stream of another cluster', async () => {
-    expect((await ask('stream', { cluster: 'prod' }, { headers: headersOf.get(who) ?? {} })).status).toBe(404)
+    expect((await callRoute('stream', { cluster: 'prod' }, { headers: headersOf.get(caller) ?? {} })).status).toBe(404)
   })
 })
 
 describe('an editor of one cluster', () => {
-  const who = { headers: {} as Record<string, string> }
+  const caller = { headers: {} as Record<string, string> }
   const send = (name: EndpointName, body: unknown, id = 'none') =>
-    ask(name, {}, { headers: who.headers, body, params: { id } }).then(({ status }) => status)
+    callRoute(name, {}, { headers: caller.headers, body, params: { id } }).then(({ status }) => status)
   const silence = (cluster: string) => ({
     matchers: [{ name: 'cluster', value: cluster }],
     author: 'bob',
@@ -238,7 +244,7 @@ describe('an editor of one cluster', () => {
   })
 
   it('can write rules and silences only for that cluster', async () => {
-    who.headers = headersOf.get('admin of another cluster') ?? {}
+    caller.headers = headersOf.get('admin of another cluster') ?? {}
     expect(await send('createAlertRule', rule(['other']))).toBe(200)
     for (const clusters of [[], ['other', 'prod'], ['prod']]) {
       expect([400, 403], String(clusters)).toContain(await send('createAlertRule', rule(clusters)))
@@ -254,7 +260,7 @@ describe('an editor of one cluster', () => {
 
 describe('a caller limited to a namespace', () => {
   it.each(names)('is denied %s unless it can be filtered by namespace', async (name) => {
-    const { status, text } = await asked(name, 'admin of one namespace')
+    const { status, text } = await requestAs(name, 'admin of one namespace')
     if (endpoints[name].limited === 'filtered') expect([200, 400, 404, 503], text).toContain(status)
     else expect(status).toBe(403)
   })
@@ -263,14 +269,18 @@ describe('a caller limited to a namespace', () => {
 it('ends a stream without another frame once its token is revoked', async () => {
   const admin = headersOf.get('admin') ?? {}
   const leaving = await (
-    await ask('createToken', {}, { headers: admin, body: { ...grants.viewer, name: 'leaving' } })
+    await callRoute('createToken', {}, { headers: admin, body: { ...grants.viewer, name: 'leaving' } })
   ).json()
   const headers = { authorization: `Bearer ${leaving.token}` }
-  const reader = (await ask('stream', {}, { headers })).body?.getReader()
+  const reader = (await callRoute('stream', {}, { headers })).body?.getReader()
   expect(new TextDecoder().decode((await reader?.read())?.value)).toContain('retry')
-  await ask('deleteToken', {}, { headers: admin, params: { id: leaving.id } })
+  await callRoute('deleteToken', {}, { headers: admin, params: { id: leaving.id } })
   const matchers = [{ name: 'alertname', value: 'Any' }]
-  await ask('createSilence', {}, { headers: admin, body: { matchers, author: 'x', reason: 'moves', endsAt: '2h' } })
+  await callRoute(
+    'createSilence',
+    {},
+    { headers: admin, body: { matchers, author: 'x', reason: 'moves', endsAt: '2h' } },
+  )
   expect(await reader?.read()).toEqual({ done: true, value: undefined })
 })
 
@@ -279,7 +289,7 @@ it('returns 405 for every method that is not an endpoint in the contract', async
   for (const name of names) {
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const) {
       if (known.has(`${method} ${pathOf(name)}`)) continue
-      expect((await ask(name, {}, { method })).status, `${method} ${pathOf(name)}`).toBe(405)
+      expect((await callRoute(name, {}, { method })).status, `${method} ${pathOf(name)}`).toBe(405)
     }
   }
 })

@@ -13,17 +13,17 @@ import {
 } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Tests the alert and rule endpoints against a real database. */
 
 const nowMs = Date.now()
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 let store: AlertStore
 let writer: StoreWriter
 let prod: ClusterRef
 
-const alertOf = (id: string, given: Partial<AlertInput> = {}): AlertInput => ({
+const alertOf = (id: string, overrides: Partial<AlertInput> = {}): AlertInput => ({
   id,
   fingerprint: `f-${id}`,
   ruleId: 'rule-x',
@@ -48,7 +48,7 @@ const alertOf = (id: string, given: Partial<AlertInput> = {}): AlertInput => ({
   supersededBy: null,
   leaderChangeTerm: 7n,
   state: {},
-  ...given,
+  ...overrides,
 })
 
 beforeAll(async () => {
@@ -83,7 +83,7 @@ beforeAll(async () => {
   ])
   await store.reportEngine(ownership, { evaluatedMs: nowMs, error: null })
   const { reader } = record
-  undo.push(
+  cleanups.push(
     provideServerContext({
       access: openToAll,
       notify: noChannels,
@@ -100,27 +100,27 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
-const ruleOf = (given: Record<string, unknown> = {}) => ({
+const ruleOf = (overrides: Record<string, unknown> = {}) => ({
   name: 'Mine',
   measure: { kind: 'state', state: 'alarm' },
   comparison: '>',
   thresholds: [{ severity: 'critical', value: 0 }],
-  ...given,
+  ...overrides,
 })
 
 /** Sends a request and validates the response against its schema. */
-async function answer<T>(name: EndpointName, query = {}, options: Parameters<typeof ask>[2] = {}): Promise<T> {
-  const response = await ask(name, query, options)
+async function requestOk<T>(name: EndpointName, query = {}, options: Parameters<typeof callRoute>[2] = {}): Promise<T> {
+  const response = await callRoute(name, query, options)
   const body: unknown = await response.json()
   expect(response.status, JSON.stringify(body)).toBe(200)
   return endpoints[name].response?.parse(body) as T
 }
 
-async function refused(name: EndpointName, options: Parameters<typeof ask>[2]) {
-  const response = await ask(name, {}, options)
+async function requestError(name: EndpointName, options: Parameters<typeof callRoute>[2]) {
+  const response = await callRoute(name, {}, options)
   const { code, parameter } = await response.json()
   return [response.status, code, parameter]
 }
@@ -129,7 +129,7 @@ type Page<T> = { items: T[]; nextCursor: string | null }
 
 describe('GET /alerts', () => {
   it('lists pending, firing and resolved alerts newest first, and omits cancelled ones', async () => {
-    const { items } = await answer<Page<Alert>>('alerts')
+    const { items } = await requestOk<Page<Alert>>('alerts')
     expect(items.map(({ id, state }) => [id, state])).toEqual([
       ['two', 'pending'],
       ['one', 'firing'],
@@ -144,14 +144,14 @@ describe('GET /alerts', () => {
     [{ rule: 'other' }, []],
     [{ cluster: 'prod', state: 'resolved' }, ['old']],
   ])('filters by %j', async (query, ids) => {
-    const { items } = await answer<Page<Alert>>('alerts', query)
+    const { items } = await requestOk<Page<Alert>>('alerts', query)
     expect(items.map(({ id }) => id)).toEqual(ids)
   })
 
   it('paginates without losing or repeating alerts', async () => {
     const ids: string[] = []
     for (let cursor: string | null = ''; cursor !== null; ) {
-      const page: Page<Alert> = await answer('alerts', { limit: '1', ...(cursor === '' ? {} : { cursor }) })
+      const page: Page<Alert> = await requestOk('alerts', { limit: '1', ...(cursor === '' ? {} : { cursor }) })
       ids.push(...page.items.map(({ id }) => id))
       cursor = page.nextCursor
     }
@@ -164,7 +164,7 @@ describe('GET /alerts', () => {
     [{ cluster: 'nowhere' }, 404, 'cluster'],
     [{ colour: 'red' }, 400, 'colour'],
   ])('rejects %j and names the parameter', async (query, status, parameter) => {
-    const response = await ask('alerts', query)
+    const response = await callRoute('alerts', query)
     expect([response.status, (await response.json()).parameter]).toEqual([status, parameter])
   })
 })
@@ -172,9 +172,9 @@ describe('GET /alerts', () => {
 describe('acknowledging an alert', () => {
   it('records the author and note in the alert and its history, and keeps its state', async () => {
     const options = { params: { id: 'one' }, body: { note: 'looking', by: 'ada' } }
-    const acked = await answer<Alert>('acknowledgeAlert', {}, options)
+    const acked = await requestOk<Alert>('acknowledgeAlert', {}, options)
     expect(acked).toMatchObject({ id: 'one', state: 'firing', acknowledged: { by: 'ada', note: 'looking' } })
-    const history = await answer<Page<{ kind: string; by: string | null }>>('alertHistory', { alert: 'one' })
+    const history = await requestOk<Page<{ kind: string; by: string | null }>>('alertHistory', { alert: 'one' })
     expect(history.items.map(({ kind, by }) => [kind, by])).toEqual([
       ['acknowledged', 'ada'],
       ['firing', null],
@@ -187,21 +187,21 @@ describe('acknowledging an alert', () => {
     [{ id: 'one' }, { notes: 'x' }, [400, 'BAD_REQUEST', 'notes']],
     [{ id: 'one' }, { note: 'x'.repeat(3_000) }, [400, 'BAD_REQUEST', 'note']],
   ])('rejects an invalid body or an unknown alert for %j', async (params, body, expected) => {
-    expect(await refused('acknowledgeAlert', { params, body })).toEqual(expected)
+    expect(await requestError('acknowledgeAlert', { params, body })).toEqual(expected)
   })
 })
 
 describe('the alert rule endpoints', () => {
   it('create, update and delete a rule, and read it by ID or name', async () => {
-    const made = await answer<AlertRule>('createAlertRule', {}, { body: ruleOf() })
-    expect(made).toMatchObject({ name: 'Mine', source: 'database', readOnly: false, modified: false, enabled: true })
-    const byName = await answer<AlertRule>('alertRule', {}, { params: { id: 'Mine' } })
-    expect(byName.id).toBe(made.id)
+    const created = await requestOk<AlertRule>('createAlertRule', {}, { body: ruleOf() })
+    expect(created).toMatchObject({ name: 'Mine', source: 'database', readOnly: false, modified: false, enabled: true })
+    const byName = await requestOk<AlertRule>('alertRule', {}, { params: { id: 'Mine' } })
+    expect(byName.id).toBe(created.id)
     const body = ruleOf({ name: 'Renamed', enabled: false })
-    const changed = await answer<AlertRule>('changeAlertRule', {}, { params: { id: made.id }, body })
-    expect(changed).toMatchObject({ id: made.id, name: 'Renamed', state: 'disabled' })
-    expect(await answer('deleteAlertRule', {}, { params: { id: made.id } })).toEqual({ rule: null })
-    expect(await refused('alertRule', { params: { id: made.id } })).toEqual([404, 'NOT_FOUND', 'id'])
+    const changed = await requestOk<AlertRule>('changeAlertRule', {}, { params: { id: created.id }, body })
+    expect(changed).toMatchObject({ id: created.id, name: 'Renamed', state: 'disabled' })
+    expect(await requestOk('deleteAlertRule', {}, { params: { id: created.id } })).toEqual({ rule: null })
+    expect(await requestError('alertRule', { params: { id: created.id } })).toEqual([404, 'NOT_FOUND', 'id'])
   })
 
   it.each<[string, Record<string, unknown>, string]>([
@@ -230,42 +230,42 @@ describe('the alert rule endpoints', () => {
     ],
     ['an unknown placeholder', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
     ['a javascript: runbook URL', { runbookUrl: 'javascript:alert(1)' }, 'runbookUrl'],
-  ])('reject %s, name the field and store nothing', async (_what, given, field) => {
-    const body = ruleOf({ name: 'Wrong', ...given })
-    expect(await refused('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', field])
-    expect(await refused('alertRule', { params: { id: 'Wrong' } })).toEqual([404, 'NOT_FOUND', 'id'])
+  ])('reject %s, name the field and store nothing', async (_what, overrides, field) => {
+    const body = ruleOf({ name: 'Wrong', ...overrides })
+    expect(await requestError('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', field])
+    expect(await requestError('alertRule', { params: { id: 'Wrong' } })).toEqual([404, 'NOT_FOUND', 'id'])
   })
 
   it('reject a body that contains NaN', async () => {
     const body = JSON.stringify(ruleOf()).replace('"value":0', '"value":NaN')
-    expect(await refused('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', 'body'])
+    expect(await requestError('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', 'body'])
   })
 
   it('reject a name that a built-in or configured rule uses', async () => {
     for (const name of ['FromFile', builtInRules[0]?.name ?? 'FromFile']) {
-      expect(await refused('createAlertRule', { body: ruleOf({ name }) })).toEqual([400, 'BAD_REQUEST', 'name'])
+      expect(await requestError('createAlertRule', { body: ruleOf({ name }) })).toEqual([400, 'BAD_REQUEST', 'name'])
     }
   })
 
   it('edit a built-in rule without renaming it, and restore it on delete', async () => {
-    const original = await answer<AlertRule>('alertRule', {}, { params: { id: 'etcdNoLeader' } })
+    const original = await requestOk<AlertRule>('alertRule', {}, { params: { id: 'etcdNoLeader' } })
     expect(original).toMatchObject({ source: 'builtin', modified: false, updatedAt: null })
     const options = { params: { id: original.id } }
     const body = ruleOf({ name: original.name, thresholds: [{ severity: 'info', value: 1 }] })
-    expect(await refused('changeAlertRule', { ...options, body: ruleOf({ name: 'Other' }) })).toEqual([
+    expect(await requestError('changeAlertRule', { ...options, body: ruleOf({ name: 'Other' }) })).toEqual([
       400,
       'BAD_REQUEST',
       'name',
     ])
-    const edited = await answer<AlertRule>('changeAlertRule', {}, { ...options, body })
+    const edited = await requestOk<AlertRule>('changeAlertRule', {}, { ...options, body })
     expect(edited).toMatchObject({ id: original.id, source: 'builtin', modified: true })
     expect(edited.thresholds).toEqual([{ severity: 'info', value: 1, forMs: 0 }])
-    expect(await answer('deleteAlertRule', {}, options)).toMatchObject({ rule: original })
-    expect(await answer('alertRule', {}, options)).toEqual(original)
+    expect(await requestOk('deleteAlertRule', {}, options)).toMatchObject({ rule: original })
+    expect(await requestOk('alertRule', {}, options)).toEqual(original)
   })
 
   it('list a configured rule with its error, and deny changes to it', async () => {
-    const { items } = await answer<Page<AlertRule>>('alertRules')
+    const { items } = await requestOk<Page<AlertRule>>('alertRules')
     expect(items.find(({ name }) => name === 'FromFile')).toMatchObject({
       source: 'settings',
       readOnly: true,
@@ -273,13 +273,13 @@ describe('the alert rule endpoints', () => {
     })
     const options = { params: { id: 'settings-FromFile' } }
     const expected = [403, 'PERMISSION_DENIED', 'id']
-    expect(await refused('changeAlertRule', { ...options, body: ruleOf({ name: 'FromFile' }) })).toEqual(expected)
-    expect(await refused('deleteAlertRule', options)).toEqual(expected)
+    expect(await requestError('changeAlertRule', { ...options, body: ruleOf({ name: 'FromFile' }) })).toEqual(expected)
+    expect(await requestError('deleteAlertRule', options)).toEqual(expected)
   })
 })
 
 describe('the backtest endpoint', () => {
-  const question = { rule: 'SourceUp', cluster: 'prod', from: String(nowMs - 600_000), to: String(nowMs) }
+  const baseInput = { rule: 'SourceUp', cluster: 'prod', from: String(nowMs - 600_000), to: String(nowMs) }
 
   beforeAll(async () => {
     for (let at = 0; at <= 600_000; at += 10_000) {
@@ -297,8 +297,8 @@ describe('the backtest endpoint', () => {
   })
 
   it('reports when a draft rule would have fired, after its pending period, and resolved', async () => {
-    const body = { ...question, rule: upRule, intervalMs: 10_000 }
-    const { firings } = await answer<BacktestResponse>('backtestAlertRule', {}, { body })
+    const body = { ...baseInput, rule: upRule, intervalMs: 10_000 }
+    const { firings } = await requestOk<BacktestResponse>('backtestAlertRule', {}, { body })
     const seconds = (time: string | null | undefined) => (Date.parse(time ?? '') - (nowMs - 600_000)) / 1000
     expect(firings).toHaveLength(1)
     expect(seconds(firings[0]?.from)).toBeGreaterThan(170)
@@ -308,10 +308,10 @@ describe('the backtest endpoint', () => {
   })
 
   it('accepts the name of an existing rule', async () => {
-    const { evaluations } = await answer<BacktestResponse>(
+    const { evaluations } = await requestOk<BacktestResponse>(
       'backtestAlertRule',
       {},
-      { body: { ...question, rule: 'etcdNoLeader' } },
+      { body: { ...baseInput, rule: 'etcdNoLeader' } },
     )
     expect(evaluations).toBeGreaterThanOrEqual(10)
   })
@@ -322,20 +322,20 @@ describe('the backtest endpoint', () => {
     ['a range that ends before it begins', { rule: upRule, from: 'now', to: '-1h' }, [400, 'BAD_REQUEST', 'from']],
     ['too many evaluations', { rule: upRule, from: '-30d', intervalMs: 1_000 }, [400, 'BAD_REQUEST', 'intervalMs']],
     ['an interval of zero', { rule: upRule, intervalMs: 0 }, [400, 'BAD_REQUEST', 'intervalMs']],
-  ])('rejects %s and names the field', async (_what, given, expected) => {
-    expect(await refused('backtestAlertRule', { body: { ...question, ...given } })).toEqual(expected)
+  ])('rejects %s and names the field', async (_what, overrides, expected) => {
+    expect(await requestError('backtestAlertRule', { body: { ...baseInput, ...overrides } })).toEqual(expected)
   })
 
   it('stops when the client disconnects', async () => {
     const gone = AbortSignal.abort()
-    const body = { ...question, rule: upRule, from: '-7d', intervalMs: 10_000 }
-    expect((await ask('backtestAlertRule', {}, { body, signal: gone })).status).toBe(500)
+    const body = { ...baseInput, rule: upRule, from: '-7d', intervalMs: 10_000 }
+    expect((await callRoute('backtestAlertRule', {}, { body, signal: gone })).status).toBe(500)
   })
 })
 
 describe('ALERTS on /metrics', () => {
   it('lists each active alert once, in the same form as Prometheus', async () => {
-    const text = await (await ask('exposition')).text()
+    const text = await (await callRoute('exposition')).text()
     const lines = text.split('\n').filter((line) => line.startsWith('ALERTS'))
     expect(lines).toEqual([
       'ALERTS{member="a \\"b\\" \\\\ c",job="etcd",alertname="etcdNoLeader",alertstate="pending",severity="warning",cluster="prod"} 1',
@@ -346,8 +346,8 @@ describe('ALERTS on /metrics', () => {
 })
 
 describe('rule import and export', () => {
-  const send = (body: object) => answer<Record<string, string[]>>('importAlertRules', {}, { body })
-  const code = async () => (await ask('alertRuleCode')).text()
+  const send = (body: object) => requestOk<Record<string, string[]>>('importAlertRules', {}, { body })
+  const code = async () => (await callRoute('alertRuleCode')).text()
   const yamlOf = (...rules: object[]) => JSON.stringify({ alerts: { rules } })
 
   it('round-trips rules in the configuration file format', async () => {
@@ -373,14 +373,14 @@ describe('rule import and export', () => {
     ['a rule from the configuration file', yamlOf(ruleOf({ name: 'FromFile' }))],
   ])('changes nothing if the input has %s', async (_what, yaml) => {
     const before = await code()
-    expect(await refused('importAlertRules', { body: { yaml } })).toEqual([400, 'BAD_REQUEST', expect.anything()])
+    expect(await requestError('importAlertRules', { body: { yaml } })).toEqual([400, 'BAD_REQUEST', expect.anything()])
     expect(await code()).toBe(before)
   })
 })
 
 it('includes a Grafana panel or annotation for each metric family on /metrics', async () => {
-  const names = [...(await (await ask('exposition')).text()).matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name)
-  const { panels, annotations } = await (await ask('grafanaDashboard')).json()
+  const names = [...(await (await callRoute('exposition')).text()).matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name)
+  const { panels, annotations } = await (await callRoute('grafanaDashboard')).json()
   const shown = [
     ...panels.map(({ description }: { description?: string }) => description),
     ...annotations.list.map(({ expr }: { expr: string }) => /etcdscope_\w+/.exec(expr)?.[0]),

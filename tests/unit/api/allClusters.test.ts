@@ -3,11 +3,11 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import type { ChangeInput } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Tests the multi-cluster endpoints against a real database. */
 
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 const labels = {
   'eu-1': { environment: 'production', region: 'eu' },
   'eu-2': { environment: 'staging', region: 'eu' },
@@ -100,7 +100,7 @@ beforeAll(async () => {
     }
     await store.writer.writeSnapshot(cluster, { state: 'live', document, atMs: Date.now() })
   }
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),
@@ -109,17 +109,17 @@ beforeAll(async () => {
     startedAtMs: Date.now(),
     settings: { databaseUrl: 'file:record.db', clusters: [] },
   })
-  undo.push(withdraw, store.close)
+  cleanups.push(dispose, store.close)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
-async function answerOf(name: Parameters<typeof ask>[0], query: Record<string, string>, of?: Name) {
-  const response = await ask(name, query, of === undefined ? {} : { params: { cluster: of } })
-  const answer = await response.json()
-  expect(response.status, JSON.stringify(answer)).toBe(200)
-  return answer
+async function responseOf(name: Parameters<typeof callRoute>[0], query: Record<string, string>, of?: Name) {
+  const response = await callRoute(name, query, of === undefined ? {} : { params: { cluster: of } })
+  const body = await response.json()
+  expect(response.status, JSON.stringify(body)).toBe(200)
+  return body
 }
 
 describe('the change list of all clusters', () => {
@@ -129,7 +129,7 @@ describe('the change list of all clusters', () => {
     const found: { cluster: string; revision: string; at: string }[] = []
     let cursor: string | null = ''
     while (cursor !== null) {
-      const page: { items: typeof found; nextCursor: string | null } = await answerOf('allChanges', {
+      const page: { items: typeof found; nextCursor: string | null } = await responseOf('allChanges', {
         limit: String(limit),
         ...(cursor === '' ? {} : { cursor }),
       })
@@ -157,32 +157,32 @@ describe('the change list of all clusters', () => {
     [{ cluster: 'us,eu-2' }, ['eu-2', 'us']],
     [{ label: 'region=moon' }, []],
   ])('filters by %o', async (query, clusters) => {
-    const { items } = await answerOf('allChanges', { resource: 'deployments', ...query })
+    const { items } = await responseOf('allChanges', { resource: 'deployments', ...query })
     expect(items.map(({ cluster }: { cluster: string }) => cluster).toSorted()).toEqual(clusters)
   })
 
   it('excludes resources that start with a minus, and keeps keys without a resource', async () => {
-    const { items } = await answerOf('allChanges', { resource: '-pods,-secret,-leases', q: 'shop', cluster: 'us' })
+    const { items } = await responseOf('allChanges', { resource: '-pods,-secret,-leases', q: 'shop', cluster: 'us' })
     expect(items.map(({ resource }: { resource: string }) => resource)).toEqual(['deployments', 'configmaps'])
-    const plain = await answerOf('allChanges', { resource: '-pods', prefix: 'app/', cluster: 'us', limit: '3' })
+    const plain = await responseOf('allChanges', { resource: '-pods', prefix: 'app/', cluster: 'us', limit: '3' })
     expect(plain.items).toHaveLength(3)
   })
 
   it('returns 404 for an unknown cluster', async () => {
-    const response = await ask('allChanges', { cluster: 'us,mars' })
+    const response = await callRoute('allChanges', { cluster: 'us,mars' })
     expect([response.status, (await response.json()).parameter]).toEqual([404, 'cluster'])
   })
 })
 
 it('searches all clusters and lists only those with matches', async () => {
-  const { items } = await answerOf('searchClusters', { q: 'trial' })
+  const { items } = await responseOf('searchClusters', { q: 'trial' })
   expect(items).toMatchObject([{ cluster: 'eu-2', objects: [{ name: 'trial' }], workloads: [] }])
-  const everywhere = await answerOf('searchClusters', { q: 'flags' })
+  const everywhere = await responseOf('searchClusters', { q: 'flags' })
   expect(everywhere.items.map(({ cluster }: { cluster: string }) => cluster)).toEqual(names)
 })
 
 it("reports each cluster's write rate and noise count in the overview", async () => {
-  const { items } = await answerOf('overview', { from: '-1h', step: '10m' })
+  const { items } = await responseOf('overview', { from: '-1h', step: '10m' })
   expect(items).toMatchObject(
     names.map((cluster) => ({ cluster, leaderChanges: [], workloads: { total: 0 }, written: { noise: 1 } })),
   )
@@ -195,7 +195,7 @@ it("reports each cluster's write rate and noise count in the overview", async ()
 })
 
 it("estimates each cluster's daily storage growth by resource", async () => {
-  const { items } = await answerOf('recordCosts', { from: '-1h', cluster: 'us' })
+  const { items } = await responseOf('recordCosts', { from: '-1h', cluster: 'us' })
   const [cost] = items
   const changes = shopOf('us').length
   expect(cost.changesPerDay).toBe(Math.round((changes * 86_400_000) / cost.overMs))
@@ -210,7 +210,7 @@ it("estimates each cluster's daily storage growth by resource", async () => {
 
 describe('comparing two clusters', () => {
   const compared = async (query: Record<string, string>) => {
-    const { items, nextCursor } = await answerOf('compare', { prefix: '/registry/', from: 'now', ...query }, 'eu-1')
+    const { items, nextCursor } = await responseOf('compare', { prefix: '/registry/', from: 'now', ...query }, 'eu-1')
     return { nextCursor, items: items.map(({ op, key }: { op: string; key: string }) => `${op} ${key.slice(10)}`) }
   }
 
@@ -231,7 +231,7 @@ describe('comparing two clusters', () => {
 
   it('shows the field differences of one key', async () => {
     const key = '/registry/deployments/shop/web'
-    const { changes } = await answerOf('diff', { key, from: 'now', with: 'us' }, 'eu-1')
+    const { changes } = await responseOf('diff', { key, from: 'now', with: 'us' }, 'eu-1')
     expect(changes).toEqual([
       { path: 'spec.template.spec.containers[name=web].image', op: 'replace', before: 'web:1', after: 'web:2' },
     ])

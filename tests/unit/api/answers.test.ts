@@ -5,14 +5,14 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import type { ClusterRef, Ownership, StoreWriter } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, scenario, startMs } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Tests endpoints against a real database, and validates each response against its schema. */
 
 let writer: StoreWriter
 let prod: ClusterRef
 let owner: Ownership
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 
 beforeAll(async () => {
   const store = await openTemporaryStore()
@@ -58,7 +58,7 @@ beforeAll(async () => {
       spanMs: 5_000,
     },
   ])
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),
@@ -70,7 +70,7 @@ beforeAll(async () => {
       clusters: [{ name: 'prod', endpoints: ['http://10.0.0.1:2379'] }],
     },
   })
-  undo.push(withdraw, store.close)
+  cleanups.push(dispose, store.close)
 })
 // A collector snapshot goes stale after five seconds, so each test needs a fresh one.
 beforeEach(async () => {
@@ -78,12 +78,12 @@ beforeEach(async () => {
 })
 
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 /** Sends a request and checks that the response matches the endpoint's schema, with no extra fields. */
-async function answerOf(name: EndpointName, query: Record<string, string> = {}): Promise<Record<string, unknown>> {
-  const response = await ask(name, query)
+async function responseOf(name: EndpointName, query: Record<string, string> = {}): Promise<Record<string, unknown>> {
+  const response = await callRoute(name, query)
   const body = await response.json()
   expect(response.status, JSON.stringify(body)).toBe(200)
   expect(response.headers.get('content-type')).toBe('application/json')
@@ -95,7 +95,7 @@ async function answerOf(name: EndpointName, query: Record<string, string> = {}):
   return z.record(z.string(), z.unknown()).parse(body)
 }
 const itemsOf = async (name: EndpointName, query: Record<string, string> = {}) =>
-  z.array(z.record(z.string(), z.unknown())).parse((await answerOf(name, query)).items)
+  z.array(z.record(z.string(), z.unknown())).parse((await responseOf(name, query)).items)
 
 const webKey = '/registry/pods/shop/web-1'
 
@@ -142,13 +142,13 @@ describe('JSON endpoints', () => {
     ['verify', {}],
     ['verify', { from: '-1h' }],
   ])('return a response that matches the schema: %s %j', async (name, query) => {
-    await answerOf(name, query)
+    await responseOf(name, query)
   })
 })
 
 describe('the cluster', () => {
   it("combines the history with the collector's latest snapshot", async () => {
-    expect(await answerOf('cluster')).toMatchObject({
+    expect(await responseOf('cluster')).toMatchObject({
       name: 'prod',
       clusterId: 'cafe',
       state: 'live',
@@ -165,15 +165,15 @@ describe('the cluster', () => {
   })
   it('is stopped and has no leader if the snapshot is stale', async () => {
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 60_000, document: snapshot() })
-    const answer = await answerOf('cluster')
-    expect(answer).toMatchObject({ state: 'stopped', leader: null, lagMs: null })
-    expect(answer.error).toContain('No collector has reported for 60 s')
-    expect(await answerOf('health')).toMatchObject({ status: 'degraded', collectors: [{ state: 'stopped' }] })
+    const response = await responseOf('cluster')
+    expect(response).toMatchObject({ state: 'stopped', leader: null, lagMs: null })
+    expect(response.error).toContain('No collector has reported for 60 s')
+    expect(await responseOf('health')).toMatchObject({ status: 'degraded', collectors: [{ state: 'stopped' }] })
     expect((await itemsOf('members')).every((member) => member.healthy === false)).toBe(true)
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: { made: 'by another version' } })
-    expect((await answerOf('cluster')).error).toContain('cannot be read (at state)')
+    expect((await responseOf('cluster')).error).toContain('cannot be read (at state)')
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
-    expect(await answerOf('health')).toMatchObject({ status: 'ok', collectors: [{ lagRevisions: '0' }] })
+    expect(await responseOf('health')).toMatchObject({ status: 'ok', collectors: [{ lagRevisions: '0' }] })
   })
 })
 
@@ -183,7 +183,7 @@ describe('changes', () => {
       const seen: string[] = []
       let cursor: string | null = null
       do {
-        const page: Record<string, unknown> = await answerOf('changes', {
+        const page: Record<string, unknown> = await responseOf('changes', {
           limit: '5',
           order,
           ...(cursor === null ? {} : { cursor }),
@@ -238,7 +238,7 @@ describe('keys', () => {
     const seen: unknown[] = []
     let cursor: string | null = null
     do {
-      const page: Record<string, unknown> = await answerOf('keys', {
+      const page: Record<string, unknown> = await responseOf('keys', {
         limit: '2',
         ...(cursor === null ? {} : { cursor }),
       })
@@ -271,7 +271,7 @@ describe('keys', () => {
     const seen: unknown[] = []
     let cursor: string | null = null
     do {
-      const page: Record<string, unknown> = await answerOf('keys', {
+      const page: Record<string, unknown> = await responseOf('keys', {
         prefix: '/registry/',
         delimiter: '/',
         limit: '1',
@@ -300,43 +300,43 @@ describe('value', () => {
       { redacted: { valueBytes: 14_600, fingerprint: Buffer.from('fingerprint-two!').toString('hex') } },
     ],
   ])('returns a value of the kind: %s', async (_what, query, expected) => {
-    expect(await answerOf('value', query)).toMatchObject(expected)
+    expect(await responseOf('value', query)).toMatchObject(expected)
   })
 })
 
 describe('diff', () => {
   it('names a changed field of a Kubernetes object by path', async () => {
-    const answer = await answerOf('diff', { key: webKey, from: '3', to: '7' })
-    expect(answer).toMatchObject({ language: 'yaml', from: { revision: '3', exists: true }, to: { revision: '7' } })
-    expect(answer.changes).toContainEqual({
+    const response = await responseOf('diff', { key: webKey, from: '3', to: '7' })
+    expect(response).toMatchObject({ language: 'yaml', from: { revision: '3', exists: true }, to: { revision: '7' } })
+    expect(response.changes).toContainEqual({
       path: 'spec.containers[name=app].image',
       op: 'replace',
       before: 'app:1',
       after: 'app:2',
     })
-    expect(answer.unified).toMatch(/^-.*app:1$/m)
+    expect(response.unified).toMatch(/^-.*app:1$/m)
   })
   it('shows that a Secret changed without revealing its content', async () => {
-    const answer = await answerOf('diff', { key: '/registry/secrets/shop/db', from: '4' })
-    expect(answer).toMatchObject({ language: 'redacted' })
-    expect(answer.before).toMatch(/^redacted, 14\.2 KiB, fingerprint [0-9a-f]{32}\n$/)
-    expect(answer.changes).toHaveLength(1)
-    const same = await answerOf('diff', { key: '/registry/secrets/shop/db', from: '4', to: '5' })
+    const response = await responseOf('diff', { key: '/registry/secrets/shop/db', from: '4' })
+    expect(response).toMatchObject({ language: 'redacted' })
+    expect(response.before).toMatch(/^redacted, 14\.2 KiB, fingerprint [0-9a-f]{32}\n$/)
+    expect(response.changes).toHaveLength(1)
+    const same = await responseOf('diff', { key: '/registry/secrets/shop/db', from: '4', to: '5' })
     expect(same).toMatchObject({ unified: '', changes: [] })
   })
   it('handles a side at which the key does not exist', async () => {
-    const deleted = await answerOf('diff', { key: 'app/name', from: '1' })
+    const deleted = await responseOf('diff', { key: 'app/name', from: '1' })
     expect(deleted).toMatchObject({ to: { revision: '9', exists: false }, after: '' })
-    const created = await answerOf('diff', { key: 'app/flags', from: '1', to: '2' })
+    const created = await responseOf('diff', { key: 'app/flags', from: '1', to: '2' })
     expect(created).toMatchObject({ from: { revision: null, exists: false }, before: '' })
   })
 })
 
 describe('blame', () => {
   it('names the revision that last changed each line', async () => {
-    const answer = await answerOf('blame', { key: webKey, at: '7' })
-    expect(answer).toMatchObject({ language: 'yaml', revision: '7', truncated: false })
-    const lines = z.array(z.looseObject({ text: z.string() })).parse(answer.lines)
+    const response = await responseOf('blame', { key: webKey, at: '7' })
+    expect(response).toMatchObject({ language: 'yaml', revision: '7', truncated: false })
+    const lines = z.array(z.looseObject({ text: z.string() })).parse(response.lines)
     const line = (text: string) => lines.find((one) => one.text.includes(text))
     expect(line('image: app:2')).toMatchObject({ path: 'spec.containers[name=app].image', revision: '7' })
     expect(line('- name: app')).toMatchObject({ revision: '3', manager: 'kubelet', afterGap: false })
@@ -345,7 +345,7 @@ describe('blame', () => {
 
 describe('write statistics', () => {
   it('count every recorded change in activity', async () => {
-    const answer = z
+    const response = z
       .looseObject({
         series: z.array(
           z.object({
@@ -354,8 +354,8 @@ describe('write statistics', () => {
           }),
         ),
       })
-      .parse(await answerOf('activity', { by: 'op' }))
-    const total = answer.series.flatMap((one) => one.points).reduce((sum, [, value]) => sum + (value ?? 0), 0)
+      .parse(await responseOf('activity', { by: 'op' }))
+    const total = response.series.flatMap((one) => one.points).reduce((sum, [, value]) => sum + (value ?? 0), 0)
     expect(total).toBe(scenario.length)
   })
   it('give the top writers shares that sum to 1', async () => {
@@ -367,7 +367,7 @@ describe('write statistics', () => {
 
 describe('/metrics', () => {
   it('prints each family once, with its HELP, TYPE and samples together', async () => {
-    const text = await (await ask('exposition')).text()
+    const text = await (await callRoute('exposition')).text()
     const seen = new Set<string>()
     let current = ''
     for (const line of text.trimEnd().split('\n')) {
@@ -389,7 +389,7 @@ describe('/metrics', () => {
 
 describe('a write by the collector', () => {
   it('reaches an open stream', async () => {
-    const body = (await ask('stream', { cluster: 'prod' })).body?.getReader()
+    const body = (await callRoute('stream', { cluster: 'prod' })).body?.getReader()
     await body?.read()
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
     const chunk = await body?.read()

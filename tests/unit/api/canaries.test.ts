@@ -11,7 +11,7 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { testRecord } from '../store/recordFixture'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Unique strings that are planted in secret fields. None of them may appear anywhere after redaction. */
 const canaries = ['data', 'stringdata', 'applied', 'helm', 'configmap', 'path', 'prefix', 'rotated'].map(
@@ -109,7 +109,7 @@ it('never leaks a secret to stored values, database files, responses or exports,
     { ...all, role: 'viewer', namespaces: ['shop'] },
   ]
   let caller: Caller = { ...all, role: 'admin' }
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: { ...openToAll, callerOf: async () => caller },
     notify: noChannels,
     operator,
@@ -119,10 +119,10 @@ it('never leaks a secret to stored values, database files, responses or exports,
     settings,
   })
   onTestFinished(async () => {
-    withdraw()
+    dispose()
     await operator.close()
   })
-  const asked: [EndpointName, Record<string, string>][] = [
+  const requests: [EndpointName, Record<string, string>][] = [
     ['changes', {}],
     ['keys', {}],
     ['compare', { from: '2', to: 'now' }],
@@ -137,16 +137,16 @@ it('never leaks a secret to stored values, database files, responses or exports,
     ]),
   ]
   for (caller of callers) {
-    for (const [name, query] of asked) {
-      const response = await ask(name, query)
-      const told = `${name} ${JSON.stringify(query)} to ${caller.role}`
+    for (const [name, query] of requests) {
+      const response = await callRoute(name, query)
+      const label = `${name} ${JSON.stringify(query)} to ${caller.role}`
       // A key outside any namespace does not exist for a caller who is limited to one.
-      expect(response.status, told).toBe(caller.namespaces !== null && response.status === 404 ? 404 : 200)
-      expectNone(told, await response.text())
+      expect(response.status, label).toBe(caller.namespaces !== null && response.status === 404 ? 404 : 200)
+      expectNone(label, await response.text())
     }
   }
   for (const one of canaries) {
-    const found = await (await ask('changes', { q: one })).json()
+    const found = await (await callRoute('changes', { q: one })).json()
     expect(found.items).toEqual([])
   }
 })

@@ -5,18 +5,18 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import type { StoreReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 let reader: StoreReader
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 const stored = (kind: string, metadata: object, parts: object = {}) =>
   JSON.stringify({ apiVersion: 'v1', kind, metadata: { name: 'x', ...metadata }, ...parts })
-const asked = { op: 'update', summary: 'deletion requested', significance: 'spec' } as const
-const going = { deletionTimestamp: '2026-01-01T00:00:00Z' }
+const deletionRequested = { op: 'update', summary: 'deletion requested', significance: 'spec' } as const
+const terminating = { deletionTimestamp: '2026-01-01T00:00:00Z' }
 
 beforeAll(async () => {
   const store = await openTemporaryStore()
@@ -24,40 +24,40 @@ beforeAll(async () => {
   const cluster = await store.writer.ensureCluster('prod', 'etcd', false)
   const ownership = await store.writer.acquire(cluster, 'test', 600_000, Date.now())
   if (!ownership) throw new Error('the lease of a new cluster was refused')
-  const place = (resource: string, namespace: string | null, name: string) => ({ resource, namespace, name })
+  const identity = (resource: string, namespace: string | null, name: string) => ({ resource, namespace, name })
   const changes = [
     put(
       1,
       '/registry/namespaces/old',
-      stored('Namespace', going, {
+      stored('Namespace', terminating, {
         spec: { finalizers: ['kubernetes'] },
         status: {
           conditions: [{ type: 'NamespaceContentRemaining', status: 'True', message: 'widgets. has 1 instance' }],
         },
       }),
-      { ...place('namespaces', null, 'old'), ...asked },
+      { ...identity('namespaces', null, 'old'), ...deletionRequested },
     ),
     put(
       2,
       '/registry/persistentvolumeclaims/shop/data',
       stored('PersistentVolumeClaim', {
-        ...going,
+        ...terminating,
         finalizers: ['kubernetes.io/pvc-protection', 'acme.example/backup'],
       }),
-      { ...place('persistentvolumeclaims', 'shop', 'data'), ...asked },
+      { ...identity('persistentvolumeclaims', 'shop', 'data'), ...deletionRequested },
     ),
-    put(3, '/registry/configmaps/shop/gone', stored('ConfigMap', going), {
-      ...place('configmaps', 'shop', 'gone'),
-      ...asked,
+    put(3, '/registry/configmaps/shop/gone', stored('ConfigMap', terminating), {
+      ...identity('configmaps', 'shop', 'gone'),
+      ...deletionRequested,
     }),
     put(4, '/registry/configmaps/shop/gone', null, {
-      ...place('configmaps', 'shop', 'gone'),
+      ...identity('configmaps', 'shop', 'gone'),
       ...{ op: 'delete', valueBytes: 0, version: 0n, createRevision: 0n },
     }),
     ...[5, 6].map((revision) =>
       put(revision, '/registry/secrets/shop/token', null, {
-        ...place('secrets', 'shop', 'token'),
-        ...asked,
+        ...identity('secrets', 'shop', 'token'),
+        ...deletionRequested,
         summary: 'value redacted, 90 B, same content, only labels or other metadata changed, deletion requested',
         fingerprint: new Uint8Array(16).fill(revision),
         createRevision: 1n,
@@ -65,7 +65,7 @@ beforeAll(async () => {
     ),
   ]
   await store.writer.append({ cluster, epoch: 1, ownership, changes, through: 6n })
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),
@@ -74,11 +74,11 @@ beforeAll(async () => {
     startedAtMs: Date.now(),
     settings: { databaseUrl: 'file:record.db', clusters: [{ name: 'prod', endpoints: ['http://10.0.0.1:2379'] }] },
   })
-  undo.push(withdraw, store.close)
+  cleanups.push(dispose, store.close)
 })
 
 it('lists pending deletions oldest first, and explains each finalizer', async () => {
-  const { items } = await (await ask('deletions')).json()
+  const { items } = await (await callRoute('deletions')).json()
   expect(items).toMatchObject([
     {
       kind: 'Namespace',

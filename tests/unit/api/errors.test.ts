@@ -5,10 +5,10 @@ import { createHostPolicy } from '@/lib/http/ownNames'
 import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
-import { ask, askUnknown } from './routes'
+import { callRoute, callUnknownRoute } from './routes'
 
 let record: FakeRecord
-let withdraw: () => void
+let dispose: () => void
 
 function provide(externalUrls: string[] = []) {
   return provideServerContext({
@@ -33,24 +33,24 @@ beforeEach(() => {
   record.clusters = [
     clusterRow({ epochs: [epochRow({ storedRevision: 7n, firstRevision: 5n, firstMs: 5_000, lastMs: 7_000 })] }),
   ]
-  withdraw = provide()
+  dispose = provide()
 })
-afterEach(() => withdraw())
+afterEach(() => dispose())
 
 describe('a key with a missing or extra leading slash', () => {
-  const of = async (name: 'value' | 'keys', query: Record<string, string>) => (await ask(name, query)).json()
+  const jsonOf = async (name: 'value' | 'keys', query: Record<string, string>) => (await callRoute(name, query)).json()
 
   it('falls back to the recorded variant and names it in meant', async () => {
     record.rows.push(changeRow('/app/x', 7))
-    expect(await of('value', { key: 'app/x' })).toMatchObject({ key: '/app/x', meant: '/app/x' })
-    expect(await of('keys', { prefix: 'app/' })).toMatchObject({ items: [{ key: '/app/x' }], meant: '/app/' })
-    expect(await of('value', { key: '/a' })).toMatchObject({ key: 'a', meant: 'a' })
-    expect(await of('value', { key: 'a' })).not.toHaveProperty('meant')
+    expect(await jsonOf('value', { key: 'app/x' })).toMatchObject({ key: '/app/x', meant: '/app/x' })
+    expect(await jsonOf('keys', { prefix: 'app/' })).toMatchObject({ items: [{ key: '/app/x' }], meant: '/app/' })
+    expect(await jsonOf('value', { key: '/a' })).toMatchObject({ key: 'a', meant: 'a' })
+    expect(await jsonOf('value', { key: 'a' })).not.toHaveProperty('meant')
   })
 
   it('does not fall back if the requested key has its own history', async () => {
     record.rows.push(changeRow('/gone', 5))
-    expect((await ask('value', { key: 'gone' })).status).toBe(404)
+    expect((await callRoute('value', { key: 'gone' })).status).toBe(404)
   })
 })
 
@@ -62,8 +62,8 @@ async function problemOf(response: Response) {
   return body
 }
 
-const named = Object.keys(endpoints) as EndpointName[]
-const ofCluster = named.filter(
+const endpointNames = Object.keys(endpoints) as EndpointName[]
+const clusterEndpoints = endpointNames.filter(
   (name) => endpoints[name].path.startsWith('/api/v1/clusters/{cluster}') && methodOf(name) === 'GET',
 )
 
@@ -110,7 +110,7 @@ describe('an invalid request', () => {
     ['health', { verbose: '1' }, 'verbose'],
     ['stream', { cluster: '../x' }, 'cluster'],
   ])('returns a 400 that names the parameter: %s %j', async (name, query, parameter) => {
-    const body = await problemOf(await ask(name, query))
+    const body = await problemOf(await callRoute(name, query))
     expect(body).toMatchObject({ status: 400, code: 'BAD_REQUEST', parameter })
     expect(body.detail.length).toBeGreaterThan(10)
   })
@@ -129,14 +129,14 @@ describe('a request for something that does not exist', () => {
     release: { namespace: 'shop', name: 'till' },
     requests: { kind: 'refused' },
   }
-  it.each(ofCluster)('returns 404 from %s for an unknown cluster', async (name) => {
+  it.each(clusterEndpoints)('returns 404 from %s for an unknown cluster', async (name) => {
     for (const cluster of ['other', '..%2f', 'a b']) {
-      const body = await problemOf(await ask(name, needed[name] ?? {}, { cluster }))
+      const body = await problemOf(await callRoute(name, needed[name] ?? {}, { cluster }))
       expect(body).toMatchObject({ status: 404, code: 'NOT_FOUND', parameter: 'cluster' })
     }
   })
   it('returns 404 for an unknown cluster before a stream opens', async () => {
-    expect(await problemOf(await ask('stream', { cluster: 'other' }))).toMatchObject({ status: 404 })
+    expect(await problemOf(await callRoute('stream', { cluster: 'other' }))).toMatchObject({ status: 404 })
   })
   it.each<[EndpointName, Record<string, string>]>([
     ['value', { key: 'never' }],
@@ -144,13 +144,17 @@ describe('a request for something that does not exist', () => {
     ['history', { key: 'never' }],
     ['diff', { key: 'never', from: '5' }],
   ])('returns 404 for a missing key: %s %j', async (name, query) => {
-    expect(await problemOf(await ask(name, query))).toMatchObject({ status: 404, code: 'NOT_FOUND', parameter: 'key' })
+    expect(await problemOf(await callRoute(name, query))).toMatchObject({
+      status: 404,
+      code: 'NOT_FOUND',
+      parameter: 'key',
+    })
   })
   it('names the revision at which a key was deleted', async () => {
-    expect((await problemOf(await ask('value', { key: 'gone' }))).detail).toContain('deleted at revision 7')
+    expect((await problemOf(await callRoute('value', { key: 'gone' }))).detail).toContain('deleted at revision 7')
   })
   it.each(['/api', '/api/v2/x', '/api/v1/clusters/prod/nothing'])('returns 404 for the path %s', async (path) => {
-    expect(await problemOf(await askUnknown(path))).toMatchObject({ status: 404, code: 'NOT_FOUND' })
+    expect(await problemOf(await callUnknownRoute(path))).toMatchObject({ status: 404, code: 'NOT_FOUND' })
   })
 })
 
@@ -161,7 +165,7 @@ describe('a point outside the recorded history', () => {
     ['value', { key: 'a', at: '8' }],
     ['diff', { key: 'a', from: '1' }],
   ])('returns 409 with the nearest range: %s %j', async (name, query) => {
-    expect(await problemOf(await ask(name, query))).toMatchObject({
+    expect(await problemOf(await callRoute(name, query))).toMatchObject({
       status: 409,
       code: 'NOT_COVERED',
       nearest: { epoch: 1, fromRevision: '5', toRevision: '7' },
@@ -170,15 +174,15 @@ describe('a point outside the recorded history', () => {
 })
 
 describe('every route', () => {
-  it.each(named)('rejects other methods on %s', async (name) => {
-    const response = await ask(name, {}, { method: 'PATCH' })
+  it.each(endpointNames)('rejects other methods on %s', async (name) => {
+    const response = await callRoute(name, {}, { method: 'PATCH' })
     expect(response.headers.get('allow')).toContain(methodOf(name))
     expect(await problemOf(response)).toMatchObject({ status: 405, code: 'METHOD_NOT_ALLOWED' })
   })
 
-  it.each(named)('rejects a foreign Host header on %s', async (name) => {
+  it.each(endpointNames)('rejects a foreign Host header on %s', async (name) => {
     for (const host of ['evil.example', 'localhost.evil.example:3000', '127.0.0.1.nip.io', '10.0.0.1:3000']) {
-      expect(await problemOf(await ask(name, {}, { headers: { host } }))).toMatchObject({
+      expect(await problemOf(await callRoute(name, {}, { headers: { host } }))).toMatchObject({
         status: 421,
         code: 'FOREIGN_HOST',
       })
@@ -187,16 +191,16 @@ describe('every route', () => {
 
   it('accepts each loopback name and the external host name', async () => {
     for (const host of ['localhost', 'LOCALHOST:1', '127.0.0.1:65535', '[::1]:3000']) {
-      expect((await ask('health', {}, { headers: { host } })).status).toBe(200)
+      expect((await callRoute('health', {}, { headers: { host } })).status).toBe(200)
     }
-    withdraw()
-    withdraw = provide(['https://etcd.example'])
-    expect((await ask('health', {}, { headers: { host: 'etcd.example' } })).status).toBe(200)
+    dispose()
+    dispose = provide(['https://etcd.example'])
+    expect((await callRoute('health', {}, { headers: { host: 'etcd.example' } })).status).toBe(200)
   })
 
-  it.each(named)('handles a missing database on %s', async (name) => {
-    withdraw()
-    const response = await ask(name)
+  it.each(endpointNames)('handles a missing database on %s', async (name) => {
+    dispose()
+    const response = await callRoute(name)
     if (name === 'livez') expect(response.status).toBe(200)
     else if (name === 'readyz') expect(await response.text()).toContain('database is not open')
     else expect(await problemOf(response)).toMatchObject({ status: 503, code: 'UNREACHABLE' })
@@ -207,11 +211,11 @@ describe('an unexpected error', () => {
   it('returns a 500 without details, and is logged without request data', async () => {
     const log = vi.spyOn(console, 'error').mockImplementation(() => {})
     record.broken = new SyntaxError('Unexpected token in {"password":"hunter2"}')
-    const response = await ask('value', { key: 'top-secret-key' })
+    const response = await callRoute('value', { key: 'top-secret-key' })
     const body = await problemOf(response)
     expect(body).toMatchObject({ status: 500, code: 'INTERNAL' })
-    const told = JSON.stringify(body) + log.mock.calls.flat().join('\n')
-    expect(told).not.toMatch(/hunter2|top-secret-key/)
+    const output = JSON.stringify(body) + log.mock.calls.flat().join('\n')
+    expect(output).not.toMatch(/hunter2|top-secret-key/)
     expect(JSON.stringify(body)).not.toMatch(/ at |\.ts/)
     expect(log).toHaveBeenCalledOnce()
     expect(String(log.mock.calls[0]?.[0])).toContain('value failed with SyntaxError')
@@ -219,9 +223,9 @@ describe('an unexpected error', () => {
   })
   it('fails readyz but not livez', async () => {
     record.broken = new Error('disk I/O error')
-    expect((await ask('readyz')).status).toBe(503)
-    expect((await ask('livez')).status).toBe(200)
+    expect((await callRoute('readyz')).status).toBe(503)
+    expect((await callRoute('livez')).status).toBe(200)
     record.broken = null
-    expect(await (await ask('readyz')).text()).toBe('ready\n')
+    expect(await (await callRoute('readyz')).text()).toBe('ready\n')
   })
 })

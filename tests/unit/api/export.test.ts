@@ -6,12 +6,12 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import type { ChangeInput, StoreReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Tests the compare and export endpoints against a real database. */
 
 const canary = 'c4n4ry-s3cr3t'
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 let reads = 0
 
 const object = (kind: string, name: string, more: object = {}, metadata: object = {}) =>
@@ -30,8 +30,8 @@ const object = (kind: string, name: string, more: object = {}, metadata: object 
     ...more,
     status: { observed: true },
   })
-const placed = (resource: string, name: string) => ({ resource, namespace: 'shop', name })
-const many = 1_300
+const inShop = (resource: string, name: string) => ({ resource, namespace: 'shop', name })
+const bulkKeyCount = 1_300
 
 const changes: readonly ChangeInput[] = [
   ...scenario,
@@ -39,13 +39,13 @@ const changes: readonly ChangeInput[] = [
     13,
     '/registry/services/specs/shop/web',
     object('Service', 'web', { spec: { clusterIP: '10.0.0.7', clusterIPs: ['10.0.0.7'], ports: [{ port: 80 }] } }),
-    placed('services', 'web'),
+    inShop('services', 'web'),
   ),
   put(
     14,
     '/registry/services/specs/shop/headless',
     object('Service', 'headless', { spec: { clusterIP: 'None', clusterIPs: ['None'] } }),
-    placed('services', 'headless'),
+    inShop('services', 'headless'),
   ),
   put(
     15,
@@ -59,19 +59,21 @@ const changes: readonly ChangeInput[] = [
         ownerReferences: [{ apiVersion: 'v1', kind: 'App', name: 'shop\nkind: Evil', uid: 'u-1' }],
       },
     ),
-    placed('configmaps', 'settings'),
+    inShop('configmaps', 'settings'),
   ),
   // A Secret that redaction missed (older recorder, unknown prefix) must not become a document either.
   put(16, '/other/secret', object('Secret', 'stray', { data: { password: canary } })),
-  ...Array.from({ length: many }, (_, n) => put(17, `bulk/${String(n).padStart(5, '0')}`, `v${n}`, { ordinal: n })),
+  ...Array.from({ length: bulkKeyCount }, (_, n) =>
+    put(17, `bulk/${String(n).padStart(5, '0')}`, `v${n}`, { ordinal: n }),
+  ),
   put(18, '/registry/configmaps/shop/settings', object('ConfigMap', 'settings', { data: { mode: 'off' } }), {
-    ...placed('configmaps', 'settings'),
+    ...inShop('configmaps', 'settings'),
     op: 'update',
     version: 2n,
     createRevision: 15n,
   }),
   put(19, '/registry/configmaps/shop/settings', object('ConfigMap', 'settings', { data: { mode: 'auto' } }), {
-    ...placed('configmaps', 'settings'),
+    ...inShop('configmaps', 'settings'),
     op: 'update',
     version: 3n,
     createRevision: 15n,
@@ -145,16 +147,18 @@ function bank(): ChangeInput[] {
       at('replicasets', 'api-1'),
     ],
   ]
-  const made = all.map(([key, value, place], ordinal) => put(22, `/registry/${key}`, value, { ...place, ordinal }))
+  const created = all.map(([key, value, identity], ordinal) =>
+    put(22, `/registry/${key}`, value, { ...identity, ordinal }),
+  )
   const redacted = { valueBytes: 40, fingerprint: Buffer.from('fingerprint-two!'), ordinal: all.length }
-  made.push(put(22, '/registry/secrets/bank/keys', null, { ...at('secrets', 'keys'), ...redacted }))
-  made.push(
+  created.push(put(22, '/registry/secrets/bank/keys', null, { ...at('secrets', 'keys'), ...redacted }))
+  created.push(
     put(22, '/registry/namespaces/closed', stored('Namespace', 'closed'), { ...closedSpace, ordinal: all.length + 1 }),
     put(22, '/registry/configmaps/closed/api', stored('ConfigMap', 'api'), { ...closed, ordinal: all.length + 2 }),
   )
   const gone = { op: 'delete', valueBytes: 0, version: 0n, createRevision: 0n } as const
   return [
-    ...made,
+    ...created,
     put(23, '/registry/jobs/bank/import', null, { ...at('jobs', 'import'), ...gone }),
     put(23, '/registry/persistentvolumeclaims/bank/data', null, {
       ...at('persistentvolumeclaims', 'data'),
@@ -191,7 +195,7 @@ beforeAll(async () => {
       return store.reader.valueAt(...input)
     },
   }
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),
@@ -203,15 +207,15 @@ beforeAll(async () => {
       clusters: [{ name: 'prod', endpoints: ['http://10.0.0.1:2379'] }],
     },
   })
-  undo.push(withdraw, store.close)
+  cleanups.push(dispose, store.close)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 const lineShape = z.looseObject({ key: z.string().optional(), keyBase64: z.string().optional() })
 async function linesOf(query: Record<string, string>) {
-  const response = await ask('export', { format: 'ndjson', ...query })
+  const response = await callRoute('export', { format: 'ndjson', ...query })
   expect(response.status).toBe(200)
   const text = await response.text()
   return text === ''
@@ -222,7 +226,7 @@ async function linesOf(query: Record<string, string>) {
         .map((line) => lineShape.parse(JSON.parse(line)))
 }
 async function yamlOf(query: Record<string, string> = {}) {
-  const response = await ask('export', query)
+  const response = await callRoute('export', query)
   const text = await response.text()
   expect(response.status, text).toBe(200)
   const documents = parseAllDocuments(text)
@@ -238,7 +242,9 @@ describe('an NDJSON export', () => {
     expect(lines).toHaveLength(12)
     for (const line of lines) {
       const query = line.key === undefined ? { keyBase64: line.keyBase64 ?? '' } : { key: line.key }
-      const value = z.record(z.string(), z.unknown()).parse(await (await ask('value', { ...query, at: '16' })).json())
+      const value = z
+        .record(z.string(), z.unknown())
+        .parse(await (await callRoute('value', { ...query, at: '16' })).json())
       expect(value).toMatchObject(line)
       expect(Object.keys(line).filter((name) => ['object', 'text', 'base64', 'redacted'].includes(name))).toHaveLength(
         1,
@@ -248,16 +254,16 @@ describe('an NDJSON export', () => {
   it('contains every key once, in key order, across many pages', async () => {
     const lines = await linesOf({ prefix: 'bulk/' })
     expect(lines.map((line) => line.key)).toEqual(
-      Array.from({ length: many }, (_, n) => `bulk/${String(n).padStart(5, '0')}`),
+      Array.from({ length: bulkKeyCount }, (_, n) => `bulk/${String(n).padStart(5, '0')}`),
     )
   })
   it('reads only as fast as the client, and stops when it disconnects', async () => {
     const before = reads
-    const body = (await ask('export', { prefix: 'bulk/', format: 'ndjson' })).body?.getReader()
+    const body = (await callRoute('export', { prefix: 'bulk/', format: 'ndjson' })).body?.getReader()
     await body?.read()
     await body?.cancel()
     expect(reads - before).toBeGreaterThan(0)
-    expect(reads - before).toBeLessThan(many)
+    expect(reads - before).toBeLessThan(bulkKeyCount)
   })
   it('contains one line for a single key', async () => {
     expect(await linesOf({ key: 'app/flags', at: '5' })).toMatchObject([
@@ -309,9 +315,9 @@ describe('a YAML export', () => {
 })
 
 describe('a rollback manifest', () => {
-  const lastMoment = '22'
+  const beforeDeletions = '22'
   it('omits owned objects, puts dependencies first, and lists objects created later', async () => {
-    const { objects, text } = await yamlOf({ namespace: 'bank', at: lastMoment })
+    const { objects, text } = await yamlOf({ namespace: 'bank', at: beforeDeletions })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'Namespace/bank',
       'ConfigMap/rates',
@@ -335,7 +341,7 @@ describe('a rollback manifest', () => {
     expect(text).toMatch(/# kubectl replace -f FILE; kubectl create -f FILE\n/)
   })
   it('can be limited to one application and the objects that its Pods reference', async () => {
-    const { objects, text } = await yamlOf({ namespace: 'bank', app: 'api', at: lastMoment })
+    const { objects, text } = await yamlOf({ namespace: 'bank', app: 'api', at: beforeDeletions })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'ConfigMap/rates',
       'PersistentVolume/disk-1',
@@ -346,18 +352,18 @@ describe('a rollback manifest', () => {
     expect(text).toMatch(/# Secret bank\/keys, .*\n# this Secret no longer exists: uncomment it/)
   })
   it('includes the namespace of an application if it was deleted', async () => {
-    const { objects } = await yamlOf({ namespace: 'closed', app: 'api', at: lastMoment })
+    const { objects } = await yamlOf({ namespace: 'closed', app: 'api', at: beforeDeletions })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual(['Namespace/closed', 'ConfigMap/api'])
   })
   it('uses the current owner references, and names the command that restores the object', async () => {
-    const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: lastMoment })
+    const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: beforeDeletions })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
     expect(alive.text).toContain('# the object still exists: kubectl replace -f FILE')
-    const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: lastMoment })
+    const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: beforeDeletions })
     expect(gone.text).toContain('# the object no longer exists: kubectl create -f FILE\n')
   })
   it('contains a commented template for a deleted Secret', async () => {
-    const { text, objects } = await yamlOf({ namespace: 'bank', at: lastMoment })
+    const { text, objects } = await yamlOf({ namespace: 'bank', at: beforeDeletions })
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).toMatch(
       /# Secret bank\/keys, .*nothing to apply\n# this Secret no longer exists: uncomment it.*\n# its type and labels were not recorded.*\n# ---\n# apiVersion: v1\n/,
@@ -365,7 +371,7 @@ describe('a rollback manifest', () => {
   })
   it('selects the same namespace and application as NDJSON', async () => {
     const keysOf = async (query: object) =>
-      (await linesOf({ namespace: 'bank', at: lastMoment, ...query })).map(({ key }) => key)
+      (await linesOf({ namespace: 'bank', at: beforeDeletions, ...query })).map(({ key }) => key)
     const all = await keysOf({})
     expect(all).toContain('/registry/persistentvolumes/disk-1')
     expect(all).toHaveLength(9)
@@ -376,13 +382,13 @@ describe('a rollback manifest', () => {
       '/registry/secrets/bank/keys',
       '/registry/persistentvolumes/disk-1',
     ])
-    expect((await linesOf({ namespace: 'shop', at: lastMoment })).map(({ key }) => key)).not.toContain(
+    expect((await linesOf({ namespace: 'shop', at: beforeDeletions })).map(({ key }) => key)).not.toContain(
       '/registry/persistentvolumes/disk-1',
     )
   })
   it('is rejected for an empty namespace, or an application without a namespace', async () => {
-    expect((await ask('export', { namespace: 'none' })).status).toBe(404)
-    expect((await ask('export', { app: 'api' })).status).toBe(400)
+    expect((await callRoute('export', { namespace: 'none' })).status).toBe(404)
+    expect((await callRoute('export', { app: 'api' })).status).toBe(400)
   })
 })
 
@@ -394,7 +400,7 @@ describe('an invalid export request', () => {
     [{ key: 'app/x', prefix: 'app/' }, 400, 'BAD_REQUEST'],
     [{ format: 'xml' }, 400, 'BAD_REQUEST'],
   ])('returns a problem instead of an empty file for %j', async (query, status, code) => {
-    const response = await ask('export', query)
+    const response = await callRoute('export', query)
     expect(response.status).toBe(status)
     expect(await response.json()).toMatchObject({ code })
   })
@@ -402,7 +408,7 @@ describe('an invalid export request', () => {
 
 describe('compare', () => {
   const compared = async (query: Record<string, string>) => {
-    const response = await ask('compare', query)
+    const response = await callRoute('compare', query)
     expect(response.status).toBe(200)
     return z
       .looseObject({ items: z.array(z.looseObject({})), nextCursor: z.string().nullable() })
@@ -452,7 +458,7 @@ describe('compare', () => {
       cursor = page.nextCursor
       if (cursor === null) break
     }
-    expect(seen).toHaveLength(many + 13)
+    expect(seen).toHaveLength(bulkKeyCount + 13)
     expect(seen.slice(0, whole.length)).toEqual(whole)
     expect(new Set(seen).size).toBe(seen.length)
   })
@@ -461,7 +467,7 @@ describe('compare', () => {
       [{ from: '99' }, 'from'],
       [{ from: '3', to: '99' }, 'to'],
     ] as const) {
-      const response = await ask('compare', query)
+      const response = await callRoute('compare', query)
       expect(response.status).toBe(409)
       expect(await response.json()).toMatchObject({ code: 'NOT_COVERED', parameter, nearest: { toRevision: '25' } })
     }

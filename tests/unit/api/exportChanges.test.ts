@@ -7,24 +7,24 @@ import { configMapRequest } from '../../support/auditEvents'
 import { runHere } from '../../support/commandLine'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const canary = 'c4n4ry-s3cr3t'
 const long = 'x'.repeat(100_000)
 const menu = (data: string) =>
   `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"menu","namespace":"shop"},"data":${data}}`
-const place = { resource: 'configmaps', namespace: 'shop', name: 'menu', manager: 'kubectl' }
-const update = { ...place, op: 'update', createRevision: 13n } as const
+const identity = { resource: 'configmaps', namespace: 'shop', name: 'menu', manager: 'kubectl' }
+const update = { ...identity, op: 'update', createRevision: 13n } as const
 const key = '/registry/configmaps/shop/menu'
 const changes = [
   ...scenario,
-  put(13, key, menu('{"n":1234567890123456789}'), place),
+  put(13, key, menu('{"n":1234567890123456789}'), identity),
   put(14, key, menu(`{"n":1234567890123456790,"long":"${long}"}`), { ...update, version: 2n }),
   put(15, '/registry/roles/shop/a', '{}', { resource: 'roles', name: '=cmd|"a",\nb', atSource: 'bound' }),
   put(16, '/other/secret', JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { canary } })),
   ...Array.from({ length: 1_100 }, (_, ordinal) => put(17, `bulk/${1000 + ordinal}`, 'v', { ordinal })),
 ]
-const undo: (() => unknown)[] = []
+const cleanups: (() => unknown)[] = []
 let databaseUrl = ''
 let chainHead: string | null = null
 
@@ -46,14 +46,14 @@ beforeAll(async () => {
   await store.close()
   chainHead = (await reader.verify(cluster)).chain.head
   const settings = { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] }
-  const serving = { access: openToAll, notify: noChannels, operator: fakeOperator(), reader, settings }
-  undo.push(provideServerContext({ ...serving, version: '9.8.7', startedAtMs: 0 }), record.close)
+  const context = { access: openToAll, notify: noChannels, operator: fakeOperator(), reader, settings }
+  cleanups.push(provideServerContext({ ...context, version: '9.8.7', startedAtMs: 0 }), record.close)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
-const download = async (query: Record<string, string>) => (await ask('exportChanges', query)).text()
+const download = async (query: Record<string, string>) => (await callRoute('exportChanges', query)).text()
 const lines = async (query: Record<string, string>) =>
   (await download({ format: 'ndjson', ...query }))
     .trimEnd()
@@ -103,7 +103,7 @@ it('keeps a formula, a quote and a line break as text in one CSV cell', async ()
 })
 
 it('rejects a preset together with a resource', async () => {
-  expect((await ask('exportChanges', { preset: 'rbac', resource: 'pods' })).status).toBe(400)
+  expect((await callRoute('exportChanges', { preset: 'rbac', resource: 'pods' })).status).toBe(400)
 })
 
 it('is available from the CLI, which also shows users in its tables', async () => {

@@ -10,7 +10,7 @@ import { noChannels, openToAll } from '../../support/fakeOperator'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 import { notifyFixture } from '../alerts/notify/notifyFixture'
 import { member } from '../ui/membersFixtures'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Serves a database with a live cluster, an alert and a channel. Returns all metrics, with or without samples. */
 async function serveMetrics() {
@@ -46,13 +46,13 @@ async function serveMetrics() {
       settings,
     }),
   )
-  await ask('clusters')
+  await callRoute('clusters')
   return exposedFamilies({ reader, nowMs, version }, serverContext())
 }
 
 it('every sample on /metrics has the documented type, labels and description', async () => {
   const documented = new Map((await serveMetrics()).map((family) => [family.name, family]))
-  const text = await (await ask('exposition')).text()
+  const text = await (await callRoute('exposition')).text()
   const samples = [...text.matchAll(/^(\w+)(\{.*\})? /gm)]
   expect(samples.map(([, name]) => name)).toEqual(
     expect.arrayContaining([

@@ -5,16 +5,16 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Compares what an unrestricted caller and a caller limited to one namespace see of a recorded cluster. */
 
-const theirs = 'shop-staging'
-const others = 'shop-prod'
+const allowedNamespace = 'shop-staging'
+const otherNamespace = 'shop-prod'
 const all: Caller = { name: 'ada', via: 'session', role: 'admin', clusters: null, namespaces: null }
-const limited: Caller = { ...all, name: 'bob', namespaces: [theirs] }
-const theirKeys = new Set<string>()
-const undo: (() => Promise<void> | void)[] = []
+const limited: Caller = { ...all, name: 'bob', namespaces: [allowedNamespace] }
+const allowedKeys = new Set<string>()
+const cleanups: (() => Promise<void> | void)[] = []
 let caller = all
 let middle = 0n
 let foreignKey = ''
@@ -25,12 +25,13 @@ beforeAll(async () => {
   const changes = recordedChanges(readRecordedHistory().slice(0, 6_000))
   await record.append(changes)
   await record.derive()
-  for (const { key, namespace } of changes) if (namespace === theirs) theirKeys.add(Buffer.from(key).toString('utf8'))
+  for (const { key, namespace } of changes)
+    if (namespace === allowedNamespace) allowedKeys.add(Buffer.from(key).toString('utf8'))
   middle = changes[Math.floor(changes.length / 2)]?.revision ?? 0n
-  const foreign = changes.find(({ namespace, resource }) => namespace === others && resource === 'configmaps')
+  const foreign = changes.find(({ namespace, resource }) => namespace === otherNamespace && resource === 'configmaps')
   foreignKey = Buffer.from(foreign?.key ?? []).toString('utf8')
   foreignRevision = foreign?.revision ?? 0n
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: { ...openToAll, callerOf: async () => caller },
     notify: noChannels,
     operator: fakeOperator(),
@@ -39,18 +40,23 @@ beforeAll(async () => {
     startedAtMs: 0,
     settings: { databaseUrl: 'file:x', clusters: [{ name: 'prod', endpoints: [] }] },
   })
-  undo.push(withdraw, record.close)
+  cleanups.push(dispose, record.close)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 /** Returns all pages of a response as one text, including the decoded cursors. */
-async function told(who: Caller, name: EndpointName, query: Record<string, string>, params = {}): Promise<string> {
-  caller = who
+async function allPagesAs(
+  user: Caller,
+  name: EndpointName,
+  query: Record<string, string>,
+  params = {},
+): Promise<string> {
+  caller = user
   let text = ''
   for (let cursor: string | null = ''; cursor !== null; ) {
-    const response = await ask(name, { ...query, ...(cursor === '' ? {} : { cursor }) }, { params })
+    const response = await callRoute(name, { ...query, ...(cursor === '' ? {} : { cursor }) }, { params })
     const page = await response.text()
     expect(response.status, page.slice(0, 300)).toBe(200)
     cursor = page.startsWith('{') ? (/"nextCursor":"([^"]+)"/.exec(page)?.[1] ?? null) : null
@@ -61,7 +67,7 @@ async function told(who: Caller, name: EndpointName, query: Record<string, strin
 }
 
 /** Nodes are allowed, because Pods refer to the Node that they run on. */
-const isTheirs = (key: string) => theirKeys.has(key) || key.startsWith('/registry/minions/')
+const isAllowedKey = (key: string) => allowedKeys.has(key) || key.startsWith('/registry/minions/')
 const keysIn = (text: string) => text.match(/\/registry\/[a-z0-9.-]+(?:\/[A-Za-z0-9.:_-]+){1,3}/g) ?? []
 
 const range = { from: '-100y', to: 'now' }
@@ -81,19 +87,21 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
 
 describe('a caller limited to one namespace', () => {
   it.each(lists)('gets nothing from outside the namespace in %s %j', async (name, query) => {
-    const asked = 'from' in query && query.from === '' ? { ...query, from: String(middle) } : query
-    const everything = await told(all, name, asked)
-    expect(everything).toContain(others)
-    const text = await told(limited, name, asked)
-    expect(text).toContain(theirs)
-    expect(keysIn(text).filter((key) => !isTheirs(key))).toEqual([])
-    expect(text).not.toContain(`"namespace":"${others}"`)
-    expect(text).not.toContain(`"label":"${others}"`)
+    const resolvedQuery = 'from' in query && query.from === '' ? { ...query, from: String(middle) } : query
+    const everything = await allPagesAs(all, name, resolvedQuery)
+    expect(everything).toContain(otherNamespace)
+    const text = await allPagesAs(limited, name, resolvedQuery)
+    expect(text).toContain(allowedNamespace)
+    expect(keysIn(text).filter((key) => !isAllowedKey(key))).toEqual([])
+    expect(text).not.toContain(`"namespace":"${otherNamespace}"`)
+    expect(text).not.toContain(`"label":"${otherNamespace}"`)
   })
 
   it('sees only the branches of the key tree that lead to the namespace', async () => {
-    const at = async (prefix: string) => JSON.parse(await told(limited, 'keys', { prefix, delimiter: '/' })).items
-    expect(await at('/registry/pods/')).toEqual([expect.objectContaining({ prefix: `/registry/pods/${theirs}/` })])
+    const at = async (prefix: string) => JSON.parse(await allPagesAs(limited, 'keys', { prefix, delimiter: '/' })).items
+    expect(await at('/registry/pods/')).toEqual([
+      expect.objectContaining({ prefix: `/registry/pods/${allowedNamespace}/` }),
+    ])
     const resources: { prefix: string }[] = await at('/registry/')
     expect(resources.map(({ prefix }) => prefix)).not.toContain('/registry/minions/')
   })
@@ -105,48 +113,48 @@ describe('a caller limited to one namespace', () => {
     ['blame', { at: 'now' }],
     ['export', { format: 'ndjson' }],
   ])("gets the same response from %s for another namespace's key as for an unknown key", async (name, query) => {
-    const answerTo = async (who: Caller, key: string) => {
-      caller = who
-      const response = await ask(name, { key, ...query })
+    const responseFor = async (user: Caller, key: string) => {
+      caller = user
+      const response = await callRoute(name, { key, ...query })
       return { status: response.status, text: (await response.text()).replaceAll(key, 'KEY') }
     }
     const never = foreignKey.replace(/.$/, '-that-never-was')
-    expect((await answerTo(all, foreignKey)).status).toBe(200)
-    expect(await answerTo(limited, foreignKey)).toEqual(await answerTo(limited, never))
+    expect((await responseFor(all, foreignKey)).status).toBe(200)
+    expect(await responseFor(limited, foreignKey)).toEqual(await responseFor(limited, never))
   })
 
   it('can open only the workloads of the namespace', async () => {
     const items: { kind: string; namespace: string; name: string }[] = JSON.parse(
-      await told(all, 'workloads', { limit: '1000' }),
+      await allPagesAs(all, 'workloads', { limit: '1000' }),
     ).items
     expect(items.length).toBeGreaterThan(10)
     for (const { kind, namespace, name } of items) {
       const params = { kind, namespace: namespace ?? '-', name }
-      if (namespace === theirs) {
-        const text = await told(limited, 'workload', range, params)
-        expect(keysIn(text).filter((key) => !isTheirs(key))).toEqual([])
+      if (namespace === allowedNamespace) {
+        const text = await allPagesAs(limited, 'workload', range, params)
+        expect(keysIn(text).filter((key) => !isAllowedKey(key))).toEqual([])
       } else {
         caller = limited
-        expect((await ask('workload', range, { params })).status, `${namespace}/${name}`).toBe(404)
+        expect((await callRoute('workload', range, { params })).status, `${namespace}/${name}`).toBe(404)
       }
     }
   })
 
   it("gets the same author response for another namespace's change as for an unknown revision", async () => {
-    const answerTo = async (who: Caller, revision: bigint) => {
-      caller = who
-      const response = await ask('author', { revision: String(revision) })
+    const responseFor = async (user: Caller, revision: bigint) => {
+      caller = user
+      const response = await callRoute('author', { revision: String(revision) })
       return { status: response.status, text: (await response.text()).replaceAll(String(revision), 'REVISION') }
     }
-    expect((await answerTo(all, foreignRevision)).status).toBe(200)
-    expect(await answerTo(limited, foreignRevision)).toEqual(await answerTo(limited, 999_999_999n))
+    expect((await responseFor(all, foreignRevision)).status).toBe(200)
+    expect(await responseFor(limited, foreignRevision)).toEqual(await responseFor(limited, 999_999_999n))
   })
 
   it('cannot read the Pod configuration of another namespace', async () => {
     caller = limited
-    const of = async (namespace: string) => (await ask('podConfig', { namespace })).json()
-    expect((await of(theirs)).items.length).toBeGreaterThan(0)
-    expect(await of(others)).toEqual(await of('never-was'))
+    const of = async (namespace: string) => (await callRoute('podConfig', { namespace })).json()
+    expect((await of(allowedNamespace)).items.length).toBeGreaterThan(0)
+    expect(await of(otherNamespace)).toEqual(await of('never-was'))
   })
 
   it('is tested for every endpoint that filters keys', () => {

@@ -10,15 +10,15 @@ import { noChannels, openToAll } from '../../support/fakeOperator'
 import { startHttpReceiver } from '../../support/httpReceiver'
 import { startSmtpSink } from '../../support/smtpSink'
 import { openTemporaryStore } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** Tests the silence and channel endpoints against a real database, with receivers on loopback. */
 
 const nowMs = Date.now()
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 let databaseUrl = ''
 /** The bodies of all responses so far, which are searched for secrets. */
-let answered = ''
+let allResponses = ''
 
 beforeAll(async () => {
   const record = await openTemporaryStore()
@@ -30,7 +30,7 @@ beforeAll(async () => {
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const ownership = await store.acquireAlerts('test', 600_000)
   if (ownership === null) throw new Error('the free lease was refused')
-  const alertOf = (id: string, given: Partial<AlertInput>): AlertInput => ({
+  const alertOf = (id: string, overrides: Partial<AlertInput>): AlertInput => ({
     id,
     fingerprint: id,
     ruleId: 'r',
@@ -55,19 +55,26 @@ beforeAll(async () => {
     supersededBy: null,
     leaderChangeTerm: null,
     state: {},
-    ...given,
+    ...overrides,
   })
   const alerts = [alertOf('a', {}), alertOf('b', {}), alertOf('old', { phase: 'resolved', endsMs: nowMs })]
   await store.writeEvaluation(ownership, { alerts, steps: [], faults: null })
-  const told = { channelId: 'settings-fixed', groupKey: 'g', key: 'k', createdMs: nowMs, document: {}, alertIds: ['a'] }
-  const plan = { ownership, fromCursor: 0, cursor: 0, groups: [], removedGroups: [], notifications: [told] }
+  const notification = {
+    channelId: 'settings-fixed',
+    groupKey: 'g',
+    key: 'k',
+    createdMs: nowMs,
+    document: {},
+    alertIds: ['a'],
+  }
+  const plan = { ownership, fromCursor: 0, cursor: 0, groups: [], removedGroups: [], notifications: [notification] }
   await outbox.commitPlan(plan)
   const fixed = channelInput.parse({
     name: 'fixed',
     target: { kind: 'slack', url: 'https://hooks.test/canary-settings' },
   })
   const settings = { ...noChannels.settings, allowPrivateTargets: true, channels: [fixed] }
-  undo.push(
+  cleanups.push(
     provideServerContext({
       access: openToAll,
       notify: { ...noChannels, settings },
@@ -85,24 +92,28 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
-async function raw(name: EndpointName, options: Parameters<typeof ask>[2], query = {}): Promise<[number, unknown]> {
-  const response = await ask(name, query, options)
+async function raw(
+  name: EndpointName,
+  options: Parameters<typeof callRoute>[2],
+  query = {},
+): Promise<[number, unknown]> {
+  const response = await callRoute(name, query, options)
   const text = await response.text()
-  answered += text
+  allResponses += text
   return [response.status, JSON.parse(text)]
 }
 
 /** Sends a request and validates the response against its schema. */
-async function answer<T>(name: EndpointName, options: Parameters<typeof ask>[2] = {}, query = {}): Promise<T> {
+async function requestOk<T>(name: EndpointName, options: Parameters<typeof callRoute>[2] = {}, query = {}): Promise<T> {
   const [status, body] = await raw(name, options, query)
   expect(status, JSON.stringify(body)).toBe(200)
   return endpoints[name].response?.parse(body) as T
 }
 
-async function refusal(name: EndpointName, options: Parameters<typeof ask>[2]): Promise<Partial<Problem>> {
+async function requestError(name: EndpointName, options: Parameters<typeof callRoute>[2]): Promise<Partial<Problem>> {
   const [status, body] = await raw(name, options)
   expect(status, JSON.stringify(body)).toBeGreaterThanOrEqual(400)
   return body as Partial<Problem>
@@ -129,7 +140,7 @@ describe('the channel endpoints', () => {
       target: hook('https://receiver.test/hook'),
       quietHours: [{ from: '22:00', to: '07:00' }],
     }
-    const created = await answer<Channel>('createChannel', { body })
+    const created = await requestOk<Channel>('createChannel', { body })
     expect(created).toMatchObject({
       ...body,
       source: 'database',
@@ -139,19 +150,22 @@ describe('the channel endpoints', () => {
       health: { state: 'unknown', lastSentAt: null, lastError: null, waiting: 0, failed: 0, nextTryAt: null },
     })
     const params = { id: created.id }
-    const changed = await answer<Channel>('changeChannel', { params, body: { ...body, name: 'ops 2', enabled: false } })
+    const changed = await requestOk<Channel>('changeChannel', {
+      params,
+      body: { ...body, name: 'ops 2', enabled: false },
+    })
     expect(changed).toMatchObject({ id: created.id, name: 'ops 2', enabled: false, createdAt: created.createdAt })
-    expect(await answer('channel', { params })).toEqual(changed)
-    const listed = await answer<{ items: Channel[] }>('channels')
+    expect(await requestOk('channel', { params })).toEqual(changed)
+    const listed = await requestOk<{ items: Channel[] }>('channels')
     expect(listed.items.map(({ name, readOnly }) => [name, readOnly])).toEqual([
       ['ops 2', false],
       ['fixed', true],
     ])
-    expect(await answer('deleteChannel', { params })).toEqual({ deleted: true })
-    expect(await refusal('channel', { params })).toMatchObject({ status: 404 })
+    expect(await requestOk('deleteChannel', { params })).toEqual({ deleted: true })
+    expect(await requestError('channel', { params })).toMatchObject({ status: 404 })
     const fixed = { params: { id: 'settings-fixed' }, body }
-    expect(await refusal('changeChannel', fixed)).toMatchObject({ status: 403, parameter: 'id' })
-    expect(await refusal('deleteChannel', fixed)).toMatchObject({ status: 403, parameter: 'id' })
+    expect(await requestError('changeChannel', fixed)).toMatchObject({ status: 403, parameter: 'id' })
+    expect(await requestError('deleteChannel', fixed)).toMatchObject({ status: 403, parameter: 'id' })
   })
 
   it.each<[string, Record<string, unknown>, string]>([
@@ -174,48 +188,48 @@ describe('the channel endpoints', () => {
     ['an unknown placeholder', { template: { title: '{{ valeu }}' } }, 'template.title'],
     ['a name that is taken', { name: 'fixed' }, 'name'],
     ['an unknown field', { minSeverty: 'info' }, 'minSeverty'],
-  ])('reject %s and name the field', async (_what, given, parameter) => {
-    const body = { name: 'bad', target: hook('https://receiver.test/'), ...given }
-    expect(await refusal('createChannel', { body })).toMatchObject({ status: 400, parameter })
+  ])('reject %s and name the field', async (_what, overrides, parameter) => {
+    const body = { name: 'bad', target: hook('https://receiver.test/'), ...overrides }
+    expect(await requestError('createChannel', { body })).toMatchObject({ status: 400, parameter })
   })
 
   it('keep an omitted secret, unless the destination changes', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: `${receiver.url}/?token=canary-query`, bearerToken: 'canary-bearer' }
-    const created = await answer<Channel>('createChannel', { body: { name: 'am', target } })
+    const created = await requestOk<Channel>('createChannel', { body: { name: 'am', target } })
     expect(created.target).toEqual({ kind: 'alertmanager', url: `${receiver.url}/?…` })
     expect(created.secretSet).toBe(true)
     const params = { id: created.id }
     // A form submits the masked target that it received.
-    await answer('changeChannel', { params, body: { name: 'am', target: created.target } })
-    expect(await answer('testChannel', { params })).toMatchObject({ ok: true, status: 200 })
+    await requestOk('changeChannel', { params, body: { name: 'am', target: created.target } })
+    expect(await requestOk('testChannel', { params })).toMatchObject({ ok: true, status: 200 })
     expect(receiver.requests[0]?.headers.authorization).toBe('Bearer canary-bearer')
     expect(receiver.requests[0]?.path).toBe('/api/v2/alerts?token=canary-query')
     const elsewhere = { name: 'am', target: { kind: 'alertmanager', url: 'http://127.0.0.1:1/' } }
-    expect(await refusal('changeChannel', { params, body: elsewhere })).toMatchObject({
+    expect(await requestError('changeChannel', { params, body: elsewhere })).toMatchObject({
       status: 400,
       parameter: 'target.bearerToken',
     })
-    await answer('deleteChannel', { params })
+    await requestOk('deleteChannel', { params })
   })
 
   it('return the result of a test notification and update the channel health', async () => {
     const receiver = await startHttpReceiver()
     receiver.answers.push({ status: 500, body: 'you sent canary-hmac' })
     const body = { name: 'tested', target: hook(receiver.url, { secret: 'canary-hmac' }) }
-    const { id } = await answer<Channel>('createChannel', { body })
-    const failed = await answer<{ tookMs: number }>('testChannel', { params: { id } })
+    const { id } = await requestOk<Channel>('createChannel', { body })
+    const failed = await requestOk<{ tookMs: number }>('testChannel', { params: { id } })
     expect(failed).toMatchObject({ ok: false, status: 500, detail: '127.0.0.1 returned HTTP 500: you sent ….' })
-    expect((await answer<Channel>('channel', { params: { id } })).health).toMatchObject({
+    expect((await requestOk<Channel>('channel', { params: { id } })).health).toMatchObject({
       state: 'failing',
       lastError: '127.0.0.1 returned HTTP 500: you sent ….',
     })
-    expect(await answer('testChannel', { params: { id } })).toMatchObject({ ok: true, status: 200 })
-    const { health } = await answer<Channel>('channel', { params: { id } })
+    expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: true, status: 200 })
+    const { health } = await requestOk<Channel>('channel', { params: { id } })
     expect(health.state).toBe('ok')
     expect(health.lastSentAt).not.toBeNull()
     expect(JSON.parse(receiver.requests[1]?.body ?? '')).toMatchObject({ reason: 'test', status: 'resolved' })
-    await answer('deleteChannel', { params: { id } })
+    await requestOk('deleteChannel', { params: { id } })
   })
 
   it('never leak a secret to responses, the database or the log', async () => {
@@ -238,28 +252,32 @@ describe('the channel endpoints', () => {
       { ...mail, password: 'canary-password' },
     ]
     const logged: string[] = []
-    for (const word of ['error', 'warn', 'log'] as const) {
-      const spy = vi.spyOn(console, word).mockImplementation((...said) => void logged.push(said.map(String).join(' ')))
+    for (const level of ['error', 'warn', 'log'] as const) {
+      const spy = vi.spyOn(console, level).mockImplementation((...args) => void logged.push(args.map(String).join(' ')))
       onTestFinished(() => spy.mockRestore())
     }
     for (const [i, target] of targets.entries()) {
       sink.refusals.clear()
-      const { id } = await answer<Channel>('createChannel', { body: { name: `canary ${i}`, target } })
-      expect(await answer('testChannel', { params: { id } })).toMatchObject({ ok: true })
+      const { id } = await requestOk<Channel>('createChannel', { body: { name: `canary ${i}`, target } })
+      expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: true })
       receiver.answers.push({ status: 401, body: receiver.requests.at(-1)?.body ?? '' })
       sink.refusals.set('AUTH', '535 canary-password is wrong')
-      expect(await answer('testChannel', { params: { id } })).toMatchObject({ ok: false })
+      expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: false })
       receiver.answers.length = 0
       await raw('changeChannel', {
         params: { id },
         body: { name: `canary ${i}`, target: { ...target, kind: 'none' } },
       })
     }
-    await answer('channels')
+    await requestOk('channels')
     expect(sink.mails[0]?.login).toBe(':u:canary-password')
     const files = storedTexts()
     expect(files.join('')).toContain('canary 0') // confirms that these files contain the channels
-    for (const [where, text] of Object.entries({ files: files.join(''), answered, log: logged.join('') })) {
+    for (const [where, text] of Object.entries({
+      files: files.join(''),
+      answered: allResponses,
+      log: logged.join(''),
+    })) {
       expect(/canary-\w+/.exec(text)?.[0], where).toBeUndefined()
     }
   })
@@ -274,34 +292,34 @@ describe('the silence endpoints', () => {
   }
 
   it('mute and count matching alerts, and keep a deleted silence as expired', async () => {
-    const created = await answer<Silence>('createSilence', { body })
+    const created = await requestOk<Silence>('createSilence', { body })
     expect(created).toMatchObject({ author: 'ann', reason: 'repair', state: 'active', matched: 1 })
     expect(Date.parse(created.endsAt) - Date.parse(created.startsAt)).toBe(7_200_000)
     const silenced = async (silenced: string) =>
-      (await answer<{ items: { id: string; silencedBy: string | null }[] }>('alerts', {}, { silenced, limit: '1' }))
+      (await requestOk<{ items: { id: string; silencedBy: string | null }[] }>('alerts', {}, { silenced, limit: '1' }))
         .items
     expect(await silenced('true')).toMatchObject([{ id: 'a', silencedBy: created.id }])
     expect(await silenced('false')).toMatchObject([{ silencedBy: null }])
     const params = { id: created.id }
-    const longer = await answer<Silence>('changeSilence', {
+    const longer = await requestOk<Silence>('changeSilence', {
       params,
       body: { ...body, endsAt: '+1d', reason: 'longer' },
     })
     expect(longer).toMatchObject({ startsAt: created.startsAt, reason: 'longer' })
-    const ended = await answer<{ silence: Silence }>('deleteSilence', { params })
+    const ended = await requestOk<{ silence: Silence }>('deleteSilence', { params })
     expect(ended.silence).toMatchObject({ state: 'expired', matched: 0 })
-    expect((await answer<{ items: Silence[] }>('silences', {}, { state: 'active' })).items).toEqual([])
-    expect((await answer<{ items: Silence[] }>('silences', {}, { state: 'expired' })).items).toHaveLength(1)
-    expect(await answer('deleteSilence', { params })).toEqual({ silence: null })
-    expect(await refusal('silence', { params })).toMatchObject({ status: 404 })
+    expect((await requestOk<{ items: Silence[] }>('silences', {}, { state: 'active' })).items).toEqual([])
+    expect((await requestOk<{ items: Silence[] }>('silences', {}, { state: 'expired' })).items).toHaveLength(1)
+    expect(await requestOk('deleteSilence', { params })).toEqual({ silence: null })
+    expect(await requestError('silence', { params })).toMatchObject({ status: 404 })
   })
 
   it('keep a silence pending until its start time', async () => {
     const later = new Date(nowMs + 3_600_000).toISOString()
-    const created = await answer<Silence>('createSilence', { body: { ...body, startsAt: later } })
+    const created = await requestOk<Silence>('createSilence', { body: { ...body, startsAt: later } })
     expect(created).toMatchObject({ state: 'pending', matched: 0, startsAt: later })
     expect(Date.parse(created.endsAt)).toBe(nowMs + 3 * 3_600_000)
-    expect(await answer('deleteSilence', { params: { id: created.id } })).toEqual({ silence: null })
+    expect(await requestOk('deleteSilence', { params: { id: created.id } })).toEqual({ silence: null })
   })
 
   it.each<[string, Record<string, unknown>, string]>([
@@ -317,14 +335,17 @@ describe('the silence endpoints', () => {
     ['that ended', { endsAt: '-1h' }, 'endsAt'],
     ['that end before they begin', { startsAt: '2100-01-02T00:00:00Z', endsAt: '2100-01-01T00:00:00Z' }, 'endsAt'],
     ['of more than a year', { endsAt: '+60w' }, 'endsAt'],
-  ])('reject silences %s and name the field', async (_what, given, parameter) => {
-    expect(await refusal('createSilence', { body: { ...body, ...given } })).toMatchObject({ status: 400, parameter })
+  ])('reject silences %s and name the field', async (_what, overrides, parameter) => {
+    expect(await requestError('createSilence', { body: { ...body, ...overrides } })).toMatchObject({
+      status: 400,
+      parameter,
+    })
   })
 })
 
 describe('/metrics', () => {
   it('reports the queued and failed notifications of each channel', async () => {
-    const text = await (await ask('exposition')).text()
+    const text = await (await callRoute('exposition')).text()
     expect(text).toContain('etcdscope_notifications_waiting{channel="fixed"} 1')
     expect(text).toContain('etcdscope_notifications_given_up{channel="fixed"} 0')
   })
@@ -332,7 +353,7 @@ describe('/metrics', () => {
 
 describe('an alert', () => {
   it('lists the channels that were notified', async () => {
-    const { items } = await answer<{ items: { id: string; notified: unknown[] }[] }>('alerts')
+    const { items } = await requestOk<{ items: { id: string; notified: unknown[] }[] }>('alerts')
     const notified = items.find(({ id }) => id === 'a')?.notified
     expect(notified).toEqual([{ channel: 'fixed', at: new Date(nowMs).toISOString(), state: 'waiting' }])
   })

@@ -9,17 +9,17 @@ import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { createRequestMaker, type MadeRequest } from '../../support/openapiRequests'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 /** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
 const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
 /** Only a request that hangs reaches this limit, even on a busy machine. */
-const answersWithinMs = 20_000
+const timeoutMs = 20_000
 
 let record: WorkloadRecord
 let known: Record<string, unknown[]>
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 
 let createSpareCluster = async (): Promise<unknown> => null
 
@@ -33,7 +33,7 @@ beforeAll(async () => {
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const store = await openAccessStore({ databaseUrl })
   const access = createAccess({ store, operator, clock: systemClock, settings: accessSettings(), log: () => {} })
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access,
     notify: noChannels,
     operator,
@@ -42,7 +42,7 @@ beforeAll(async () => {
     startedAtMs: 0,
     settings: { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] },
   })
-  undo.push(withdraw, store.close, operator.close, record.close)
+  cleanups.push(dispose, store.close, operator.close, record.close)
   const some = changes.filter((_change, index) => index % 100 === 0)
   const times = some.map(({ atMs }) => new Date(atMs).toISOString())
   const deployments = changes.filter(({ resource }) => resource === 'deployments')
@@ -75,24 +75,24 @@ beforeAll(async () => {
   }
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 /** Remembers the IDs and cursors in a response, so that later requests can refer to existing items. */
 function learn({ collection }: MadeRequest, text: string): void {
-  const answer: unknown = JSON.parse(text)
-  if (typeof answer !== 'object' || answer === null) return
-  if ('nextCursor' in answer && answer.nextCursor !== null) known.cursor?.push(answer.nextCursor)
-  const made = 'user' in answer && typeof answer.user === 'object' && answer.user !== null ? answer.user : answer
-  if ('id' in made) known[`${collection}.id`] = [made.id, ...(known[`${collection}.id`] ?? [])].slice(0, 3)
+  const result: unknown = JSON.parse(text)
+  if (typeof result !== 'object' || result === null) return
+  if ('nextCursor' in result && result.nextCursor !== null) known.cursor?.push(result.nextCursor)
+  const created = 'user' in result && typeof result.user === 'object' && result.user !== null ? result.user : result
+  if ('id' in created) known[`${collection}.id`] = [created.id, ...(known[`${collection}.id`] ?? [])].slice(0, 3)
 }
 
-async function answerOf(request: MadeRequest) {
+async function send(request: MadeRequest) {
   const { operation, method, params, query, body } = request
   // The configured cluster cannot be archived or deleted.
   const usesSpare = ['archiveCluster', 'deleteCluster'].includes(operation) && params.cluster === 'prod'
   if (usesSpare) await createSpareCluster()
-  const response = await ask(operation as EndpointName, query, {
+  const response = await callRoute(operation as EndpointName, query, {
     method: method as 'GET',
     ...(params.cluster !== undefined && { cluster: params.cluster }),
     // Testing an existing channel would send a real request.
@@ -105,7 +105,7 @@ async function answerOf(request: MadeRequest) {
   if (response.status === 200 && type === 'application/json') learn(request, text)
   // Later requests need the cluster under its known name.
   if (response.status === 200 && operation === 'renameCluster')
-    await ask('renameCluster', {}, { cluster: JSON.parse(text).name, body: { name: 'prod' } })
+    await callRoute('renameCluster', {}, { cluster: JSON.parse(text).name, body: { name: 'prod' } })
   return { status: response.status, type, text: text.slice(0, 300) }
 }
 
@@ -113,23 +113,23 @@ it(`responds to ${requests} generated requests in time and without an internal e
   const logged = vi.spyOn(console, 'error').mockImplementation(() => {})
   onTestFinished(() => logged.mockRestore())
   const maker = createRequestMaker(seededRandom(seed), known)
-  const faults: unknown[] = []
-  const good = new Set<string>()
+  const failures: unknown[] = []
+  const succeeded = new Set<string>()
   let passwords = 0
   for (let i = 0; i < requests; i++) {
     const request = maker.next()
     // Password hashing deliberately takes about 100 ms, so limit the sign-ins.
     if (request.operation === 'signIn' && ++passwords > 3) continue
     const startedMs = performance.now()
-    const answer = await answerOf(request).catch((error: unknown) => ({ status: 500, type: null, text: String(error) }))
+    const result = await send(request).catch((error: unknown) => ({ status: 500, type: null, text: String(error) }))
     const tookMs = performance.now() - startedMs
-    if (answer.status === 200) good.add(request.operation)
-    const isTold = answer.status < 400 || answer.type === 'application/problem+json'
-    if (answer.status === 500 || !isTold || tookMs > answersWithinMs) {
-      faults.push({ ...request, ...answer, tookMs, logged: String(logged.mock.calls.at(-1)).slice(0, 600) })
+    if (result.status === 200) succeeded.add(request.operation)
+    const isWellFormed = result.status < 400 || result.type === 'application/problem+json'
+    if (result.status === 500 || !isWellFormed || tookMs > timeoutMs) {
+      failures.push({ ...request, ...result, tookMs, logged: String(logged.mock.calls.at(-1)).slice(0, 600) })
     }
   }
-  expect(faults).toEqual([])
+  expect(failures).toEqual([])
   // Confirms that the requests get past validation and reach the handlers.
-  expect(good.size).toBeGreaterThan(Object.keys(endpoints).length * 0.8)
+  expect(succeeded.size).toBeGreaterThan(Object.keys(endpoints).length * 0.8)
 }, 600_000)

@@ -29,8 +29,8 @@ describe('parseBody', () => {
     ['an unknown nested field', '{"name":"a","thresholds":[{"value":1,"vlaue":2}]}', 'thresholds.0.vlaue'],
     ['more than a mebibyte', JSON.stringify({ name: 'x'.repeat(1024 * 1024) }), 'body'],
   ])('rejects %s, names the field and does not quote the input', async (_what, body, subject) => {
-    const refusal = await send(body).catch((error: unknown) => error)
-    expect(refusal).toMatchObject({ name: 'ScopeError', code: 'BAD_REQUEST', subject })
-    expect(String(refusal)).not.toContain('hunter2')
+    const rejection = await send(body).catch((error: unknown) => error)
+    expect(rejection).toMatchObject({ name: 'ScopeError', code: 'BAD_REQUEST', subject })
+    expect(String(rejection)).not.toContain('hunter2')
   })
 })

@@ -6,11 +6,11 @@ import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { type IdentityProvider, startIdentityProvider } from '../../support/identityProvider'
 import { openTemporaryStore } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const origin = 'http://localhost:3000'
 let provider: IdentityProvider
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 const logged: string[] = []
 
 beforeAll(async () => {
@@ -36,7 +36,7 @@ beforeAll(async () => {
     }),
   })
   const settings = { databaseUrl, clusters: [], insecure: false }
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access,
     notify: noChannels,
     operator,
@@ -45,10 +45,10 @@ beforeAll(async () => {
     startedAtMs: 0,
     settings,
   })
-  undo.push(withdraw, store.close, operator.close, close, provider.stop)
+  cleanups.push(dispose, store.close, operator.close, close, provider.stop)
 })
 afterAll(async () => {
-  for (const step of undo) await step()
+  for (const step of cleanups) await step()
 })
 
 const cookiesOf = (response: Response) =>
@@ -58,49 +58,49 @@ const cookiesOf = (response: Response) =>
     .join('; ')
 
 /** Runs the entire sign-in flow, from the sign-in button to the final redirect. */
-async function comeIn(name: string, to = '/c/prod/history?op=delete') {
-  const begun = await ask('beginSignIn', { to })
+async function signIn(name: string, to = '/c/prod/history?op=delete') {
+  const begun = await callRoute('beginSignIn', { to })
   const authorization = begun.headers.get('location') ?? ''
   const back = await provider.signIn(authorization, name)
   const headers = { cookie: cookiesOf(begun) }
-  const finished = await ask('finishSignIn', back.search.slice(1), { headers })
+  const finished = await callRoute('finishSignIn', back.search.slice(1), { headers })
   return { authorization, back, headers, finished }
 }
-const who = async (finished: Response) =>
-  (await (await ask('session', {}, { headers: { cookie: cookiesOf(finished) } })).json()).user
+const userOf = async (finished: Response) =>
+  (await (await callRoute('session', {}, { headers: { cookie: cookiesOf(finished) } })).json()).user
 
 describe('single sign-on', () => {
   it('uses the code flow with PKCE, applies the first matching group, and returns to the page', async () => {
     provider.groupsOf.set('ada', ['everybody', 'platform', 'shop'])
-    const { authorization, finished } = await comeIn('ada')
-    const asked = new URL(authorization).searchParams
-    expect(asked.get('code_challenge_method')).toBe('S256')
+    const { authorization, finished } = await signIn('ada')
+    const authorizationParams = new URL(authorization).searchParams
+    expect(authorizationParams.get('code_challenge_method')).toBe('S256')
     expect(finished.status).toBe(302)
     expect(finished.headers.get('location')).toBe('/c/prod/history?op=delete')
-    expect(await who(finished)).toMatchObject({ name: 'ada', via: 'session', role: 'admin', clusters: null })
+    expect(await userOf(finished)).toMatchObject({ name: 'ada', via: 'session', role: 'admin', clusters: null })
   })
 
   it('rereads groups on each sign-in, and ends sessions with outdated permissions', async () => {
     provider.groupsOf.set('bob', ['platform'])
-    const before = await comeIn('bob')
+    const before = await signIn('bob')
     provider.groupsOf.set('bob', ['shop'])
-    const after = await comeIn('bob')
-    expect(await who(before.finished)).toBe(null)
-    expect(await who(after.finished)).toMatchObject({ role: 'viewer', clusters: ['prod'], namespaces: ['shop'] })
+    const after = await signIn('bob')
+    expect(await userOf(before.finished)).toBe(null)
+    expect(await userOf(after.finished)).toMatchObject({ role: 'viewer', clusters: ['prod'], namespaces: ['shop'] })
   })
 
   it('denies a user without a matching group', async () => {
     provider.groupsOf.set('eve', ['everybody'])
-    const { finished } = await comeIn('eve')
+    const { finished } = await signIn('eve')
     expect(finished.headers.get('location')).toBe('/sign-in?failed=refused')
-    expect(await who(finished)).toBe(null)
+    expect(await userOf(finished)).toBe(null)
   })
 
   it('completes only once, and only in the browser that started it', async () => {
-    const { back, headers } = await comeIn('ada')
-    const elsewhere = await ask('finishSignIn', back.search.slice(1))
+    const { back, headers } = await signIn('ada')
+    const elsewhere = await callRoute('finishSignIn', back.search.slice(1))
     expect(elsewhere.headers.get('location')).toBe('/sign-in?failed=late')
-    const again = await ask('finishSignIn', back.search.slice(1), { headers })
+    const again = await callRoute('finishSignIn', back.search.slice(1), { headers })
     expect(again.headers.get('location')).toBe('/sign-in?failed=provider')
     expect(logged.at(-1)).toContain('the authorization code exchange failed')
   })
@@ -109,7 +109,7 @@ describe('single sign-on', () => {
     'never redirects to %s',
     async (to) => {
       provider.groupsOf.set('ada', ['platform'])
-      const { finished } = await comeIn('ada', to)
+      const { finished } = await signIn('ada', to)
       expect(new URL(finished.headers.get('location') ?? '', origin).origin).toBe(origin)
     },
   )
@@ -117,8 +117,8 @@ describe('single sign-on', () => {
 
 it("takes the user and groups from an authenticating proxy's headers", async () => {
   const of = (user: string, groups: string) => ({ 'x-forwarded-user': user, 'x-forwarded-groups': groups })
-  expect((await ask('users', {}, { headers: of('ada', 'x, platform') })).status).toBe(200)
-  expect((await ask('users', {}, { headers: of('bob', 'shop') })).status).toBe(403)
-  const refused = await ask('health', {}, { headers: of('eve', 'x') })
-  expect([refused.status, (await refused.json()).detail]).toEqual([401, expect.stringContaining('not in any group')])
+  expect((await callRoute('users', {}, { headers: of('ada', 'x, platform') })).status).toBe(200)
+  expect((await callRoute('users', {}, { headers: of('bob', 'shop') })).status).toBe(403)
+  const denied = await callRoute('health', {}, { headers: of('eve', 'x') })
+  expect([denied.status, (await denied.json()).detail]).toEqual([401, expect.stringContaining('not in any group')])
 })

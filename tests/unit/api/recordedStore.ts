@@ -35,7 +35,7 @@ export function put(
   revision: number,
   key: string | Uint8Array,
   value: string | Uint8Array | null,
-  more: Partial<ChangeInput> = {},
+  overrides: Partial<ChangeInput> = {},
 ): ChangeInput {
   const content = typeof value === 'string' ? bytes(value) : value
   return {
@@ -58,7 +58,7 @@ export function put(
     manager: null,
     significance: 'spec',
     summary: null,
-    ...more,
+    ...overrides,
   }
 }
 

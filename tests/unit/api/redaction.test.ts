@@ -10,7 +10,7 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { testRecord } from '../store/recordFixture'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const definition = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -75,32 +75,32 @@ it("reports each rule's matching keys and clear-text versions, and warns if it m
   }
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const clusters = [{ name: 'prod', endpoints: [], redact: settings, kubernetesPrefixes: ['/registry'] }]
-  const served = { databaseUrl, clusters }
-  const withdraw = provideServerContext({
+  const serverSettings = { databaseUrl, clusters }
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator,
     reader: maskedReader(reader, clusters, fingerprintKey),
     version: '1',
     startedAtMs: 0,
-    settings: served,
+    settings: serverSettings,
   })
   onTestFinished(async () => {
-    withdraw()
+    dispose()
     await operator.close()
   })
 
-  const response = await ask('redaction', {})
+  const response = await callRoute('redaction', {})
   expect(response.status).toBe(200)
-  const answer = endpoints.redaction.response.parse(await response.json())
-  const told = ({ typed, resources, keys, inClear, remark }: RedactionRuleItem) => [
+  const body = endpoints.redaction.response.parse(await response.json())
+  const toRow = ({ typed, resources, keys, inClear, remark }: RedactionRuleItem) => [
     typed,
     resources.join(),
     keys,
     inClear,
     remark,
   ]
-  expect(answer.rules.map(told)).toEqual([
+  expect(body.rules.map(toRow)).toEqual([
     ['app/tokens/*', '', 3, 1, null],
     ['/nothing/', '', 0, 0, 'The rule matches no keys.'],
     ['Person', 'people.example.io', 1, 0, null],

@@ -5,20 +5,20 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const hourMs = 3_600_000
 const asJson = { 'content-type': 'application/json' }
-const beatKey = '/registry/leases/kube-node-lease/a'
+const heartbeatKey = '/registry/leases/kube-node-lease/a'
 
 /** Serves a database with one configuration key, followed by two days of hourly heartbeats. */
-async function served(retention?: RetentionPolicy): Promise<TestRecord> {
+async function serveHistory(retention?: RetentionPolicy): Promise<TestRecord> {
   const record = await testRecord()
   const nowMs = Date.now()
   await record.append([change({ revision: 2n, key: bytes('/app/config'), atMs: nowMs - 50 * hourMs })])
   for (let nth = 0; nth < 48; nth++) {
     const beat = {
-      key: bytes(beatKey),
+      key: bytes(heartbeatKey),
       significance: 'heartbeat' as const,
       version: BigInt(nth) + 1n,
       createRevision: 3n,
@@ -34,7 +34,7 @@ async function served(retention?: RetentionPolicy): Promise<TestRecord> {
   }
   const operator = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
   const clusters = [{ name: 'prod', endpoints: ['https://10.0.0.1:2379'], retention }]
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator,
@@ -44,26 +44,26 @@ async function served(retention?: RetentionPolicy): Promise<TestRecord> {
     settings: { databaseUrl: 'file:/var/lib/etcdscope.db', clusters },
   })
   onTestFinished(async () => {
-    withdraw()
+    dispose()
     await operator.close()
   })
   return record
 }
 
-async function answerOf<N extends 'retention' | 'setRetention' | 'previewRetention' | 'about'>(
+async function responseOf<N extends 'retention' | 'setRetention' | 'previewRetention' | 'about'>(
   name: N,
   body?: unknown,
 ) {
-  const response = await ask(name, {}, body === undefined ? {} : { body, headers: asJson })
+  const response = await callRoute(name, {}, body === undefined ? {} : { body, headers: asJson })
   expect(response.status).toBe(200)
-  const answer: unknown = await response.json()
-  expect(endpoints[name].response.parse(answer)).toEqual(answer)
-  return answer as ResponseOf<N>
+  const result: unknown = await response.json()
+  expect(endpoints[name].response.parse(result)).toEqual(result)
+  return result as ResponseOf<N>
 }
 
 const oneDay: RetentionPolicy = { ...keepAll, heartbeatsMs: 24 * hourMs }
 
-async function thin(record: TestRecord): Promise<void> {
+async function prune(record: TestRecord): Promise<void> {
   const cutoffs = { heartbeats: Date.now() - 24 * hourMs, events: null, status: null, configuration: null }
   const { ownership, cluster, writer } = record
   const done = await writer.retain(cluster, {
@@ -78,36 +78,36 @@ async function thin(record: TestRecord): Promise<void> {
 
 describe('the retention endpoints', () => {
   it('keep everything by default and report the size of each class', async () => {
-    await served()
-    const answer = await answerOf('retention')
-    expect(answer).toMatchObject({ policy: keepAll, source: 'default', setAt: null, lastRun: null, horizons: [] })
-    const changes = Object.fromEntries(answer.classes.map((each) => [each.class, each.changes]))
+    await serveHistory()
+    const result = await responseOf('retention')
+    expect(result).toMatchObject({ policy: keepAll, source: 'default', setAt: null, lastRun: null, horizons: [] })
+    const changes = Object.fromEntries(result.classes.map((each) => [each.class, each.changes]))
     expect(changes).toEqual({ heartbeats: 48, events: 0, status: 0, configuration: 1 })
-    expect(answer.usedBytes).toBeLessThanOrEqual(answer.databaseBytes)
+    expect(result.usedBytes).toBeLessThanOrEqual(result.databaseBytes)
   })
 
   it('preview the exact number of changes that a policy would remove, without applying it', async () => {
-    const record = await served()
-    const preview = await answerOf('previewRetention', oneDay)
+    const record = await serveHistory()
+    const preview = await responseOf('previewRetention', oneDay)
     expect(preview.changes).toBe(24)
-    expect((await answerOf('retention')).source).toBe('default')
-    await thin(record)
-    const left = (await answerOf('retention')).classes[0]
+    expect((await responseOf('retention')).source).toBe('default')
+    await prune(record)
+    const left = (await responseOf('retention')).classes[0]
     expect(left?.changes).toBe(48 - preview.changes)
   })
 
   it('store a policy from the UI with the time that it was set', async () => {
-    await served()
-    const answer = await answerOf('setRetention', oneDay)
-    expect(answer).toMatchObject({ policy: oneDay, source: 'screen' })
-    expect(answer.setAt).not.toBeNull()
-    expect((await answerOf('retention')).policy).toEqual(oneDay)
+    await serveHistory()
+    const result = await responseOf('setRetention', oneDay)
+    expect(result).toMatchObject({ policy: oneDay, source: 'screen' })
+    expect(result.setAt).not.toBeNull()
+    expect((await responseOf('retention')).policy).toEqual(oneDay)
   })
 
   it('deny changes to a policy from the configuration file', async () => {
-    await served(oneDay)
-    expect(await answerOf('retention')).toMatchObject({ policy: oneDay, source: 'file' })
-    const response = await ask('setRetention', {}, { body: keepAll, headers: asJson })
+    await serveHistory(oneDay)
+    expect(await responseOf('retention')).toMatchObject({ policy: oneDay, source: 'file' })
+    const response = await callRoute('setRetention', {}, { body: keepAll, headers: asJson })
     expect(response.status).toBe(403)
     expect(await response.json()).toMatchObject({ detail: expect.stringMatching(/configuration file/) })
   })
@@ -118,17 +118,17 @@ describe('the retention endpoints', () => {
     ['a size limit below the minimum', { ...keepAll, maxDatabaseBytes: 4096 }, 'maxDatabaseBytes'],
     ['an unknown class', { ...keepAll, logsMs: hourMs }, 'logsMs'],
   ])('reject %s and name the field', async (_, body, parameter) => {
-    await served()
-    const response = await ask('setRetention', {}, { body, headers: asJson })
+    await serveHistory()
+    const response = await callRoute('setRetention', {}, { body, headers: asJson })
     expect(response.status).toBe(400)
     expect(await response.json()).toMatchObject({ parameter })
-    expect((await answerOf('retention')).source).toBe('default')
+    expect((await responseOf('retention')).source).toBe('default')
   })
 
   it('report the version, database location and clusters in /about', async () => {
-    await served()
-    const answer = await answerOf('about')
-    expect(answer).toMatchObject({
+    await serveHistory()
+    const result = await responseOf('about')
+    expect(result).toMatchObject({
       version: '1.0.0',
       store: {
         engine: process.env.ETCDSCOPE_TEST_POSTGRESQL ? 'postgresql' : 'sqlite',
@@ -140,56 +140,57 @@ describe('the retention endpoints', () => {
 })
 
 describe('queries for a pruned period', () => {
-  const statusOf = async (name: Parameters<typeof ask>[0], query: Record<string, string>) =>
-    (await ask(name, query)).status
-  const json = async (name: Parameters<typeof ask>[0], query: Record<string, string>) => (await ask(name, query)).json()
+  const statusOf = async (name: Parameters<typeof callRoute>[0], query: Record<string, string>) =>
+    (await callRoute(name, query)).status
+  const json = async (name: Parameters<typeof callRoute>[0], query: Record<string, string>) =>
+    (await callRoute(name, query)).json()
 
   it('return NOT_COVERED for a removed version instead of an older one', async () => {
-    const record = await served()
-    await thin(record)
-    const response = await ask('value', { key: beatKey, at: '10' })
+    const record = await serveHistory()
+    await prune(record)
+    const response = await callRoute('value', { key: heartbeatKey, at: '10' })
     expect(response.status).toBe(409)
     expect(await response.json()).toMatchObject({
       code: 'NOT_COVERED',
       detail: expect.stringMatching(/changes to this key from revision 3 to \d+ were removed by retention/),
     })
     for (const name of ['diff', 'blame', 'export'] as const) {
-      const query = name === 'diff' ? { key: beatKey, from: '10', to: '40' } : { key: beatKey, at: '10' }
+      const query = name === 'diff' ? { key: heartbeatKey, from: '10', to: '40' } : { key: heartbeatKey, at: '10' }
       expect(await statusOf(name, query)).toBe(409)
     }
-    expect(await statusOf('value', { key: beatKey, at: '45' })).toBe(200)
+    expect(await statusOf('value', { key: heartbeatKey, at: '45' })).toBe(200)
   })
 
   it('still return the retained configuration, by revision and by time', async () => {
-    const record = await served()
-    await thin(record)
+    const record = await serveHistory()
+    await prune(record)
     expect(await json('value', { key: '/app/config', at: '10' })).toMatchObject({ modRevision: '2' })
     expect(await json('value', { key: '/app/config', at: '-40h' })).toMatchObject({ modRevision: '2' })
-    expect(await statusOf('value', { key: beatKey, at: '-40h' })).toBe(409)
+    expect(await statusOf('value', { key: heartbeatKey, at: '-40h' })).toBe(409)
   })
 
   it('list the retention classes that may be incomplete', async () => {
-    const record = await served()
+    const record = await serveHistory()
     const before = await json('keys', { at: '10' })
     expect(before.thinned).toEqual([])
-    await thin(record)
+    await prune(record)
     const after = await json('keys', { at: '10' })
     expect(after.thinned).toMatchObject([{ class: 'heartbeats', epoch: 1 }])
     expect(after.items.map((item: { key: string }) => item.key)).toEqual(['/app/config'])
     expect((await json('keys', { at: '45' })).thinned).toEqual([])
     expect((await json('changes', {})).thinned).toHaveLength(1)
     expect((await json('compare', { from: '10', to: '45' })).thinned).toHaveLength(1)
-    const exported = await (await ask('export', { at: '10' })).text()
+    const exported = await (await callRoute('export', { at: '10' })).text()
     expect(exported).toMatch(/# keys may be missing because retention removed changes: heartbeats up to revision \d+/)
   })
 
   it('list the removed changes in the history of a key', async () => {
-    const record = await served()
-    await thin(record)
-    const { items, removed } = await json('history', { key: beatKey })
+    const record = await serveHistory()
+    await prune(record)
+    const { items, removed } = await json('history', { key: heartbeatKey })
     expect(removed).toMatchObject([{ fromRevision: '3', changes: 24 }])
     expect(items.at(-1).revision).toBe(removed[0].beforeRevision)
     const compared = await json('compare', { from: '10', to: '50' })
-    expect(compared.items).toMatchObject([{ key: beatKey, op: 'unknown', significance: 'heartbeat' }])
+    expect(compared.items).toMatchObject([{ key: heartbeatKey, op: 'unknown', significance: 'heartbeat' }])
   })
 })

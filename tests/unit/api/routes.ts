@@ -206,7 +206,7 @@ interface Options {
 }
 
 /** Calls a route handler as Next.js does, with the path parameters passed separately as a promise. */
-export function ask(name: EndpointName, query: Record<string, string> | string = {}, options: Options = {}) {
+export function callRoute(name: EndpointName, query: Record<string, string> | string = {}, options: Options = {}) {
   const endpoint: Endpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   const { cluster = 'prod', headers = {}, method = endpoint.method ?? 'GET', body, signal } = options
   const given: Record<string, string> = { cluster, ...options.params }
@@ -228,7 +228,7 @@ export function ask(name: EndpointName, query: Record<string, string> | string =
   return routes[name][method](request, { params: Promise.resolve(params) })
 }
 
-export function askUnknown(path: string, method: 'GET' | 'POST' = 'GET') {
+export function callUnknownRoute(path: string, method: 'GET' | 'POST' = 'GET') {
   const request = new Request(`http://localhost:3000${path}`, { method, headers: { host: '127.0.0.1:3000' } })
   const handler = method === 'GET' ? catchAll.GET : catchAll.POST
   return handler(request, { params: Promise.resolve({ path: path.split('/').slice(2) }) })

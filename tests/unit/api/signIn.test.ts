@@ -8,7 +8,7 @@ import { type AccessStore, type OperatorWriter, openAccessStore, openOperatorWri
 import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { openTables } from '../../support/recordTables'
 import { openTemporaryStore } from './recordedStore'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const password = 'a horse, a battery'
 const minuteMs = 60_000
@@ -17,7 +17,7 @@ const dayMs = 24 * 60 * minuteMs
 let store: AccessStore
 let operator: OperatorWriter
 let databaseUrl: string
-const undo: (() => Promise<void> | void)[] = []
+const cleanups: (() => Promise<void> | void)[] = []
 
 beforeEach(async () => {
   aheadMs = 0
@@ -32,7 +32,7 @@ beforeEach(async () => {
     settings: accessSettings({ signIn: true, sessionIdleMs: 7 * dayMs, sessionMaxMs: 30 * dayMs }),
     log: () => {},
   })
-  const withdraw = provideServerContext({
+  const dispose = provideServerContext({
     access,
     notify: noChannels,
     operator,
@@ -41,16 +41,16 @@ beforeEach(async () => {
     startedAtMs: 0,
     settings: { databaseUrl, clusters: [] },
   })
-  undo.push(withdraw, store.close, operator.close, opened.close)
+  cleanups.push(dispose, store.close, operator.close, opened.close)
 })
 afterEach(async () => {
-  for (const step of undo.splice(0)) await step()
+  for (const step of cleanups.splice(0)) await step()
 })
 
 /** The clock that determines when sessions and links expire. */
 const clock = { nowMs: () => Date.now() + aheadMs }
 let aheadMs = 0
-function pass(ms: number): void {
+function advanceClock(ms: number): void {
   aheadMs += ms
 }
 
@@ -64,8 +64,12 @@ function browser(address = '192.0.2.1') {
   return {
     cookies,
     headers,
-    async ask(name: Parameters<typeof ask>[0], body?: unknown, params: Record<string, string> = {}) {
-      const response = await ask(name, {}, { headers: headers(), params, ...(body === undefined ? {} : { body }) })
+    async request(name: Parameters<typeof callRoute>[0], body?: unknown, params: Record<string, string> = {}) {
+      const response = await callRoute(
+        name,
+        {},
+        { headers: headers(), params, ...(body === undefined ? {} : { body }) },
+      )
       for (const line of response.headers.getSetCookie()) {
         const [, cookie = '', value = ''] = /^([^=]+)=([^;]*)/.exec(line) ?? []
         if (/max-age=0/i.test(line)) cookies.delete(cookie)
@@ -73,8 +77,8 @@ function browser(address = '192.0.2.1') {
       }
       return response
     },
-    async who(): Promise<string | null> {
-      const { user } = await (await ask('session', {}, { headers: headers() })).json()
+    async currentUser(): Promise<string | null> {
+      const { user } = await (await callRoute('session', {}, { headers: headers() })).json()
       return user?.name ?? null
     },
   }
@@ -87,7 +91,7 @@ async function firstAdmin() {
   const { path } = await createSignInLink(operator, null, Date.now())
   const admin = browser()
   const body = { link: linkOf(path), name: 'ada', password }
-  expect((await admin.ask('signInWithLink', body)).status).toBe(200)
+  expect((await admin.request('signInWithLink', body)).status).toBe(200)
   return { admin, path, body }
 }
 
@@ -101,33 +105,33 @@ async function signedIn(name: string, role: 'viewer' | 'admin') {
   const id = `user-${name}`
   await operator.saveUser({ id, name, subject: null, password: cheapHash, createdMs: 1, seenMs: null, role, ...all })
   const user = browser()
-  expect((await user.ask('signIn', { name, password })).status).toBe(200)
+  expect((await user.request('signIn', { name, password })).status).toBe(200)
   return user
 }
 
 describe('a one-time sign-in link', () => {
   it('creates the first admin and works only once', async () => {
     expect(await hasAdmin(store)).toBe(false)
-    expect(await (await browser().ask('session')).json()).toEqual({
+    expect(await (await browser().request('session')).json()).toEqual({
       signIn: { needed: true, provider: null, firstAdmin: true },
       user: null,
     })
     const { admin, body } = await firstAdmin()
-    expect(await admin.who()).toBe('ada')
-    expect((await admin.ask('users')).status).toBe(200)
+    expect(await admin.currentUser()).toBe('ada')
+    expect((await admin.request('users')).status).toBe(200)
     expect(await hasAdmin(store)).toBe(true)
-    expect((await browser().ask('signInWithLink', { ...body, name: 'eve' })).status).toBe(404)
+    expect((await browser().request('signInWithLink', { ...body, name: 'eve' })).status).toBe(404)
   })
 
   it('lets a user created by an admin set a password', async () => {
     const admin = await signedIn('ada', 'admin')
-    const created = await (await admin.ask('createUser', { name: 'bob', role: 'viewer' })).json()
+    const created = await (await admin.request('createUser', { name: 'bob', role: 'viewer' })).json()
     expect(created.user).toMatchObject({ name: 'bob', hasPassword: false })
     const bob = browser()
-    expect((await bob.ask('signInWithLink', { link: linkOf(created.link), password: 'short' })).status).toBe(400)
-    expect((await bob.ask('signInWithLink', { link: linkOf(created.link), password })).status).toBe(200)
-    expect(await bob.who()).toBe('bob')
-    expect((await bob.ask('users')).status).toBe(403)
+    expect((await bob.request('signInWithLink', { link: linkOf(created.link), password: 'short' })).status).toBe(400)
+    expect((await bob.request('signInWithLink', { link: linkOf(created.link), password })).status).toBe(200)
+    expect(await bob.currentUser()).toBe('bob')
+    expect((await bob.request('users')).status).toBe(403)
   })
 
   it('expires after an hour, or when a new link is created', async () => {
@@ -135,9 +139,9 @@ describe('a one-time sign-in link', () => {
       await createSignInLink(operator, null, Date.now()),
       await createSignInLink(operator, null, Date.now()),
     ]
-    const take = (path: string) => browser().ask('signInWithLink', { link: linkOf(path), name: 'ada', password })
+    const take = (path: string) => browser().request('signInWithLink', { link: linkOf(path), name: 'ada', password })
     expect((await take(first.path)).status).toBe(404)
-    pass(60 * minuteMs)
+    advanceClock(60 * minuteMs)
     expect((await take(second.path)).status).toBe(404)
   })
 })
@@ -145,7 +149,7 @@ describe('a one-time sign-in link', () => {
 describe('a session', () => {
   it('is stored only as a hash, and has an HttpOnly, Secure, SameSite cookie', async () => {
     const { admin, path } = await firstAdmin()
-    const response = await ask(
+    const response = await callRoute(
       'signIn',
       {},
       { body: { name: 'ADA', password }, headers: { 'x-forwarded-proto': 'https' } },
@@ -158,23 +162,23 @@ describe('a session', () => {
   it('expires after a week of inactivity, and after a month at the latest', async () => {
     const admin = await signedIn('ada', 'admin')
     for (let day = 0; day < 24; day += 6) {
-      pass(6 * dayMs)
-      expect(await admin.who()).toBe('ada')
+      advanceClock(6 * dayMs)
+      expect(await admin.currentUser()).toBe('ada')
     }
-    pass(6 * dayMs)
-    expect(await admin.who()).toBe(null)
-    await admin.ask('signIn', { name: 'ada', password })
-    expect(await admin.who()).toBe('ada')
-    pass(7 * dayMs)
-    expect(await admin.who()).toBe(null)
+    advanceClock(6 * dayMs)
+    expect(await admin.currentUser()).toBe(null)
+    await admin.request('signIn', { name: 'ada', password })
+    expect(await admin.currentUser()).toBe('ada')
+    advanceClock(7 * dayMs)
+    expect(await admin.currentUser()).toBe(null)
   })
 
   it('remains valid while the database is locked for writing', async () => {
     const admin = await signedIn('ada', 'admin')
     const tables = openTables(databaseUrl)
     tables.exec(databaseUrl.startsWith('file:') ? 'BEGIN IMMEDIATE' : 'BEGIN; LOCK TABLE session IN EXCLUSIVE MODE')
-    pass(2 * minuteMs)
-    expect(await admin.who()).toBe('ada')
+    advanceClock(2 * minuteMs)
+    expect(await admin.currentUser()).toBe('ada')
     tables.exec('ROLLBACK')
     tables.close()
   })
@@ -184,42 +188,42 @@ describe('a session', () => {
     const user = await signedIn('bob', 'viewer')
     const id = 'user-bob'
     const signInAgain = async () => {
-      expect(await user.who()).toBe(null)
-      expect((await user.ask('signIn', { name: 'bob', password })).status).toBe(200)
-      expect(await user.who()).toBe('bob')
+      expect(await user.currentUser()).toBe(null)
+      expect((await user.request('signIn', { name: 'bob', password })).status).toBe(200)
+      expect(await user.currentUser()).toBe('bob')
     }
     const old = user.cookies.get('etcdscope-session') ?? ''
-    await user.ask('signOut')
+    await user.request('signOut')
     user.cookies.set('etcdscope-session', old)
     await signInAgain()
-    expect(await (await admin.ask('endUserSessions', undefined, { id })).json()).toEqual({ ended: 1 })
+    expect(await (await admin.request('endUserSessions', undefined, { id })).json()).toEqual({ ended: 1 })
     await signInAgain()
-    await admin.ask('changeUser', { name: 'bob', role: 'editor' }, { id })
+    await admin.request('changeUser', { name: 'bob', role: 'editor' }, { id })
     await signInAgain()
     const elsewhere = browser()
-    await elsewhere.ask('signIn', { name: 'bob', password })
+    await elsewhere.request('signIn', { name: 'bob', password })
     const change = { current: password, password: 'another horse, another' }
-    expect((await elsewhere.ask('changePassword', change)).status).toBe(200)
-    expect([await elsewhere.who(), await user.who()]).toEqual(['bob', null])
-    await admin.ask('deleteUser', undefined, { id })
-    expect(await elsewhere.who()).toBe(null)
+    expect((await elsewhere.request('changePassword', change)).status).toBe(200)
+    expect([await elsewhere.currentUser(), await user.currentUser()]).toEqual(['bob', null])
+    await admin.request('deleteUser', undefined, { id })
+    expect(await elsewhere.currentUser()).toBe(null)
   })
 
   it('cannot be started by a cross-origin request', async () => {
     const headers = { origin: 'http://evil.example' }
-    expect((await ask('signIn', {}, { body: { name: 'ada', password }, headers })).status).toBe(403)
+    expect((await callRoute('signIn', {}, { body: { name: 'ada', password }, headers })).status).toBe(403)
   })
 })
 
 it('does not let the last admin be deleted or demoted', async () => {
   const admin = await signedIn('ada', 'admin')
   const id = 'user-ada'
-  expect((await admin.ask('deleteUser', undefined, { id })).status).toBe(403)
-  expect((await admin.ask('changeUser', { name: 'ada', role: 'viewer' }, { id })).status).toBe(403)
+  expect((await admin.request('deleteUser', undefined, { id })).status).toBe(403)
+  expect((await admin.request('changeUser', { name: 'ada', role: 'viewer' }, { id })).status).toBe(403)
 })
 
 describe('failed sign-ins', () => {
-  const guess = (from: ReturnType<typeof browser>, name = 'ada') => from.ask('signIn', { name, password: 'wrong' })
+  const guess = (from: ReturnType<typeof browser>, name = 'ada') => from.request('signIn', { name, password: 'wrong' })
 
   it('are throttled per address and name with Retry-After, without locking out others', async () => {
     const admin = await signedIn('ada', 'admin')
@@ -229,12 +233,12 @@ describe('failed sign-ins', () => {
     expect(slowed.status).toBe(429)
     expect(Number(slowed.headers.get('retry-after'))).toBeGreaterThan(800)
     // The correct password is throttled too.
-    expect((await stranger.ask('signIn', { name: 'ada', password })).status).toBe(429)
-    expect((await browser('192.0.2.7').ask('signIn', { name: 'ada', password })).status).toBe(200)
+    expect((await stranger.request('signIn', { name: 'ada', password })).status).toBe(429)
+    expect((await browser('192.0.2.7').request('signIn', { name: 'ada', password })).status).toBe(200)
     // A browser that the user has signed in with before is allowed, even from the throttled address.
     const colleague = browser('198.51.100.9')
     colleague.cookies.set('etcdscope-browser', admin.cookies.get('etcdscope-browser') ?? '')
-    expect((await colleague.ask('signIn', { name: 'ada', password })).status).toBe(200)
+    expect((await colleague.request('signIn', { name: 'ada', password })).status).toBe(200)
   })
 
   it('get the same response for a known and an unknown name', async () => {
@@ -248,8 +252,8 @@ it('attributes changes to the signed-in user, even if the request names another 
   const admin = await signedIn('ada', 'admin')
   const matchers = [{ name: 'alertname', op: '=', value: 'Any' }]
   const silence = { matchers, author: 'eve', reason: 'night', endsAt: '2h' }
-  expect(await (await admin.ask('createSilence', silence)).json()).toMatchObject({ author: 'ada' })
-  const { items, proof } = await (await admin.ask('operatorLog')).json()
+  expect(await (await admin.request('createSilence', silence)).json()).toMatchObject({ author: 'ada' })
+  const { items, proof } = await (await admin.request('operatorLog')).json()
   expect(items[0]).toMatchObject({ by: 'ada', kind: 'silence', name: 'night', before: null })
   expect(proof).toMatchObject({ ok: true, entries: items.length })
 })

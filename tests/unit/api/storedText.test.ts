@@ -17,7 +17,7 @@ import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fak
 import { startHttpReceiver } from '../../support/httpReceiver'
 import { startSmtpSink } from '../../support/smtpSink'
 import { fakeChannel } from '../alerts/notify/notifyFixture'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 const gone = { isThere: false, object: null }
 
@@ -113,7 +113,7 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
   })
 
   it('does not appear in a response header', async () => {
-    const withdraw = provideServerContext({
+    const dispose = provideServerContext({
       access: openToAll,
       notify: noChannels,
       operator: fakeOperator(),
@@ -125,8 +125,8 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
       startedAtMs: 0,
       settings: { databaseUrl: 'file:x', clusters: [] },
     })
-    onTestFinished(withdraw)
-    const { status, headers } = await ask('export', { prefix: text })
+    onTestFinished(dispose)
+    const { status, headers } = await callRoute('export', { prefix: text })
     expect(status).toBe(200)
     expect(headers.get('content-disposition')).toMatch(/^attachment; filename="[\w.-]{1,200}"$/)
   })
@@ -179,8 +179,8 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
       { kind: 'email', host: 'mail.test', port: mailbox.port, tls: 'none', from: 'a@b.example', to: ['c@d.example'] },
     ]
     for (const target of targets) {
-      const told = { key: 'k', externalUrl: 'https://scope.example', notification }
-      expect(await deliver(fakeChannel('c', { target }), told)).toMatchObject({ ok: true })
+      const delivery = { key: 'k', externalUrl: 'https://scope.example', notification }
+      expect(await deliver(fakeChannel('c', { target }), delivery)).toMatchObject({ ok: true })
     }
     const sentTo = (kind: string) =>
       JSON.parse(receiver.requests.find(({ path }) => path.startsWith(`/${kind}`))?.body ?? 'null')

@@ -5,17 +5,17 @@ import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { clusterRow, emptyRecord, type FakeRecord, fakeReader } from '../../support/fakeReader'
 import { FakeClock } from '../../support/fakeReaderClock'
-import { ask } from './routes'
+import { callRoute } from './routes'
 
 let record: FakeRecord
-let withdraw: () => void
+let dispose: () => void
 let seq = 0
 
 beforeEach(() => {
   seq = 0
   record = emptyRecord()
   record.clusters = [clusterRow()]
-  withdraw = provideServerContext({
+  dispose = provideServerContext({
     access: openToAll,
     notify: noChannels,
     operator: fakeOperator(),
@@ -28,7 +28,7 @@ beforeEach(() => {
     },
   })
 })
-afterEach(() => withdraw())
+afterEach(() => dispose())
 
 function write(topic: 'changes' | 'members' = 'changes') {
   seq += 1
@@ -72,7 +72,7 @@ class Events {
 
 describe('GET /api/v1/stream', () => {
   it('sends the retry interval immediately, and then change frames', async () => {
-    const response = await ask('stream')
+    const response = await callRoute('stream')
     expect(Object.fromEntries(response.headers)).toMatchObject({
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-cache, no-transform',
@@ -99,7 +99,7 @@ describe('GET /api/v1/stream', () => {
     write('members')
     write('changes')
     const events = new Events(
-      (await ask('stream', query as Record<string, string>, { headers: headers as Record<string, string> })).body,
+      (await callRoute('stream', query as Record<string, string>, { headers: headers as Record<string, string> })).body,
     )
     await events.next()
     expect(await events.next()).toMatchObject({ id: '3', event: 'changed' })
@@ -107,7 +107,7 @@ describe('GET /api/v1/stream', () => {
   })
 
   it('sends a resync to a client with an unknown event ID', async () => {
-    const events = new Events((await ask('stream', {}, { headers: { 'last-event-id': '77' } })).body)
+    const events = new Events((await callRoute('stream', {}, { headers: { 'last-event-id': '77' } })).body)
     await events.next()
     const event = await events.next()
     expect(event?.event).toBe('resync')
@@ -117,7 +117,7 @@ describe('GET /api/v1/stream', () => {
 
   it('ends when the request is aborted', async () => {
     const request = new AbortController()
-    const events = new Events((await ask('stream', {}, { signal: request.signal })).body)
+    const events = new Events((await callRoute('stream', {}, { signal: request.signal })).body)
     await events.next()
     request.abort()
     expect(await events.next()).toBeNull()
@@ -125,8 +125,8 @@ describe('GET /api/v1/stream', () => {
 
   it('counts open streams in /metrics until the client disconnects', async () => {
     const subscribers = async () =>
-      /etcdscope_stream_subscribers (\d+)/.exec(await (await ask('exposition')).text())?.[1]
-    const events = new Events((await ask('stream')).body)
+      /etcdscope_stream_subscribers (\d+)/.exec(await (await callRoute('exposition')).text())?.[1]
+    const events = new Events((await callRoute('stream')).body)
     expect(await subscribers()).toBe('1')
     await events.cancel()
     expect(await subscribers()).toBe('0')
@@ -135,7 +135,7 @@ describe('GET /api/v1/stream', () => {
   it('delivers a write promptly on the real clock, also in a burst', async () => {
     const [firstMs, secondMs] = [[], []]
     for (let round = 0; round < 7; round++) {
-      const events = new Events((await ask('stream')).body)
+      const events = new Events((await callRoute('stream')).body)
       await events.next()
       for (const delays of [firstMs, secondMs]) {
         const writtenMs = performance.now()
@@ -194,10 +194,11 @@ describe('an event stream', () => {
       await clock.advance(100)
     }
     expect(hub.subscribers).toBe(0)
-    const told: string[] = []
-    for (let event = await events.next(); event !== null; event = await events.next()) told.push(event.event ?? 'other')
-    expect(told.at(-1)).toBe('resync')
-    expect(told.length).toBeLessThan(5)
+    const received: string[] = []
+    for (let event = await events.next(); event !== null; event = await events.next())
+      received.push(event.event ?? 'other')
+    expect(received.at(-1)).toBe('resync')
+    expect(received.length).toBeLessThan(5)
   })
 
   it('leaves no timer running if the request was already aborted', async () => {

@@ -1,9 +1,9 @@
-import { jsonAnswer } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/answers'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { about } from '@/lib/query/service/about'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('about', async (provided, _input, request) =>
-  jsonAnswer(await about(scopeOf(provided, request.signal), provided)),
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('about', async (context, _input, request) =>
+  jsonResponse(await about(scopeOf(context, request.signal), context)),
 )

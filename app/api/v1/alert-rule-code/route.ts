@@ -4,8 +4,8 @@ import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
-  GET: onRaw('alertRuleCode', async (serving, _input, request) => {
-    return new Response(await alertRuleCode(scopeOf(serving, request.signal)), {
+  GET: onRaw('alertRuleCode', async (context, _input, request) => {
+    return new Response(await alertRuleCode(scopeOf(context, request.signal)), {
       headers: {
         'content-type': 'application/yaml; charset=utf-8',
         'content-disposition': 'attachment; filename="etcdscope-alerts.yml"',

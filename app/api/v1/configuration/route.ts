@@ -1,8 +1,8 @@
-import { jsonAnswer } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/answers'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { configurationStatus } from '@/lib/query/service/about'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('configuration', async (provided) =>
-  jsonAnswer(configurationStatus(provided)),
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('configuration', async (context) =>
+  jsonResponse(configurationStatus(context)),
 )

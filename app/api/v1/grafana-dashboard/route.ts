@@ -4,8 +4,8 @@ import { grafanaDashboard } from '@/lib/query/service/grafanaDashboard'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('grafanaDashboard', async (serving, _input, request) => {
-  const families = await exposedFamilies(scopeOf(serving, request.signal), serving)
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('grafanaDashboard', async (context, _input, request) => {
+  const families = await exposedFamilies(scopeOf(context, request.signal), context)
   return new Response(`${JSON.stringify(grafanaDashboard(families), null, 2)}\n`, {
     headers: {
       'content-type': 'application/json; charset=utf-8',

@@ -1,4 +1,4 @@
-import { jsonAnswer } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/answers'
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { session } from '@/lib/access/answers/session'
 
@@ -6,9 +6,9 @@ export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
   GET: on('session', session),
   POST: onRaw('signIn', async ({ access }, { body }, request) =>
-    jsonAnswer({ done: true }, await access.passwords.signIn(body, request.headers)),
+    jsonResponse({ done: true }, await access.passwords.signIn(body, request.headers)),
   ),
   DELETE: onRaw('signOut', async ({ access }, _input, request) =>
-    jsonAnswer({ done: true }, await access.sessions.end(request.headers)),
+    jsonResponse({ done: true }, await access.sessions.end(request.headers)),
   ),
 })

@@ -3,8 +3,8 @@ import { alertRuleFile } from '@/lib/alerts/answers/backtestAlertRule'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('alertRuleFile', async (serving, _input, request) => {
-  return new Response(await alertRuleFile(scopeOf(serving, request.signal)), {
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('alertRuleFile', async (context, _input, request) => {
+  return new Response(await alertRuleFile(scopeOf(context, request.signal)), {
     headers: {
       'content-type': 'application/yaml; charset=utf-8',
       'content-disposition': 'attachment; filename="etcdscope-rules.yml"',

@@ -1,9 +1,9 @@
-import { jsonAnswer } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/answers'
 import { onRaw, routesOf } from '@/app/api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
   PUT: onRaw('changePassword', async ({ access }, { body }, request) =>
-    jsonAnswer({ done: true }, await access.passwords.change(body, request.headers)),
+    jsonResponse({ done: true }, await access.passwords.change(body, request.headers)),
   ),
 })

@@ -5,6 +5,6 @@ import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
 
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('export', async (serving, input, request) =>
-  downloadResponse(await exportKeys(scopeOf(serving, request.signal), input)),
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('export', async (context, input, request) =>
+  downloadResponse(await exportKeys(scopeOf(context, request.signal), input)),
 )

@@ -5,6 +5,6 @@ import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
 
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('exportChanges', async (serving, input, request) =>
-  downloadResponse(await exportChanges(scopeOf(serving, request.signal), input)),
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('exportChanges', async (context, input, request) =>
+  downloadResponse(await exportChanges(scopeOf(context, request.signal), input)),
 )
