@@ -73,12 +73,12 @@ function npm(args: readonly string[], cwd: string, identity: object = newcomer.i
 }
 
 /** Returns the processes that were started from the folder. */
-const leftBehind = (place: string) => processTable().filter(({ command }) => command.includes(place))
+const processesFrom = (directory: string) => processTable().filter(({ command }) => command.includes(directory))
 
 /** Lists every file under the folder with its modification time and size, in order to detect writes. */
-function filesOf(place: string): string[] {
-  return readdirSync(place, { recursive: true, encoding: 'utf8' }).map((name) => {
-    const { mtimeMs, size } = statSync(path.join(place, name))
+function filesOf(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((name) => {
+    const { mtimeMs, size } = statSync(path.join(directory, name))
     return `${name} ${mtimeMs} ${size}`
   })
 }
@@ -110,7 +110,7 @@ it('records the demo from the package of the current build on a machine without 
   expect(program.output).toContain('a simulated etcd of three members')
   expect(await (await fetch(program.address)).text()).toContain('<html')
   await program.interrupt()
-  await until('every process to end', () => leftBehind(unpacked).length === 0, 10_000)
+  await until('every process to end', () => processesFrom(unpacked).length === 0, 10_000)
 })
 
 if (isLongRun)
@@ -127,7 +127,7 @@ if (isLongRun)
     expect(first.output).toContain(`data      ${path.join(clone, 'data/etcdscope.db')}`)
     await first.interrupt()
     expect(first.output).toContain('etcdscope is shutting down.')
-    await until('every process to end', () => leftBehind(clone).length === 0, 10_000)
+    await until('every process to end', () => processesFrom(clone).length === 0, 10_000)
     // Another user owns the clone, which git rejects by default.
     const status = ['-c', `safe.directory=${clone}`, 'status', '--porcelain']
     expect(execFileSync('git', status, { cwd: clone, encoding: 'utf8' })).toBe('')
@@ -143,7 +143,7 @@ if (isLongRun)
       await liveCluster(second.address, 'default')
       await second.endByPid()
       expect(second.output).toContain('etcdscope is shutting down.')
-      await until('every process to end', () => leftBehind(clone).length === 0, 10_000)
+      await until('every process to end', () => processesFrom(clone).length === 0, 10_000)
     } finally {
       await cluster.stop()
     }
@@ -256,8 +256,8 @@ if (isLongRun)
     }
     const child = runImage(image, [...image.entrypoint, ...image.command], data, env)
     const ended = new Promise((resolve) => child.once('exit', resolve))
-    let said = ''
-    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (said += chunk))
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (output += chunk))
     try {
       await until('a healthy container', isHealthy, 60_000)
       const reader = await openReader({ databaseUrl: `file:${path.join(data, 'etcdscope.db')}` })
@@ -267,8 +267,8 @@ if (isLongRun)
       )
       const page = await fetch(`http://127.0.0.1:${port}/sign-in`)
       expect([page.status, await page.text()]).toEqual([200, expect.stringContaining('<html')])
-      expect(said).toMatch(/sign in {3}http:\S+ creates the first admin/)
-      expect(said).not.toMatch(/EROFS|EACCES|read-only/i)
+      expect(output).toMatch(/sign in {3}http:\S+ creates the first admin/)
+      expect(output).not.toMatch(/EROFS|EACCES|read-only/i)
     } finally {
       child.kill('SIGTERM')
     }
@@ -286,7 +286,7 @@ if (isLongRun)
       const program = await start(['npx', 'etcdscope'], { cwd: empty })
       await liveCluster(program.address, 'demo')
       await program.interrupt()
-      await until('every process to end', () => leftBehind(empty).length === 0, 10_000)
+      await until('every process to end', () => processesFrom(empty).length === 0, 10_000)
       expect(filesOf(path.join(empty, 'node_modules'))).toEqual(installed)
     },
     installAndBuildMs,

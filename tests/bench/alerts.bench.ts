@@ -114,7 +114,7 @@ async function fill(writer: StoreWriter, cluster: ClusterRef): Promise<void> {
   }
 }
 
-async function liveRounds(writer: StoreWriter, reader: StoreReader): Promise<number> {
+async function measureEvaluationCycle(writer: StoreWriter, reader: StoreReader): Promise<number> {
   const prepared = manyRules()
   const watched = []
   for (let at = 0; at < clusters; at++) {
@@ -149,7 +149,7 @@ async function liveRounds(writer: StoreWriter, reader: StoreReader): Promise<num
   return best
 }
 
-async function monthOf(writer: StoreWriter, reader: StoreReader): Promise<number> {
+async function measureBacktest(writer: StoreWriter, reader: StoreReader): Promise<number> {
   const cluster = await writer.ensureCluster('month', 'etcd', false)
   const monthMs = 30 * 86_400_000
   const fsync = new Set(['etcd_disk_wal_fsync_duration_seconds'])
@@ -163,7 +163,7 @@ async function monthOf(writer: StoreWriter, reader: StoreReader): Promise<number
   const rule = builtInRules.find(({ name }) => name === 'etcdHighFsyncDurations')
   if (rule === undefined) throw new Error('no such rule')
   const since = process.cpuUsage()
-  const answer = await backtest({
+  const result = await backtest({
     reader,
     cluster,
     rule,
@@ -174,7 +174,7 @@ async function monthOf(writer: StoreWriter, reader: StoreReader): Promise<number
     thresholds: [0.1, 0.2, 0.3],
     elapsedMs: () => performance.now(),
   })
-  if (answer.evaluations < 43_200) throw new Error(`only ${answer.evaluations} evaluations`)
+  if (result.evaluations < 43_200) throw new Error(`only ${result.evaluations} evaluations`)
   return cpuMs(since) / 1000
 }
 
@@ -183,7 +183,7 @@ const databaseUrl = `file:${join(folder, 'record.db')}`
 const writer = await openWriter({ databaseUrl, clock: systemClock })
 const reader = await openReader({ databaseUrl })
 try {
-  const round = await liveRounds(writer, reader)
+  const round = await measureEvaluationCycle(writer, reader)
   const live = report(
     '1,000 rules on 10 clusters',
     Math.round(round),
@@ -191,7 +191,7 @@ try {
     { bound: 200, sense: 'at most' },
     'CPU time of one cycle, including reading new samples from SQLite',
   )
-  const seconds = await monthOf(writer, reader)
+  const seconds = await measureBacktest(writer, reader)
   const past = report(
     'a month at one minute',
     seconds,

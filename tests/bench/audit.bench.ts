@@ -16,7 +16,7 @@ import { report } from './measure'
  * gzip. It also compares the stored bytes per event of the fixture with its gzip size.
  */
 
-const wanted = Number(process.env.ETCDSCOPE_BENCH_EVENTS ?? 1_000_000)
+const eventCount = Number(process.env.ETCDSCOPE_BENCH_EVENTS ?? 1_000_000)
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-audit-'))
 const recorded = gunzipSync(readFileSync(auditFile('audit.log.gz')))
   .toString('utf8')
@@ -24,9 +24,9 @@ const recorded = gunzipSync(readFileSync(auditFile('audit.log.gz')))
   .split('\n')
 
 /** Repeats the fixture's events, each time 15 minutes later and with new IDs. */
-async function writeLong(file: string): Promise<void> {
+async function writeLargeLog(file: string): Promise<void> {
   const out = createWriteStream(file)
-  for (let round = 0, written = 0; written < wanted; round++) {
+  for (let round = 0, written = 0; written < eventCount; round++) {
     const id = round.toString(16).padStart(8, '0')
     const text = recorded
       .map((line) =>
@@ -65,7 +65,7 @@ function bytesStored(databaseUrl: string): number {
 
 try {
   const long = path.join(folder, 'long.log')
-  await writeLong(long)
+  await writeLargeLog(long)
   const startedMs = performance.now()
   const { stored } = await importInto('long', long)
   const ours = (performance.now() - startedMs) / 1_000

@@ -10,7 +10,7 @@ import { clusterSettings } from '../support/collectorHarness'
  */
 
 const [endpoint = '', file = '', after = '0'] = process.argv.slice(2)
-const gatherMs = 40
+const commitIntervalMs = 40
 const db = openSqlite(file, { busyTimeoutMs: 1_000 })
 db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
   CREATE TABLE key (id INTEGER PRIMARY KEY, key BLOB UNIQUE);
@@ -46,6 +46,6 @@ const watched = watchKeyspace({
 })
 for await (const item of watched) {
   if (item.kind !== 'events') continue
-  if (waiting.length === 0) setTimeout(write, gatherMs)
+  if (waiting.length === 0) setTimeout(write, commitIntervalMs)
   waiting.push(...item.events)
 }

@@ -55,13 +55,13 @@ const server = process.env.BIG_ENGINE === 'postgresql' ? await startPostgres() :
 const results: boolean[] = []
 try {
   for (const load of loads.filter(({ name }) => name.includes(process.env.BIG_ONLY ?? ''))) {
-    const [tenth, whole] = [await recorded(load, load.size / 10), await recorded(load, load.size)]
-    const took = `${load.size} in ${whole.seconds.toFixed(1)} s, a tenth in ${tenth.seconds.toFixed(1)} s`
-    const growth = whole.seconds / tenth.seconds
+    const [tenth, full] = [await measure(load, load.size / 10), await measure(load, load.size)]
+    const took = `${load.size} in ${full.seconds.toFixed(1)} s, a tenth in ${tenth.seconds.toFixed(1)} s`
+    const growth = full.seconds / tenth.seconds
     const memory = `of the collector; for a tenth ${Math.round(tenth.peakMiB)} MiB`
     results.push(
       report(`${load.name}: time over a tenth`, growth, '×', growthGoal, took),
-      report(`${load.name}: memory`, whole.peakMiB, ' MiB', { bound: 600, sense: 'at most' }, memory),
+      report(`${load.name}: memory`, full.peakMiB, ' MiB', { bound: 600, sense: 'at most' }, memory),
     )
   }
 } finally {
@@ -70,24 +70,24 @@ try {
 }
 process.exitCode = results.every(Boolean) ? 0 : 1
 
-async function recorded({ before, live }: Load, size: number): Promise<{ seconds: number; peakMiB: number }> {
-  const ends: (() => Promise<unknown>)[] = []
+async function measure({ before, live }: Load, size: number): Promise<{ seconds: number; peakMiB: number }> {
+  const cleanups: (() => Promise<unknown>)[] = []
   try {
     const args = [`--quota-backend-bytes=${10 * 1024 ** 3}`, '--snapshot-count=1000']
     const etcd = await startEtcd({ version: '3.5', members: 1, args })
-    ends.push(() => etcd.stop())
+    cleanups.push(() => etcd.stop())
     await before?.(etcd, size)
     await etcd.etcdctl('put', 'last', 'one')
     // This waits for the compaction to finish, because an 8 GiB etcd may not respond for minutes during it.
     await etcd.etcdctl('compact', '--physical', '--command-timeout=10m', String(await headRevision(etcd)))
-    const elsewhere = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
-    const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...elsewhere })
-    ends.push(product.dispose)
-    const databaseUrl = elsewhere?.DATABASE_URL ?? product.databaseUrl
+    const postgresEnv = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
+    const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...postgresEnv })
+    cleanups.push(product.dispose)
+    const databaseUrl = postgresEnv?.DATABASE_URL ?? product.databaseUrl
     const reader = await openReader({ databaseUrl })
     const pid = await until('the collector', () => product.collectorPid())
     const memory = watchMemory({ collector: () => pid })
-    ends.push(
+    cleanups.push(
       () => reader.close(),
       async () => memory(),
     )
@@ -111,6 +111,6 @@ async function recorded({ before, live }: Load, size: number): Promise<{ seconds
     if (changes !== written) throw new Error(`${written} changes were written, and ${changes} recorded`)
     return found
   } finally {
-    for (const end of ends.reverse()) await end()
+    for (const cleanup of cleanups.reverse()) await cleanup()
   }
 }

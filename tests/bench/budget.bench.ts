@@ -16,7 +16,7 @@ import { startProduct } from '../support/product'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
-import { processesUnder, processorSeconds, programOf } from './measure'
+import { cpuSeconds, processesUnder, programOf } from './measure'
 import { replicate } from './replicatedHistory'
 
 const profiledSeconds = 15
@@ -35,9 +35,9 @@ interface ProfileNode {
 }
 
 /** The source maps of the built programs, by file. */
-const maps = new Map<string, SourceMap | null>()
+const sourceMaps = new Map<string, SourceMap | null>()
 /** Maps source paths to stages. The first match applies. */
-const steps: readonly (readonly [RegExp, string])[] = [
+const stages: readonly (readonly [RegExp, string])[] = [
   [/lib\/etcd|grpc/, 'receiving'],
   [/lib\/kubernetes|describeEvents/, 'redacting and describing'],
   [/lib\/store\/(sql\/)?chain/, 'hash chain'],
@@ -85,17 +85,17 @@ async function budget(name: string, write: (endpoint: string, seconds: number) =
     const pids = processesUnder(product.serverPid() ?? 0).slice(1)
     // The total is measured without the profiler, which adds overhead. The profile provides only the shares.
     const headFrom = await headRevision(etcd)
-    const from = pids.map((pid) => processorSeconds([pid]))
+    const from = pids.map((pid) => cpuSeconds([pid]))
     await new Promise((resolve) => setTimeout(resolve, profiledSeconds * 1000))
     const changes = Number((await headRevision(etcd)) - headFrom)
-    const micros = pids.map((pid, at) => ((processorSeconds([pid]) - (from[at] ?? 0)) * 1e6) / changes)
+    const micros = pids.map((pid, at) => ((cpuSeconds([pid]) - (from[at] ?? 0)) * 1e6) / changes)
     console.log(`      ${name}, ${Math.round(changes / profiledSeconds)} changes a second:`)
     for (const pid of pids) process.kill(pid, 'SIGUSR2')
     await writing
     for (const [at, pid] of pids.entries()) {
       const file = path.join(folder, `${programOf(pid)}.js`)
       await until('the profile', () => existsSync(file))
-      print(programOf(pid), micros[at] ?? 0, roomsOf(JSON.parse(readFileSync(file, 'utf8')) as Profile))
+      print(programOf(pid), micros[at] ?? 0, microsByStage(JSON.parse(readFileSync(file, 'utf8')) as Profile))
     }
   } finally {
     await product.dispose()
@@ -104,43 +104,43 @@ async function budget(name: string, write: (endpoint: string, seconds: number) =
   }
 }
 
-function print(program: string, micros: number, rooms: ReadonlyMap<string, number>): void {
-  const sum = [...rooms.values()].reduce((a, b) => a + b, 0)
-  const shares = [...rooms]
-    .map(([room, sampled]) => ({ room, share: Math.round((sampled / sum) * micros) }))
+function print(program: string, micros: number, stageMicros: ReadonlyMap<string, number>): void {
+  const sum = [...stageMicros.values()].reduce((a, b) => a + b, 0)
+  const shares = [...stageMicros]
+    .map(([stage, sampled]) => ({ room: stage, share: Math.round((sampled / sum) * micros) }))
     .filter(({ share }) => share > 0)
     .sort((a, b) => b.share - a.share)
   console.log(
-    `        ${program} ${Math.round(micros)} µs: ${shares.map(({ room, share }) => `${room} ${share}`).join(', ')}`,
+    `        ${program} ${Math.round(micros)} µs: ${shares.map(({ room: stage, share }) => `${stage} ${share}`).join(', ')}`,
   )
 }
 
 /** Returns the microseconds per stage. Time in Node's own code is attributed to the calling stage. */
-function roomsOf({ nodes, samples, timeDeltas }: Profile): Map<string, number> {
+function microsByStage({ nodes, samples, timeDeltas }: Profile): Map<string, number> {
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)))
   const byId = new Map(nodes.map((node) => [node.id, node]))
-  const roomOf = (id: number | undefined): string => {
+  const stageOf = (id: number | undefined): string => {
     const node = id === undefined ? undefined : byId.get(id)
     if (node === undefined) return 'Node itself'
     const { functionName } = node.callFrame
     if (functionName === '(garbage collector)') return 'garbage collection'
-    return sourceRoom(node.callFrame) ?? roomOf(parents.get(node.id))
+    return sourceStage(node.callFrame) ?? stageOf(parents.get(node.id))
   }
-  const rooms = new Map<string, number>()
+  const stageMicros = new Map<string, number>()
   for (const [at, id] of samples.entries()) {
     if (byId.get(id)?.callFrame.functionName === '(idle)') continue
-    const room = roomOf(id)
-    rooms.set(room, (rooms.get(room) ?? 0) + (timeDeltas[at] ?? 0))
+    const stage = stageOf(id)
+    stageMicros.set(stage, (stageMicros.get(stage) ?? 0) + (timeDeltas[at] ?? 0))
   }
-  return rooms
+  return stageMicros
 }
 
-function sourceRoom({ url, lineNumber, columnNumber }: ProfileNode['callFrame']): string | null {
+function sourceStage({ url, lineNumber, columnNumber }: ProfileNode['callFrame']): string | null {
   const file = `${url.replace('file://', '')}.map`
-  if (!maps.has(file)) {
-    maps.set(file, existsSync(file) ? new SourceMap(JSON.parse(readFileSync(file, 'utf8'))) : null)
+  if (!sourceMaps.has(file)) {
+    sourceMaps.set(file, existsSync(file) ? new SourceMap(JSON.parse(readFileSync(file, 'utf8'))) : null)
   }
-  const entry = maps.get(file)?.findEntry(lineNumber, columnNumber)
+  const entry = sourceMaps.get(file)?.findEntry(lineNumber, columnNumber)
   const source = entry !== undefined && 'originalSource' in entry ? entry.originalSource : url
-  return steps.find(([where]) => where.test(source))?.[1] ?? null
+  return stages.find(([where]) => where.test(source))?.[1] ?? null
 }

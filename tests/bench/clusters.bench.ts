@@ -14,22 +14,22 @@ import { createDatabase, startPostgres } from '../support/postgresServer'
 import { startProduct } from '../support/product'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { until } from '../support/until'
-import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
+import { cpuSeconds, processesUnder, quantile, report, residentMiB } from './measure'
 
 const clusters = Number(process.env.BENCH_CLUSTERS ?? 200)
 const seconds = 60
-const questions = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
+const routes = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
-const ends: (() => unknown)[] = []
+const cleanups: (() => unknown)[] = []
 try {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-clusters-'))
-  ends.push(() => rm(folder, { recursive: true, force: true }))
+  cleanups.push(() => rm(folder, { recursive: true, force: true }))
   const server = await startPostgres()
-  ends.push(server.dispose)
+  cleanups.push(server.dispose)
   // One etcd is configured under many names. etcdscope treats each as a separate cluster.
   const etcd = await startEtcd({ version: '3.5', members: 1 })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  ends.push(
+  cleanups.push(
     () => etcd.stop(),
     () => client.close(),
   )
@@ -44,11 +44,11 @@ try {
   )
   await writeFile(env.ETCDSCOPE_CONFIG, `clusters:\n${listed.join('\n')}\n`)
   const first = await startProduct(env)
-  ends.push(first.dispose)
+  cleanups.push(first.dispose)
   const second = await startProduct(env)
-  ends.push(second.dispose)
+  cleanups.push(second.dispose)
   const reader = await openReader({ databaseUrl: env.DATABASE_URL })
-  ends.push(() => reader.close())
+  cleanups.push(() => reader.close())
 
   const puts = readRecordedHistory().filter(({ op }) => op === 'put')
   const recordedEverywhere = async () => {
@@ -58,21 +58,21 @@ try {
       (await reader.clusters()).filter(({ epochs }) => (epochs.at(-1)?.storedRevision ?? 0n) >= revision)
     await until('a change in all clusters', async () => (await reached()).length === clusters, 120_000)
   }
-  const answered = async (question: string) => {
-    const answer = await fetch(`${first.address}/api/v1/${question}`)
-    const text = await answer.text()
-    if (!answer.ok) throw new Error(`${question}: ${answer.status} ${text}`)
+  const get = async (route: string) => {
+    const response = await fetch(`${first.address}/api/v1/${route}`)
+    const text = await response.text()
+    if (!response.ok) throw new Error(`${route}: ${response.status} ${text}`)
   }
   await recordedEverywhere()
   // Waits for the instances to divide the clusters.
   await passed(15_000)
   const pids = [first, second].flatMap((one) => processesUnder(one.serverPid() ?? 0))
-  const usedBefore = processorSeconds(pids)
-  const [lags = [], ...answers] = await Promise.all([
-    timedAgain(1_000, recordedEverywhere),
-    ...questions.map((question) => timedAgain(20_000, () => answered(question))),
+  const usedBefore = cpuSeconds(pids)
+  const [lags = [], ...latencies] = await Promise.all([
+    timeRepeatedly(1_000, recordedEverywhere),
+    ...routes.map((route) => timeRepeatedly(20_000, () => get(route))),
   ])
-  const share = Math.round(((processorSeconds(pids) - usedBefore) / seconds) * 100)
+  const share = Math.round(((cpuSeconds(pids) - usedBefore) / seconds) * 100)
   const memory = Math.round(pids.reduce((sum, pid) => sum + residentMiB(pid), 0))
   const longest = (name: string, tookMs: number[]) =>
     report(
@@ -84,7 +84,7 @@ try {
     )
   const results = [
     longest('a change stored for all clusters', lags),
-    ...questions.map((one, at) => longest(one, answers[at] ?? [])),
+    ...routes.map((one, at) => longest(one, latencies[at] ?? [])),
   ]
   const sql = postgres(env.DATABASE_URL)
   const shares =
@@ -99,10 +99,10 @@ try {
     if (/stalled|Warning| not /.test(line)) console.log(`      ${line}`)
   if (results.includes(false)) process.exitCode = 1
 } finally {
-  for (const end of ends.reverse()) await end()
+  for (const cleanup of cleanups.reverse()) await cleanup()
 }
 
-async function timedAgain(pauseMs: number, work: () => Promise<void>): Promise<number[]> {
+async function timeRepeatedly(pauseMs: number, work: () => Promise<void>): Promise<number[]> {
   const tookMs: number[] = []
   for (const endMs = performance.now() + seconds * 1_000; performance.now() + pauseMs < endMs; ) {
     await passed(pauseMs)

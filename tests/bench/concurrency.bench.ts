@@ -10,10 +10,10 @@ import { writeHistory } from './writeHistory'
 
 const [rounds, roundMs] = [5, 3_000]
 const server = await startPostgres('fsync=off')
-const distant = await startDistantServer(server.port, 4)
+const latencyProxy = await startDistantServer(server.port, 4)
 await writeHistory({ databaseUrl: server.url, cluster: 'long', changes: 5_000 })
 const product = await startProduct({
-  DATABASE_URL: server.url.replace(String(server.port), String(distant.port)),
+  DATABASE_URL: server.url.replace(String(server.port), String(latencyProxy.port)),
   ETCDSCOPE_ROLE: 'web',
 })
 
@@ -71,6 +71,6 @@ try {
   process.exitCode = results.every(Boolean) ? 0 : 1
 } finally {
   await product.dispose()
-  distant.stop()
+  latencyProxy.stop()
   await server.dispose()
 }

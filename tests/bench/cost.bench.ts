@@ -10,8 +10,8 @@ import { headRevision } from '../support/etcdOracle'
 import { startProduct } from '../support/product'
 import { until } from '../support/until'
 import { bundleProgram, discardLoad, discardProgram, prepareLoad, runLoad } from './benchProcess'
-import { besideEtcdctl } from './etcdctlWatch'
-import { processesUnder, processorSeconds, programOf, report, residentMiB, storedRevision } from './measure'
+import { withEtcdctlWatch } from './etcdctlWatch'
+import { cpuSeconds, processesUnder, programOf, report, residentMiB, storedRevision } from './measure'
 import { size, startSizedEtcd } from './size'
 
 /**
@@ -21,10 +21,10 @@ import { size, startSizedEtcd } from './size'
 
 const puts = 60_000
 const clients = 400
-const restSeconds = 30
+const idleSeconds = 30
 /** Idle usage is measured after startup work, such as compilation and the first sample rollups. */
 const settleMs = 60_000
-const restGoal = {
+const idleGoal = {
   bound: 1,
   sense: 'at most',
   why: 'The bare recorder shows the cost of polling every second and scraping every five. The remainder stores the responses and evaluates the rules. Polling less often would delay the detection of a lost leader.',
@@ -50,10 +50,10 @@ process.exitCode = results.every(Boolean) ? 0 : 1
 
 /** Returns etcdctl's CPU time per event in microseconds. */
 function withEtcdctl(): Promise<number> {
-  return besideEtcdctl(async ({ endpoint, pid }) => {
-    const from = processorSeconds([pid])
+  return withEtcdctlWatch(async ({ endpoint, pid }) => {
+    const from = cpuSeconds([pid])
     await runLoad(endpoint, 'count', puts, clients, size.valueBytes)
-    return ((processorSeconds([pid]) - from) * 1e6) / puts
+    return ((cpuSeconds([pid]) - from) * 1e6) / puts
   })
 }
 
@@ -69,11 +69,11 @@ async function withBareRecorder(): Promise<{ micros: number; restPercent: number
     await etcd.etcdctl('put', 'first', 'one')
     const stored = () => (existsSync(file) ? countOf(file) : 0)
     await until('the first event to be written', () => stored() > 0, 30_000)
-    const restPercent = sumOf(await atRest([child.pid ?? 0]))
-    const from = processorSeconds([child.pid ?? 0])
+    const restPercent = sumOf(await idleCpuPercent([child.pid ?? 0]))
+    const from = cpuSeconds([child.pid ?? 0])
     await runLoad(endpoint, 'count', puts, clients, size.valueBytes)
     await until('all events to be written', () => stored() > puts, 60_000)
-    return { micros: ((processorSeconds([child.pid ?? 0]) - from) * 1e6) / puts, restPercent }
+    return { micros: ((cpuSeconds([child.pid ?? 0]) - from) * 1e6) / puts, restPercent }
   } finally {
     child.kill('SIGKILL')
     await etcd.stop()
@@ -83,15 +83,15 @@ async function withBareRecorder(): Promise<{ micros: number; restPercent: number
 }
 
 /** Returns the idle CPU usage of each process, in percent of a core. */
-async function atRest(pids: readonly number[]): Promise<number[]> {
+async function idleCpuPercent(pids: readonly number[]): Promise<number[]> {
   await passed(settleMs)
-  const from = pids.map((pid) => processorSeconds([pid]))
-  await passed(restSeconds * 1_000)
-  return pids.map((pid, at) => (100 * (processorSeconds([pid]) - (from[at] ?? 0))) / restSeconds)
+  const from = pids.map((pid) => cpuSeconds([pid]))
+  await passed(idleSeconds * 1_000)
+  return pids.map((pid, at) => (100 * (cpuSeconds([pid]) - (from[at] ?? 0))) / idleSeconds)
 }
 
-function sumOf(figures: readonly number[]): number {
-  return figures.reduce((a, b) => a + b, 0)
+function sumOf(values: readonly number[]): number {
+  return values.reduce((a, b) => a + b, 0)
 }
 
 function countOf(file: string): number {
@@ -110,22 +110,22 @@ async function withEtcdscope(): Promise<void> {
   try {
     await until('recording to be live', async () => (await storedRevision(reader)) >= first, 300_000)
     const pids = processesUnder(product.serverPid() ?? 0)
-    const named = (figures: readonly number[], digits: number) =>
-      pids.map((pid, at) => `${programOf(pid)} ${figures[at]?.toFixed(digits)}`).join(', ')
-    const rest = await atRest(pids)
-    const resting = `of a core (${named(rest, 2)}), a bare recorder ${bare.restPercent.toFixed(2)} %`
+    const named = (values: readonly number[], digits: number) =>
+      pids.map((pid, at) => `${programOf(pid)} ${values[at]?.toFixed(digits)}`).join(', ')
+    const idle = await idleCpuPercent(pids)
+    const idleDetail = `of a core (${named(idle, 2)}), a bare recorder ${bare.restPercent.toFixed(2)} %`
     const memory = pids.reduce((sum, pid) => sum + residentMiB(pid), 0)
     results.push(
-      report('idle CPU time', sumOf(rest), ' %', restGoal, resting),
+      report('idle CPU time', sumOf(idle), ' %', idleGoal, idleDetail),
       report('idle resident memory', memory, ' MiB', memoryGoal, 'all processes'),
     )
 
     for (const when of ['while the code is compiled', 'from then on']) {
-      const from = pids.map((pid) => processorSeconds([pid]))
+      const from = pids.map((pid) => cpuSeconds([pid]))
       await runLoad(endpoint, 'count', puts, clients, size.valueBytes)
       const head = Number(await headRevision(etcd))
       await until('all of it to be stored', async () => (await storedRevision(reader)) >= head, 60_000)
-      const micros = pids.map((pid, at) => ((processorSeconds([pid]) - (from[at] ?? 0)) * 1e6) / puts)
+      const micros = pids.map((pid, at) => ((cpuSeconds([pid]) - (from[at] ?? 0)) * 1e6) / puts)
       const peers = `etcdctl ${Math.round(peerMicros)} µs, a bare recorder ${Math.round(bare.micros)} µs`
       const shares = `${Math.round(sumOf(micros))} µs (${named(micros, 0)}), ${peers}`
       results.push(report(`CPU time per event, ${when}`, sumOf(micros) / peerMicros, '×', eventGoal, shares))

@@ -54,17 +54,17 @@ const prometheus = await startPrometheus({
   rule: { name: 'MemberDown', expr: 'up == 0' },
   intervalSeconds,
 })
-const scope = await startScope()
+const etcdscope = await startEtcdscope()
 const reader = await openReader({ databaseUrl, waitMs: 60_000 })
 const results: boolean[] = []
 try {
   await until('the first samples', async () => (await reader.alertEngine()).evaluatedMs !== null, 60_000)
   await until('every member scraped', async () => (await healthy(reader)) === 3, 60_000)
-  for (const [signal, back] of [
+  for (const [signal, recovery] of [
     ['SIGKILL', 'start'],
     ['SIGSTOP', 'SIGCONT'],
   ] as const) {
-    results.push(await detection(cluster, prometheus, signal, back))
+    results.push(await detection(cluster, prometheus, signal, recovery))
   }
   results.push(await notification('alone', 0))
   const load = runLoad(cluster.endpoints[0] ?? '', 'paced', loadSeconds, loadPerSecond, 1024)
@@ -73,7 +73,7 @@ try {
 } finally {
   await discardLoad()
   await reader.close()
-  await stopScope(scope)
+  await stopEtcdscope(etcdscope)
   await prometheus.stop()
   await cluster.stop()
   receiver.close()
@@ -81,7 +81,7 @@ try {
 }
 process.exitCode = results.every(Boolean) ? 0 : 1
 
-async function startScope(): Promise<ChildProcess> {
+async function startEtcdscope(): Promise<ChildProcess> {
   const rule = (name: string, more: object) => ({ name, thresholds: [{ severity: 'warning', value: 0 }], ...more })
   const config = {
     clusters: [{ name: 'bench', endpoints: cluster.endpoints, intervals: { metrics: `${intervalSeconds}s` } }],
@@ -113,10 +113,10 @@ async function startScope(): Promise<ChildProcess> {
   return child
 }
 
-async function stopScope(child: ChildProcess): Promise<void> {
-  const gone = new Promise((resolve) => child.once('exit', resolve))
+async function stopEtcdscope(child: ChildProcess): Promise<void> {
+  const exited = new Promise((resolve) => child.once('exit', resolve))
   child.kill('SIGINT')
-  await gone
+  await exited
 }
 
 async function firing(): Promise<string[]> {
@@ -134,7 +134,7 @@ async function detection(
   etcd: EtcdCluster,
   peer: PrometheusServer,
   signal: 'SIGKILL' | 'SIGSTOP',
-  back: 'start' | 'SIGCONT',
+  recovery: 'start' | 'SIGCONT',
 ): Promise<boolean> {
   const [ours, theirs]: [number[], number[]] = [[], []]
   for (let i = 0; i < faults; i++) {
@@ -145,13 +145,13 @@ async function detection(
     await new Promise((resolve) => setTimeout(resolve, random() * 2_000 * intervalSeconds))
     const faultMs = Date.now()
     await member.kill(signal)
-    const seen = async (list: number[], look: () => Promise<string[]>, name: string) => {
-      await pollUntil(async () => (await look()).includes(name))
+    const seen = async (list: number[], getFiring: () => Promise<string[]>, name: string) => {
+      await pollUntil(async () => (await getFiring()).includes(name))
       list.push(Date.now() - faultMs)
     }
     await Promise.all([seen(ours, firing, member.name), seen(theirs, () => peer.firing('MemberDown'), instance)])
-    if (back === 'start') await member.start()
-    else await member.kill(back)
+    if (recovery === 'start') await member.start()
+    else await member.kill(recovery)
     await pollUntil(async () => (await firing()).length === 0 && (await peer.firing('MemberDown')).length === 0)
   }
   const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length
@@ -186,12 +186,12 @@ async function notification(how: string, first: number): Promise<boolean> {
   } finally {
     client.close()
   }
-  const waits = [...put].map(([key, putMs]) => (received.get(key) ?? Number.POSITIVE_INFINITY) - putMs)
+  const latenciesMs = [...put].map(([key, putMs]) => (received.get(key) ?? Number.POSITIVE_INFINITY) - putMs)
   return report(
     `put → notification received, ${how}, p99`,
-    quantile(waits, 0.99),
+    quantile(latenciesMs, 0.99),
     ' ms',
     { bound: 500, sense: 'at most' },
-    `p50 ${quantile(waits, 0.5)} ms, worst ${Math.max(...waits)} ms, ${puts} puts of own keys, one webhook`,
+    `p50 ${quantile(latenciesMs, 0.5)} ms, worst ${Math.max(...latenciesMs)} ms, ${puts} puts of own keys, one webhook`,
   )
 }

@@ -3,7 +3,7 @@ import { etcdBinary } from '../support/etcdBinaries'
 import { startSizedEtcd } from './size'
 
 /** Runs `use` with the baseline for live recording, which is `etcdctl watch` on all keys of a new one-member etcd. */
-export async function besideEtcdctl<T>(
+export async function withEtcdctlWatch<T>(
   use: (watched: { readonly endpoint: string; readonly pid: number }) => Promise<T>,
 ): Promise<T> {
   const { etcdctl } = await etcdBinary('3.5')

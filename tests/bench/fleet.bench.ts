@@ -13,7 +13,7 @@ import { writeSeededLoad } from '../support/seededLoad'
 import { seededRandom } from '../support/seededRandom'
 import { report } from './measure'
 
-const forMs = 10 * 60_000
+const durationMs = 10 * 60_000
 const seed = 1_216
 const pollMs = 250
 /** Requests are not counted for this long after a database restart, because they cannot succeed without it. */
@@ -29,48 +29,48 @@ const web = () =>
   startProduct({ DATABASE_URL: fleet.databaseUrl, ETCDSCOPE_CONFIG: config, ETCDSCOPE_ROLE: 'web', ...keys })
 const webs = [await web(), await web()]
 
-let going = true
+let isRunning = true
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 /** The load is light, because more writes would only lengthen the final comparison. */
 const loads = [...fleet.clusters.values()].map(async ({ endpoints }, at) => {
-  for (let round = 0; going; round++) {
+  for (let round = 0; isRunning; round++) {
     await writeSeededLoad(endpoints, { seed: seed + at * 100_000 + round, operations: 20, leases: false })
     await wait(2_000)
   }
 })
 
-let databaseAwayUntilMs = 0
-const polls = { asked: 0, answered: 0, silentMs: 0, longestMs: 0 }
+let databaseDownUntilMs = 0
+const polls = { sent: 0, succeeded: 0, silentMs: 0, longestMs: 0 }
 /** Simulates a client behind a load balancer. A response from either server counts. */
 const polling = (async () => {
-  for (let at = 0; going; at++) {
+  for (let at = 0; isRunning; at++) {
     await wait(pollMs)
-    if (Date.now() < databaseAwayUntilMs) continue
-    const asked = [at, at + 1].map(async (which) => {
-      const answer = await fetch(`${webs[which % 2]?.address}/api/v1/clusters/one/changes?limit=20`, {
+    if (Date.now() < databaseDownUntilMs) continue
+    const requests = [at, at + 1].map(async (which) => {
+      const response = await fetch(`${webs[which % 2]?.address}/api/v1/clusters/one/changes?limit=20`, {
         signal: AbortSignal.timeout(5_000),
       })
-      if (!answer.ok) throw new Error(String(answer.status))
+      if (!response.ok) throw new Error(String(response.status))
     })
     const startedMs = Date.now()
-    const isAnswered = await Promise.any(asked).then(
+    const hasSucceeded = await Promise.any(requests).then(
       () => true,
       () => false,
     )
     // The database was killed during this request.
-    if (Date.now() < databaseAwayUntilMs) continue
-    polls.asked++
-    polls.silentMs = isAnswered ? 0 : polls.silentMs + (Date.now() - startedMs) + pollMs
+    if (Date.now() < databaseDownUntilMs) continue
+    polls.sent++
+    polls.silentMs = hasSucceeded ? 0 : polls.silentMs + (Date.now() - startedMs) + pollMs
     polls.longestMs = Math.max(polls.longestMs, polls.silentMs)
-    if (isAnswered) polls.answered++
+    if (hasSucceeded) polls.succeeded++
   }
 })()
 
 const random = seededRandom(seed)
 const oneOf = <T>(some: Iterable<T>): T | undefined => [...some].sort(() => random() - 0.5)[0]
 const counts: Record<string, number> = {}
-const mishaps = {
+const faults = {
   async 'collectors killed'() {
     const victim = oneOf(fleet.collectors)
     if (victim !== undefined) await fleet.end(victim)
@@ -91,30 +91,32 @@ const mishaps = {
     await victim?.start()
   },
   async 'databases killed'() {
-    databaseAwayUntilMs = Number.POSITIVE_INFINITY
+    databaseDownUntilMs = Number.POSITIVE_INFINITY
     await fleet.server.kill()
     await wait(random() * 3_000)
     await fleet.server.start()
-    databaseAwayUntilMs = Date.now() + databaseBackMs
+    databaseDownUntilMs = Date.now() + databaseBackMs
   },
 }
 
 try {
   while (fleet.collectors.size < 3) fleet.collect()
-  const endMs = Date.now() + forMs
+  const endMs = Date.now() + durationMs
   while (Date.now() < endMs) {
     await wait(2_000 + random() * 8_000)
-    const [name, happens] = oneOf(Object.entries(mishaps)) ?? []
-    if (name === undefined || happens === undefined) continue
+    const [name, inject] = oneOf(Object.entries(faults)) ?? []
+    if (name === undefined || inject === undefined) continue
     counts[name] = (counts[name] ?? 0) + 1
-    await happens()
+    await inject()
   }
-  going = false
+  isRunning = false
   await Promise.all([...loads, polling])
   await fleet.reached(60_000)
   const compared = await fleet.compare()
   const events = compared.reduce((sum, { told }) => sum + told.length, 0)
-  const wrong = compared.filter(({ told, recorded }) => JSON.stringify(told, plain) !== JSON.stringify(recorded, plain))
+  const wrong = compared.filter(
+    ({ told, recorded }) => JSON.stringify(told, bigintReplacer) !== JSON.stringify(recorded, bigintReplacer),
+  )
   let broken = 0
   for (const { name } of compared) {
     const cluster = await fleet.reader.cluster(name)
@@ -128,20 +130,20 @@ try {
     report('clusters with a gap or a broken chain', broken, '', { bound: 0, sense: 'at most' }, ''),
     report(
       'successful requests',
-      (polls.answered / polls.asked) * 100,
+      (polls.succeeded / polls.sent) * 100,
       ' %',
       { bound: 99.9, sense: 'at least' },
-      `${polls.asked} requests while the database was up; longest outage ${polls.longestMs} ms`,
+      `${polls.sent} requests while the database was up; longest outage ${polls.longestMs} ms`,
     ),
   ]
   if (results.includes(false)) process.exitCode = 1
 } finally {
-  going = false
+  isRunning = false
   await Promise.all(webs.map((each) => each.dispose()))
   await fleet.dispose()
   await rm(folder, { recursive: true, force: true })
 }
 
-function plain(_name: string, value: unknown) {
+function bigintReplacer(_name: string, value: unknown) {
   return typeof value === 'bigint' ? String(value) : value
 }

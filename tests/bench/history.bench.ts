@@ -20,13 +20,13 @@ import { replicate } from './replicatedHistory'
 import { timeReads } from './timeReads'
 import { writeHistory } from './writeHistory'
 
-const wanted = Number(process.env.HISTORY_CHANGES ?? 1_000_000)
+const changeCount = Number(process.env.HISTORY_CHANGES ?? 1_000_000)
 /**
  * The git comparison is limited to this many changes, which take three minutes. Git's cost per commit grows with the
  * number of files (844 bytes at 36,000 changes, 882 at 96,000, 905 at 160,000), while the database's falls from 228 to
  * 220.
  */
-const inGit = Math.min(wanted, 160_000)
+const gitChangeCount = Math.min(changeCount, 160_000)
 const rounds = 200
 const sizeGoal = {
   bound: 12,
@@ -55,13 +55,13 @@ if (results.includes(false)) process.exitCode = 1
 async function reportSize(): Promise<void> {
   const { rawBytes, bytesInGit } = await build()
   const bytes = statSync(path).size
-  const perChange = bytes / wanted
-  const rawPerChange = rawBytes / wanted
+  const perChange = bytes / changeCount
+  const rawPerChange = rawBytes / changeCount
   const size = `${perChange.toFixed(1)} bytes a change of ${rawPerChange.toFixed(0)}, indexes included`
   results.push(report('raw values over database', rawPerChange / perChange, '×', sizeGoal, size))
   console.log(`      bytes a change by table: ${bytesByTable()}`)
-  const gitBytes = await packedGitBytes(join(folder, 'git'), replicate(recorded, inGit))
-  const git = `${inGit} changes: git ${(gitBytes / inGit).toFixed(0)} bytes each, database ${(bytesInGit / inGit).toFixed(0)}`
+  const gitBytes = await packedGitBytes(join(folder, 'git'), replicate(recorded, gitChangeCount))
+  const git = `${gitChangeCount} changes: git ${(gitBytes / gitChangeCount).toFixed(0)} bytes each, database ${(bytesInGit / gitChangeCount).toFixed(0)}`
   results.push(report('packed git over database', gitBytes / bytesInGit, '×', { bound: 4, sense: 'at least' }, git))
 }
 
@@ -78,10 +78,10 @@ function bytesByTable(): string {
   const tables = openTables(path)
   const rows = tables.rows<{ name: string; pgsize: number }>(
     'SELECT name, pgsize FROM dbstat WHERE aggregate = true AND pgsize >= ? ORDER BY pgsize DESC',
-    wanted,
+    changeCount,
   )
   tables.close()
-  return rows.map(({ name, pgsize }) => `${name} ${Math.round(pgsize / wanted)}`).join(', ')
+  return rows.map(({ name, pgsize }) => `${name} ${Math.round(pgsize / changeCount)}`).join(', ')
 }
 
 async function build(): Promise<{ rawBytes: number; bytesInGit: number }> {
@@ -92,9 +92,9 @@ async function build(): Promise<{ rawBytes: number; bytesInGit: number }> {
   const { rawBytes, appendMs } = await writeHistory({
     databaseUrl,
     cluster,
-    changes: wanted,
+    changes: changeCount,
     each: async (count, flush) => {
-      if (count === inGit) {
+      if (count === gitChangeCount) {
         await flush()
         observer ??= await openReader({ databaseUrl })
         bytesInGit = await observer.sizeBytes()
@@ -107,6 +107,6 @@ async function build(): Promise<{ rawBytes: number; bytesInGit: number }> {
   observer ??= await openReader({ databaseUrl })
   if (bytesInGit === 0) bytesInGit = await observer.sizeBytes()
   await observer.close()
-  console.log(`      written: ${Math.round(wanted / (appendMs / 1000))} changes/s, without describing them`)
+  console.log(`      written: ${Math.round(changeCount / (appendMs / 1000))} changes/s, without describing them`)
   return { rawBytes, bytesInGit }
 }

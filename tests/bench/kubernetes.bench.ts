@@ -13,7 +13,7 @@ import { startEtcd } from '../support/etcdServer'
 import { startProduct } from '../support/product'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { until } from '../support/until'
-import { processesUnder, processorSeconds, programOf, quantile, report, residentMiB, storedRevision } from './measure'
+import { cpuSeconds, processesUnder, programOf, quantile, report, residentMiB, storedRevision } from './measure'
 import { replicate } from './replicatedHistory'
 
 const [perSecond, roundSeconds, warmUpRounds, rounds] = [150, 20, 3, 5]
@@ -57,9 +57,9 @@ try {
   const ours = processesUnder(product.serverPid())
   const etcdPids = processesUnder(process.pid).filter((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'etcd\n')
   const counters = () => [
-    ...[ours, [watch.pid], etcdPids].map(processorSeconds),
+    ...[ours, [watch.pid], etcdPids].map(cpuSeconds),
     ...[ours, etcdPids].map(writtenBytes),
-    ...ours.map((pid) => processorSeconds([pid])),
+    ...ours.map((pid) => cpuSeconds([pid])),
   ]
   const results: number[][] = []
   for (let round = 0; round < warmUpRounds + rounds; round++) {

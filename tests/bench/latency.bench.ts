@@ -68,7 +68,7 @@ async function durable(): Promise<void> {
   watching = false
   await watcher
   let at = 0
-  const waits = (load.acknowledged ?? [])
+  const latenciesMs = (load.acknowledged ?? [])
     .sort((a, b) => a[0] - b[0])
     .map(([revision, ackMs]) => {
       while ((seen[at]?.[0] ?? Number.POSITIVE_INFINITY) < revision) at++
@@ -77,10 +77,10 @@ async function durable(): Promise<void> {
   results.push(
     report(
       'put acknowledged → durable, p99 at 500/s',
-      quantile(waits, 0.99),
+      quantile(latenciesMs, 0.99),
       ' ms',
       { bound: 1000, sense: 'at most' },
-      `p50 ${quantile(waits, 0.5).toFixed(1)} ms, ${waits.length} puts`,
+      `p50 ${quantile(latenciesMs, 0.5).toFixed(1)} ms, ${latenciesMs.length} puts`,
     ),
   )
 }
@@ -109,7 +109,7 @@ async function painted(): Promise<void> {
     }).observe(document.body, { subtree: true, childList: true, characterData: true })
   })
   const client = new (await import('etcd3')).Etcd3({ hosts: [endpoint] })
-  const waits: number[] = []
+  const latenciesMs: number[] = []
   try {
     for (let i = 0; i < 60; i++) {
       await client.put(`paint/${i}`).value(`v${i}`).exec()
@@ -121,7 +121,7 @@ async function painted(): Promise<void> {
         )
         return at > 0 ? at : null
       })
-      waits.push(shownMs - ackMs)
+      latenciesMs.push(shownMs - ackMs)
       // Each put follows an idle period, so it is committed immediately.
       await new Promise((resolve) => setTimeout(resolve, 520 + (i % 7) * 60))
     }
@@ -129,12 +129,24 @@ async function painted(): Promise<void> {
     client.close()
     await page.close()
   }
-  const detail = `${waits.length} puts, one open history page, longest ${[...waits].sort((a, b) => b - a).slice(0, 4)} ms`
+  const detail = `${latenciesMs.length} puts, one open history page, longest ${[...latenciesMs].sort((a, b) => b - a).slice(0, 4)} ms`
   results.push(
-    report('put acknowledged → painted, p50', quantile(waits, 0.5), ' ms', { bound: 150, sense: 'at most' }, detail),
+    report(
+      'put acknowledged → painted, p50',
+      quantile(latenciesMs, 0.5),
+      ' ms',
+      { bound: 150, sense: 'at most' },
+      detail,
+    ),
   )
   results.push(
-    report('put acknowledged → painted, p99', quantile(waits, 0.99), ' ms', { bound: 500, sense: 'at most' }, detail),
+    report(
+      'put acknowledged → painted, p99',
+      quantile(latenciesMs, 0.99),
+      ' ms',
+      { bound: 500, sense: 'at most' },
+      detail,
+    ),
   )
 }
 
@@ -155,14 +167,14 @@ async function pages(): Promise<void> {
   const load = runLoad(endpoint, 'transactions', 15, 500, 512).finally(() => {
     loading = false
   })
-  const waits: number[] = []
+  const latenciesMs: number[] = []
   while (loading) {
     for (const path of paths) {
       const startedMs = performance.now()
-      const answer = await fetch(`${product.address}${path}`)
-      await answer.arrayBuffer()
-      if (!answer.ok) throw new Error(`${path} returned ${answer.status}`)
-      waits.push(performance.now() - startedMs)
+      const response = await fetch(`${product.address}${path}`)
+      await response.arrayBuffer()
+      if (!response.ok) throw new Error(`${path} returned ${response.status}`)
+      latenciesMs.push(performance.now() - startedMs)
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
   }
@@ -170,10 +182,10 @@ async function pages(): Promise<void> {
   results.push(
     report(
       'pages and their data, p95 under load',
-      quantile(waits, 0.95),
+      quantile(latenciesMs, 0.95),
       ' ms',
       { bound: 200, sense: 'at most' },
-      `${waits.length} responses, p50 ${quantile(waits, 0.5).toFixed(1)} ms, ${Math.round(done.puts / done.seconds)} events/s`,
+      `${latenciesMs.length} responses, p50 ${quantile(latenciesMs, 0.5).toFixed(1)} ms, ${Math.round(done.puts / done.seconds)} events/s`,
     ),
   )
 }

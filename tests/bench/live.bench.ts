@@ -3,7 +3,7 @@ import { headRevision } from '../support/etcdOracle'
 import { startProduct } from '../support/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
-import { besideEtcdctl } from './etcdctlWatch'
+import { withEtcdctlWatch } from './etcdctlWatch'
 import { quantile, report, storedRevision, watchMemory } from './measure'
 import { size, startSizedEtcd } from './size'
 
@@ -54,7 +54,7 @@ const small = report(
 process.exitCode = met && drained && small ? 0 : 1
 
 function withEtcdctl(): Promise<number> {
-  return besideEtcdctl(async ({ endpoint }) => {
+  return withEtcdctlWatch(async ({ endpoint }) => {
     const load = await runLoad(endpoint, 'saturate', seconds, clients, size.valueBytes)
     return load.puts / load.seconds
   })
@@ -85,7 +85,7 @@ async function withEtcdscope(): Promise<number> {
 }
 
 async function isEvaluating(address: string): Promise<boolean> {
-  const answer = await fetch(`${address}/api/v1/alert-rules`)
-  const { items } = (await answer.json()) as { items: { evaluatedAt: string | null }[] }
+  const response = await fetch(`${address}/api/v1/alert-rules`)
+  const { items } = (await response.json()) as { items: { evaluatedAt: string | null }[] }
   return items.some(({ evaluatedAt }) => evaluatedAt !== null)
 }

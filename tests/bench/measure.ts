@@ -24,7 +24,7 @@ export function programOf(pid: number): string {
 }
 
 /** Returns the total CPU time of the live threads of the processes. */
-export function processorSeconds(pids: readonly number[]): number {
+export function cpuSeconds(pids: readonly number[]): number {
   const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`))
   return (
     threads.reduce((sum, thread) => sum + Number(readFileSync(`${thread}/schedstat`, 'utf8').split(' ')[0]), 0) / 1e9
@@ -55,8 +55,8 @@ export function watchMemory(
 
 /** Returns the latest stored revision, or 0 if there is none. The change counter is the cheapest source for it. */
 export async function storedRevision(reader: StoreReader): Promise<number> {
-  const pulse = (await reader.pulses()).find(({ topic }) => topic === 'changes')
-  return Number(pulse?.cursor.split(':')[1] ?? 0)
+  const counter = (await reader.pulses()).find(({ topic }) => topic === 'changes')
+  return Number(counter?.cursor.split(':')[1] ?? 0)
 }
 
 export interface Goal {

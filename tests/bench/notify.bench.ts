@@ -20,7 +20,7 @@ import { quantile, report } from './measure'
  */
 
 const rounds = 3
-const alertsARound = 150
+const alertsPerRound = 150
 const everyMs = 20
 
 const servers: Server[] = []
@@ -36,10 +36,10 @@ const broken = [
   await serve(() => ({ status: 503, afterMs: 0 })),
 ]
 const alone: number[] = []
-const beside: number[] = []
+const withFailing: number[] = []
 for (let round = 0; round < rounds; round++) {
   alone.push(...(await measure([healthy])))
-  beside.push(...(await measure([healthy, ...broken])))
+  withFailing.push(...(await measure([healthy, ...broken])))
 }
 for (const server of servers) {
   server.closeAllConnections()
@@ -55,20 +55,20 @@ const fast = report(
   { bound: 250, sense: 'at most' },
   `${alone.length} alerts, ms: ${spread(alone)}`,
 )
-const apart = report(
+const isolated = report(
   'median with four failing channels over the median without',
-  quantile(beside, 0.5) / quantile(alone, 0.5),
+  quantile(withFailing, 0.5) / quantile(alone, 0.5),
   '×',
   { bound: 2, sense: 'at most' },
-  `ms: ${spread(beside)}; each failing channel has queued messages`,
+  `ms: ${spread(withFailing)}; each failing channel has queued messages`,
 )
-process.exitCode = fast && apart ? 0 : 1
+process.exitCode = fast && isolated ? 0 : 1
 
 async function measure(urls: readonly string[]): Promise<number[]> {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-bench-'))
   const databaseUrl = `file:${join(folder, 'record.db')}`
-  const record = await openWriter({ databaseUrl, clock: systemClock })
-  const cluster = await record.ensureCluster('bench', 'etcd', false)
+  const recordWriter = await openWriter({ databaseUrl, clock: systemClock })
+  const cluster = await recordWriter.ensureCluster('bench', 'etcd', false)
   const store = await openAlertStore({ databaseUrl, clock: systemClock })
   const ownership = await store.acquireAlerts('bench', 3_600_000)
   if (ownership === null) throw new Error('the fresh lease was refused')
@@ -92,11 +92,11 @@ async function measure(urls: readonly string[]): Promise<number[]> {
   })
   // The notifier's first cycle loads the channels, and is not measured.
   await systemClock.sleep(1_500)
-  const tries: Promise<number>[] = []
-  for (let i = 0; i < alertsARound; i++) {
+  const deliveries: Promise<number>[] = []
+  for (let i = 0; i < alertsPerRound; i++) {
     const id = `${urls.length}-${i}-${randomUUID()}`
     const fromMs = performance.now()
-    tries.push(new Promise((resolve) => arrived.set(id, (atMs) => resolve(atMs - fromMs))))
+    deliveries.push(new Promise((resolve) => arrived.set(id, (atMs) => resolve(atMs - fromMs))))
     await store.writeEvaluation(ownership, {
       alerts: [alertOf(id, cluster)],
       steps: [{ alertId: id, kind: 'firing', atMs: Date.now(), value: 1, summary: id }],
@@ -105,9 +105,9 @@ async function measure(urls: readonly string[]): Promise<number[]> {
     notifier.wake()
     await systemClock.sleep(everyMs)
   }
-  const took = await Promise.all(tries)
+  const took = await Promise.all(deliveries)
   await notifier.stop()
-  for (const part of [writer, reader, store, record]) await part.close()
+  for (const part of [writer, reader, store, recordWriter]) await part.close()
   rmSync(folder, { recursive: true, force: true })
   return took
 }
@@ -117,12 +117,12 @@ interface Body {
 }
 
 /** Starts a receiver and returns its URL. If `respond` returns null, the receiver never responds. */
-async function serve(answer: (body: Body) => { status: number; afterMs: number } | null): Promise<string> {
+async function serve(respond: (body: Body) => { status: number; afterMs: number } | null): Promise<string> {
   const server = createServer(async (request, response) => {
-    const told = answer(JSON.parse(await textOf(request)))
-    if (told === null) return
-    if (told.afterMs > 0) await systemClock.sleep(told.afterMs)
-    response.writeHead(told.status).end()
+    const reply = respond(JSON.parse(await textOf(request)))
+    if (reply === null) return
+    if (reply.afterMs > 0) await systemClock.sleep(reply.afterMs)
+    response.writeHead(reply.status).end()
   })
   servers.push(server)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

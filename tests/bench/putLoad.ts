@@ -35,14 +35,14 @@ function encodeTransaction(puts: { key: Buffer; value: Buffer }[]): Buffer {
 }
 
 /** PutResponse and TxnResponse {1: header {3: revision}}. Every field before the revision is a varint. */
-function decodeRevision(answer: Buffer): number {
+function decodeRevision(response: Buffer): number {
   let at = 2
   for (;;) {
-    const tag = answer[at++] ?? 0
+    const tag = response[at++] ?? 0
     let value = 0
     let scale = 1
     for (;;) {
-      const byte = answer[at++] ?? 0
+      const byte = response[at++] ?? 0
       value += (byte & 0x7f) * scale
       scale *= 128
       if (byte < 0x80) break
@@ -70,7 +70,7 @@ function requestOf(key: string): { key: Buffer; value: Buffer } {
 }
 
 const put = (key: string) => call('Put', encodePut, requestOf(key))
-const putTogether = (keys: string[]) => call('Txn', encodeTransaction, keys.map(requestOf))
+const putInTransaction = (keys: string[]) => call('Txn', encodeTransaction, keys.map(requestOf))
 
 /** Returns the revision that was written. */
 function call<T>(method: string, encode: (request: T) => Buffer, request: T): Promise<number> {
@@ -83,18 +83,18 @@ function call<T>(method: string, encode: (request: T) => Buffer, request: T): Pr
 }
 
 /** Starts `work` at even intervals, without waiting for earlier calls to finish. */
-async function paced(seconds: number, perSecond: number, work: (turn: number) => Promise<void>): Promise<void> {
+async function paced(seconds: number, perSecond: number, work: (index: number) => Promise<void>): Promise<void> {
   const pending: Promise<void>[] = []
-  for (let turn = 0; turn < seconds * perSecond; turn++) {
-    const waitMs = startedMs + (turn * 1000) / perSecond - Date.now()
+  for (let index = 0; index < seconds * perSecond; index++) {
+    const waitMs = startedMs + (index * 1000) / perSecond - Date.now()
     if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs))
-    pending.push(work(turn))
+    pending.push(work(index))
   }
   await Promise.all(pending)
 }
 
 /** Prints the result, and exits once it has been flushed. */
-async function answer(result: object): Promise<void> {
+async function printAndExit(result: object): Promise<void> {
   await new Promise((resolve) => process.stdout.write(JSON.stringify({ ...result, seconds: secondsSince() }), resolve))
   process.exit(0)
 }
@@ -118,31 +118,33 @@ async function inFlight(clients: number, more: () => boolean): Promise<number> {
 const startedMs = Date.now()
 if (mode === 'saturate') {
   const endMs = startedMs + first * 1000
-  await answer({ puts: await inFlight(second, () => Date.now() < endMs) })
+  await printAndExit({ puts: await inFlight(second, () => Date.now() < endMs) })
 } else if (mode === 'count' || mode === 'random') {
   let left = first
-  await answer({ puts: await inFlight(second, () => left-- > 0) })
+  await printAndExit({ puts: await inFlight(second, () => left-- > 0) })
 } else if (mode === 'paced') {
   const acknowledged: [revision: number, atMs: number][] = []
-  await paced(first, second, async (turn) => {
-    const revision = await put(`bench/${process.pid}/${turn % 1000}`)
+  await paced(first, second, async (index) => {
+    const revision = await put(`bench/${process.pid}/${index % 1000}`)
     acknowledged.push([revision, Date.now()])
   })
-  await answer({ puts: acknowledged.length, acknowledged })
+  await printAndExit({ puts: acknowledged.length, acknowledged })
 } else if (mode === 'transactions') {
-  await paced(first, second, async (turn) => {
-    await putTogether(Array.from({ length: 10 }, (_, i) => `bench/${process.pid}/${turn % 100}/${i}`))
+  await paced(first, second, async (index) => {
+    await putInTransaction(Array.from({ length: 10 }, (_, i) => `bench/${process.pid}/${index % 100}/${i}`))
   })
-  await answer({ puts: first * second * 10 })
+  await printAndExit({ puts: first * second * 10 })
 } else if (mode === 'bulk') {
-  let turn = 0
-  const hundred = async () => {
-    const own = turn++
-    await putTogether(Array.from({ length: 100 }, (_, i) => `bulk/${process.pid}/${own}/${i}`))
+  let index = 0
+  const putHundred = async () => {
+    const own = index++
+    await putInTransaction(Array.from({ length: 100 }, (_, i) => `bulk/${process.pid}/${own}/${i}`))
   }
-  const inTurn = async () => {
-    while (turn < first / 100) await hundred()
+  const sendSequentially = async () => {
+    while (index < first / 100) await putHundred()
   }
-  await (second > 0 ? paced(first / second, second / 100, hundred) : Promise.all(Array.from({ length: 8 }, inTurn)))
-  await answer({ puts: first })
+  await (second > 0
+    ? paced(first / second, second / 100, putHundred)
+    : Promise.all(Array.from({ length: 8 }, sendSequentially)))
+  await printAndExit({ puts: first })
 } else throw new Error(`unknown mode ${mode}`)

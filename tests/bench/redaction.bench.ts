@@ -52,6 +52,6 @@ async function ingest(): Promise<void> {
 }
 
 const added = (await medianCpu(() => redactAll())) - (await medianCpu(() => redactAll(withoutDefaults)))
-const whole = await medianCpu(ingest)
-const detail = `${added.toFixed(1)} µs per change, over ${whole.toFixed(0)} µs without them`
-process.exitCode = Number(!report('default rules', (100 * added) / whole, '%', { bound: 5, sense: 'at most' }, detail))
+const total = await medianCpu(ingest)
+const detail = `${added.toFixed(1)} µs per change, over ${total.toFixed(0)} µs without them`
+process.exitCode = Number(!report('default rules', (100 * added) / total, '%', { bound: 5, sense: 'at most' }, detail))

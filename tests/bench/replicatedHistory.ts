@@ -45,7 +45,7 @@ export function* replicate(recorded: readonly RecordedEvent[], changes: number):
       if (left-- === 0) return
       if (template.event.modRevision !== recordedRevision) revision++
       recordedRevision = template.event.modRevision
-      const key = filled(template.event.key, template.keySlots, tokens, shift)
+      const key = fillSlots(template.event.key, template.keySlots, tokens, shift)
       const id = key.toString('latin1')
       const { op, leaseId } = template.event
       const before = live.get(id)
@@ -53,7 +53,7 @@ export function* replicate(recorded: readonly RecordedEvent[], changes: number):
       const version = op === 'put' ? (before?.version ?? 0n) + 1n : 0n
       if (op === 'put') live.set(id, { createRevision, version })
       else if (!live.delete(id)) continue
-      const value = filled(template.event.value, template.valueSlots, tokens, shift)
+      const value = fillSlots(template.event.value, template.valueSlots, tokens, shift)
       yield { op, key, value, modRevision: revision, createRevision, version, leaseId }
     }
   }
@@ -85,7 +85,7 @@ function slotsOf(bytes: Buffer, names: ReadonlySet<string>, span: { first: numbe
   const slots: Slot[] = []
   for (const match of text.matchAll(uid)) slots.push({ at: match.index, kind: 'token', text: match[0] })
   for (const match of text.matchAll(/[0-9a-z]+/g)) {
-    for (const [length, at] of within(match[0], match.index, names)) {
+    for (const [length, at] of tokensIn(match[0], match.index, names)) {
       slots.push({ at, kind: 'token', text: text.slice(at, at + length) })
     }
   }
@@ -104,7 +104,7 @@ function slotsOf(bytes: Buffer, names: ReadonlySet<string>, span: { first: numbe
  * Finds a generated name in a run of letters and digits. One extra character is allowed, because an adjacent protobuf
  * length or tag byte can be a letter.
  */
-function* within(run: string, at: number, names: ReadonlySet<string>): Generator<[length: number, at: number]> {
+function* tokensIn(run: string, at: number, names: ReadonlySet<string>): Generator<[length: number, at: number]> {
   for (const length of [run.length, run.length - 1]) {
     for (const start of [0, run.length - length]) {
       if (length < 5 || !names.has(run.slice(start, start + length))) continue
@@ -120,14 +120,14 @@ function createTokens(replica: number): (text: string) => string {
     if (replica === 0) return text
     const before = known.get(text)
     if (before !== undefined) return before
-    const made = madeUp(text, createHash('sha256').update(`${replica} ${text}`).digest())
+    const made = replacementToken(text, createHash('sha256').update(`${replica} ${text}`).digest())
     known.set(text, made)
     return made
   }
 }
 
 /** Returns a token with the same format and different characters. */
-function madeUp(text: string, digest: Buffer): string {
+function replacementToken(text: string, digest: Buffer): string {
   const digits = digest.toString('hex')
   if (/^\d{8}$/.test(text)) return String(10_000_000 + (digest.readUInt32BE(0) % 90_000_000))
   if (/^[0-9a-f]{16}$/.test(text) || text.length === 36) {
@@ -136,7 +136,7 @@ function madeUp(text: string, digest: Buffer): string {
   return text.replace(/./g, (_, at: number) => alphabet.charAt((digest[at] ?? 0) % alphabet.length))
 }
 
-function filled(bytes: Buffer, slots: readonly Slot[], tokenOf: (text: string) => string, shift: number): Buffer {
+function fillSlots(bytes: Buffer, slots: readonly Slot[], tokenOf: (text: string) => string, shift: number): Buffer {
   if (slots.length === 0 || (shift === 0 && slots.every((slot) => tokenOf(slot.text) === slot.text))) return bytes
   const copy = Buffer.from(bytes)
   for (const { at, kind, text } of slots) {

@@ -22,13 +22,13 @@ const folder = mkdtempSync(join(tmpdir(), 'etcdscope-retention-'))
 const databaseUrl = `file:${join(folder, 'record.db')}`
 const writer = await openWriter({ databaseUrl, clock: systemClock })
 const cluster = await writer.ensureCluster('bench', 'etcd', false)
-const taken = await writer.acquire(cluster, 'bench', 10 ** 9, Date.now())
-if (taken === null) throw new Error('a fresh lease was refused')
-const ownership = taken
+const acquired = await writer.acquire(cluster, 'bench', 10 ** 9, Date.now())
+if (acquired === null) throw new Error('a fresh lease was refused')
+const ownership = acquired
 const append = (some: readonly ChangeInput[], through: bigint) =>
   writer.append({ cluster, epoch: 1, ownership, changes: some, through })
 
-const history = madeUp(seed)
+const history = syntheticHistory(seed)
 for (let done = 0; done < changes; done += batch) {
   const some = Array.from({ length: batch }, () => history.next())
   await append(some, some.at(-1)?.revision ?? 0n)
@@ -40,11 +40,11 @@ const halfMs = startMs + (changes * stepMs) / 2
 const costMs = await timed(() => reader.retentionCost(cluster, none))
 const cutoffs = { heartbeats: lastMs, events: lastMs, status: halfMs, configuration: null }
 const previewMs = await timed(() => reader.retentionCost(cluster, cutoffs))
-const told = await reader.retentionCost(cluster, cutoffs)
-const expected = Object.values(told).reduce((sum, { freed }) => sum + freed.changes, 0)
+const preview = await reader.retentionCost(cluster, cutoffs)
+const expected = Object.values(preview).reduce((sum, { freed }) => sum + freed.changes, 0)
 const before = await writer.usage()
 
-const waits: number[] = []
+const appendLatenciesMs: number[] = []
 const steps: number[] = []
 const live = { done: false }
 const appending = (async () => {
@@ -52,7 +52,7 @@ const appending = (async () => {
     const some = [history.next()]
     const at = performance.now()
     await append(some, some[0]?.revision ?? 0n)
-    waits.push(performance.now() - at)
+    appendLatenciesMs.push(performance.now() - at)
     await new Promise((resolve) => setTimeout(resolve, 10))
   }
 })()
@@ -84,10 +84,10 @@ report('current storage cost', costMs, ' ms', { bound: 1_000, sense: 'at most' }
 report('preview of a policy', previewMs, ' ms', { bound: 1_000, sense: 'at most' }, of)
 report(
   'concurrent live append, p99',
-  quantile(waits, 0.99),
+  quantile(appendLatenciesMs, 0.99),
   ' ms',
   { bound: 100, sense: 'at most' },
-  `${waits.length} appends`,
+  `${appendLatenciesMs.length} appends`,
 )
 const worst = `p50 ${quantile(steps, 0.5).toFixed(1)}, max ${Math.max(...steps).toFixed(0)} ms; ${steps.length} steps`
 report('one step, verification and removal, p95', quantile(steps, 0.95), ' ms', { bound: 50, sense: 'at most' }, worst)
@@ -102,7 +102,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** Generates heartbeats of 100 Leases, short-lived Events, Pod status updates and occasional edits. */
-function madeUp(seeded: number): { next(): ChangeInput } {
+function syntheticHistory(seeded: number): { next(): ChangeInput } {
   const random = seededRandom(seeded)
   const versions = new Map<string, { created: bigint; version: bigint }>()
   let revision = 1n

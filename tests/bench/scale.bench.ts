@@ -12,7 +12,7 @@ import { openReader } from '../../lib/store'
 import { startEtcd } from '../support/etcdServer'
 import { startProduct } from '../support/product'
 import { readRecordedHistory } from '../support/recordedHistory'
-import { processesUnder, processorSeconds, report, residentMiB } from './measure'
+import { cpuSeconds, processesUnder, report, residentMiB } from './measure'
 import { replicate } from './replicatedHistory'
 
 const members = 3
@@ -27,7 +27,7 @@ interface Size {
   readonly changesPerSecond: number
 }
 
-interface Needs extends Size {
+interface Usage extends Size {
   /** CPU usage as a fraction of one core. */
   readonly share: number
   readonly memoryMiB: number
@@ -37,8 +37,8 @@ interface Needs extends Size {
 /** Writes evenly spaced changes until the signal aborts. */
 async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Promise<void> {
   const startedMs = Date.now()
-  for (let turn = 0; !signal.aborted && perSecond > 0; turn++) {
-    const waitMs = startedMs + (turn * 1000) / perSecond - Date.now()
+  for (let index = 0; !signal.aborted && perSecond > 0; index++) {
+    const waitMs = startedMs + (index * 1000) / perSecond - Date.now()
     if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs))
     const { value: event } = history.next()
     if (event === undefined) return
@@ -48,7 +48,7 @@ async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Pro
 }
 
 /** Configures one new etcd under several names. etcdscope treats each as a separate cluster. */
-async function needsOf({ clusters, changesPerSecond }: Size): Promise<Needs> {
+async function measureUsage({ clusters, changesPerSecond }: Size): Promise<Usage> {
   const etcd = await startEtcd({ version: '3.5', members })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
   const config = path.join(folder, `${clusters}-${changesPerSecond}.yaml`)
@@ -58,7 +58,7 @@ async function needsOf({ clusters, changesPerSecond }: Size): Promise<Needs> {
   const reader = await openReader({ databaseUrl: product.databaseUrl })
   const stop = new AbortController()
   const writing = write(client, changesPerSecond, stop.signal)
-  const standing = async () => {
+  const totals = async () => {
     const rows = await reader.clusters()
     const revisions = rows.reduce((sum, row) => sum + Number(row.epochs.at(-1)?.storedRevision ?? 0n), 0)
     return { revisions, bytes: (await reader.usage()).usedBytes }
@@ -66,10 +66,10 @@ async function needsOf({ clusters, changesPerSecond }: Size): Promise<Needs> {
   try {
     await new Promise((resolve) => setTimeout(resolve, settleMs))
     const pids = processesUnder(product.serverPid() ?? 0)
-    const [before, from] = [await standing(), processorSeconds(pids)]
+    const [before, from] = [await totals(), cpuSeconds(pids)]
     await new Promise((resolve) => setTimeout(resolve, measuredSeconds * 1_000))
-    const share = (processorSeconds(pids) - from) / measuredSeconds
-    const after = await standing()
+    const share = (cpuSeconds(pids) - from) / measuredSeconds
+    const after = await totals()
     return {
       clusters,
       changesPerSecond,
@@ -90,11 +90,11 @@ async function needsOf({ clusters, changesPerSecond }: Size): Promise<Needs> {
 const percent = (share: number) => `${(share * 100).toFixed(1)} %`
 
 try {
-  const one = await needsOf({ clusters: 1, changesPerSecond: 0 })
-  const many = await needsOf({ clusters: 16, changesPerSecond: 0 })
+  const one = await measureUsage({ clusters: 1, changesPerSecond: 0 })
+  const many = await measureUsage({ clusters: 16, changesPerSecond: 0 })
   const eachMember = (many.share - one.share) / ((many.clusters - one.clusters) * members)
   const base = one.share - eachMember * members
-  const busy = await needsOf({ clusters: 4, changesPerSecond: 60 })
+  const busy = await measureUsage({ clusters: 4, changesPerSecond: 60 })
   const eachChange =
     (busy.share - base - eachMember * busy.clusters * members) / (busy.clusters * busy.changesPerSecond)
   console.log(
@@ -109,11 +109,11 @@ try {
     { clusters: 8, changesPerSecond: 20 },
     { clusters: 24, changesPerSecond: 10 },
   ]) {
-    const { share, memoryMiB, bytesEach } = await needsOf(size)
+    const { share, memoryMiB, bytesEach } = await measureUsage(size)
     const changes = size.clusters * size.changesPerSecond
-    const told = base + eachMember * size.clusters * members + eachChange * changes
-    const detail = `${size.clusters} clusters with ${size.changesPerSecond} changes/s: ${percent(share)} of a core, ${percent(told)} by the model; ${Math.round(memoryMiB)} MiB, ${Math.round(bytesEach)} B a change`
-    results.push(report('measured over the model', share / told, '×', { bound: 1.25, sense: 'at most' }, detail))
+    const predicted = base + eachMember * size.clusters * members + eachChange * changes
+    const detail = `${size.clusters} clusters with ${size.changesPerSecond} changes/s: ${percent(share)} of a core, ${percent(predicted)} by the model; ${Math.round(memoryMiB)} MiB, ${Math.round(bytesEach)} B a change`
+    results.push(report('measured over the model', share / predicted, '×', { bound: 1.25, sense: 'at most' }, detail))
   }
   if (results.includes(false)) process.exitCode = 1
 } finally {

@@ -41,7 +41,7 @@ const screens: Readonly<Record<string, string>> = {
   log: '/c/demo/settings/log',
 }
 /** The time until the demo has lost its leader and an alert fires. */
-const storyMs = 60_000
+const demoWarmUpMs = 60_000
 const settleMs = 2_000
 
 await rm(folder, { recursive: true, force: true })
@@ -49,7 +49,7 @@ await mkdir(folder, { recursive: true })
 const product = await startRecordedProduct()
 const browser = await launchBrowser()
 try {
-  await new Promise((resolve) => setTimeout(resolve, storyMs))
+  await new Promise((resolve) => setTimeout(resolve, demoWarmUpMs))
   for (const theme of themes) {
     const context = await browser.newContext({ colorScheme: theme, timezoneId: 'UTC' })
     const page = await context.newPage()
@@ -60,8 +60,8 @@ try {
         await page.setViewportSize({ width, height: 900 })
         await page.waitForTimeout(settleMs)
         await page.screenshot({ path: join(folder, `${name}-${theme}-${width}.png`) })
-        const beyond = await page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth)
-        if (beyond > 0) console.log(`${name} at ${width} px scrolls sideways by ${beyond} px`)
+        const overflowPx = await page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth)
+        if (overflowPx > 0) console.log(`${name} at ${width} px scrolls sideways by ${overflowPx} px`)
       }
     }
     await context.close()

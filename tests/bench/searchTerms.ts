@@ -5,7 +5,7 @@ type Term = Partial<Pick<InputOf<'changes'>, 'q' | 'significance'>>
 
 const timesEach = 40
 const common = ['created', 'pod', 'replicas', 'web', 'Ready', 'nginx', 'shop-prod', 'events', 'Normal Scheduled']
-const meant: Term['significance'] = ['spec', 'metadata']
+const withoutNoise: Term['significance'] = ['spec', 'metadata']
 
 export async function searchTerms(
   anyChange: () => Promise<{ key: string } | null>,
@@ -24,8 +24,8 @@ export async function searchTerms(
     ['common', terms((at) => ({ q: pick(common, at) }))],
     ['rare', terms((at) => ({ q: pick(rare, at) }))],
     ['absent', terms((at) => ({ q: `nowhere-${at}` }))],
-    ['common, without noise', terms((at) => ({ q: pick(common, at), significance: meant }))],
-    ['rare, without noise', terms((at) => ({ q: pick(rare, at), significance: meant }))],
-    ['absent, without noise', terms((at) => ({ q: `nowhere ${at}`, significance: meant }))],
+    ['common, without noise', terms((at) => ({ q: pick(common, at), significance: withoutNoise }))],
+    ['rare, without noise', terms((at) => ({ q: pick(rare, at), significance: withoutNoise }))],
+    ['absent, without noise', terms((at) => ({ q: `nowhere ${at}`, significance: withoutNoise }))],
   ]
 }

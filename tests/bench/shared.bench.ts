@@ -12,7 +12,7 @@ import { type Product, startProduct } from '../support/product'
 import { startDistantServer } from '../support/tcpProxy'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
-import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
+import { cpuSeconds, processesUnder, quantile, report, residentMiB } from './measure'
 
 const puts = 40_000
 /** The typical latency to a server in another building. */
@@ -37,10 +37,10 @@ const results: boolean[] = []
 try {
   await twoOverOne('on this machine', fleet.databaseUrl)
   const address = new URL(fleet.databaseUrl)
-  const distant = await startDistantServer(Number(address.port), roundTripMs)
-  address.port = String(distant.port)
+  const latencyProxy = await startDistantServer(Number(address.port), roundTripMs)
+  address.port = String(latencyProxy.port)
   await twoOverOne(`with ${roundTripMs} ms database round trips`, address.href)
-  distant.stop()
+  latencyProxy.stop()
   await openBrowsers()
 } finally {
   await Promise.all(webs.map((web) => web.dispose()))
@@ -97,55 +97,61 @@ async function openBrowsers(): Promise<void> {
   await writeFile(config, `clusters:\n  - { name: one, endpoints: [ ${endpoints[0]} ] }\n`)
   const web = { DATABASE_URL: fleet.databaseUrl, ETCDSCOPE_CONFIG: config, ETCDSCOPE_ROLE: 'web', ...keys }
   webs.push(await startProduct(web), await startProduct(web))
-  const over = new AbortController()
+  const abort = new AbortController()
   /** The latest revision that each browser has received. */
-  const heard = new Array<number>(browsers).fill(0)
-  const streams = heard.map((_, at) => follow(`${webs[at % 2]?.address}/api/v1/stream?cluster=one`, at, heard, over))
+  const receivedRevisions = new Array<number>(browsers).fill(0)
+  const streams = receivedRevisions.map((_, at) =>
+    follow(`${webs[at % 2]?.address}/api/v1/stream?cluster=one`, at, receivedRevisions, abort),
+  )
   const pids = webs.flatMap((each) => processesUnder(each.serverPid() ?? 0))
-  const answers: number[] = []
+  const latenciesMs: number[] = []
   const load = { isOver: false }
   const loading = runLoad(endpoints[0] ?? '', 'paced', seconds, perSecond, 512).finally(() => {
     load.isOver = true
   })
-  const usedFrom = processorSeconds(pids)
+  const usedFrom = cpuSeconds(pids)
   while (!load.isOver) {
     const fromMs = performance.now()
-    const answer = await fetch(`${webs[answers.length % 2]?.address}/api/v1/clusters/one/changes?limit=100`)
-    await answer.arrayBuffer()
-    if (!answer.ok) throw new Error(`the page returned ${answer.status}`)
-    answers.push(performance.now() - fromMs)
+    const response = await fetch(`${webs[latenciesMs.length % 2]?.address}/api/v1/clusters/one/changes?limit=100`)
+    await response.arrayBuffer()
+    if (!response.ok) throw new Error(`the page returned ${response.status}`)
+    latenciesMs.push(performance.now() - fromMs)
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
   const { acknowledged = [] } = await loading
-  const share = (processorSeconds(pids) - usedFrom) / seconds
+  const share = (cpuSeconds(pids) - usedFrom) / seconds
   const last = Math.max(...acknowledged.map(([revision]) => revision))
   const fromMs = performance.now()
-  await until('all browsers to receive the last change', () => heard.every((revision) => revision >= last), 60_000)
+  await until(
+    'all browsers to receive the last change',
+    () => receivedRevisions.every((revision) => revision >= last),
+    60_000,
+  )
   const behindMs = performance.now() - fromMs
   const memory = pids.reduce((sum, pid) => sum + residentMiB(pid), 0)
-  over.abort()
+  abort.abort()
   await Promise.allSettled(streams)
   const detail = `${browsers} browsers, ${Math.round(acknowledged.length / seconds)} changes a second; both web servers ${Math.round(share * 100)} % of a core, ${Math.round(memory)} MiB`
   results.push(
     report('until all browsers know of the last change', behindMs, ' ms', { bound: 1000, sense: 'at most' }, detail),
     report(
       'pages meanwhile, p95',
-      quantile(answers, 0.95),
+      quantile(latenciesMs, 0.95),
       ' ms',
       { bound: 200, sense: 'at most' },
-      `${answers.length} responses`,
+      `${latenciesMs.length} responses`,
     ),
   )
 }
 
-async function follow(address: string, at: number, heard: number[], over: AbortController): Promise<void> {
-  const answer = await fetch(address, { signal: over.signal })
-  if (!answer.ok || answer.body === null) throw new Error(`the stream returned ${answer.status}`)
-  for await (const chunk of answer.body) {
+async function follow(address: string, at: number, receivedRevisions: number[], abort: AbortController): Promise<void> {
+  const response = await fetch(address, { signal: abort.signal })
+  if (!response.ok || response.body === null) throw new Error(`the stream returned ${response.status}`)
+  for await (const chunk of response.body) {
     for (const [, cursor] of Buffer.from(chunk)
       .toString()
       .matchAll(/"topic":"changes".*?"cursor":"\d+:(\d+)"/g)) {
-      heard[at] = Math.max(heard[at] ?? 0, Number(cursor))
+      receivedRevisions[at] = Math.max(receivedRevisions[at] ?? 0, Number(cursor))
     }
   }
 }

@@ -1,8 +1,8 @@
 import { fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { judgeSeed } from '../simulation/support/judgeSeed'
-import { openShelf } from '../simulation/support/runWorld'
+import { checkSeed } from '../simulation/support/judgeSeed'
+import { openSharedDatabase } from '../simulation/support/runWorld'
 
 /**
  * Runs 10,000 seeded fault schedules against the complete recorder on all cores, and prints each seed whose stored
@@ -11,13 +11,13 @@ import { openShelf } from '../simulation/support/runWorld'
 
 const seeds = Number(process.env.SIMULATION_SEEDS ?? 10_000)
 /** The database grows with each seed, so it is replaced after this many. */
-const seedsPerShelf = 100
+const seedsPerDatabase = 100
 
-const share = process.argv[2]
-if (share === undefined) await playOnEveryCore()
-else await playShare(Number(share), Number(process.argv[3]))
+const shard = process.argv[2]
+if (shard === undefined) await runOnEveryCore()
+else await runShard(Number(shard), Number(process.argv[3]))
 
-async function playOnEveryCore(): Promise<void> {
+async function runOnEveryCore(): Promise<void> {
   const workers = availableParallelism()
   const startedMs = Date.now()
   const codes = await Promise.all(
@@ -32,13 +32,13 @@ async function playOnEveryCore(): Promise<void> {
   if (wrong > 0) process.exitCode = 1
 }
 
-async function playShare(first: number, step: number): Promise<void> {
+async function runShard(first: number, step: number): Promise<void> {
   let wrong = 0
   for (let seed = first; seed < seeds; ) {
-    const shelf = await openShelf()
-    for (let n = 0; n < seedsPerShelf && seed < seeds; n++, seed += step) {
-      const faults = await judgeSeed(shelf, seed).then(
-        (verdict) => verdict.faults,
+    const shelf = await openSharedDatabase()
+    for (let n = 0; n < seedsPerDatabase && seed < seeds; n++, seed += step) {
+      const faults = await checkSeed(shelf, seed).then(
+        (result) => result.violations,
         (error: unknown) => [String(error).split('\n')[0]],
       )
       if (faults.length === 0) continue

@@ -102,8 +102,8 @@ async function timed(
     const { user, system } = process.cpuUsage(before)
     busyMs.push((user + system) / 1000)
   }
-  const [p50, most] = [quantile(tookMs, 0.5), Math.max(...tookMs)]
+  const [p50, max] = [quantile(tookMs, 0.5), Math.max(...tookMs)]
   const busy = quantile(busyMs, 0.95).toFixed(1)
-  const detail = `p95 of ${times}; p50 ${p50.toFixed(1)} ms, at most ${most.toFixed(1)} ms; CPU p95 ${busy} ms`
+  const detail = `p95 of ${times}; p50 ${p50.toFixed(1)} ms, at most ${max.toFixed(1)} ms; CPU p95 ${busy} ms`
   return { name, goalMs, p95Ms: quantile(tookMs, 0.95), detail }
 }

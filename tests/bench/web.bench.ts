@@ -55,8 +55,8 @@ const browser = await launchBrowser()
 try {
   await writeHistory({ databaseUrl: product.databaseUrl, cluster: 'long', changes: rows })
   // This runs first, because retention soon removes heartbeats of this age.
-  await untilQuiet()
-  const frames = await scrolled()
+  await waitForIdleCpu()
+  const frames = await scrollFrameRate()
   results.push(
     report(
       `${rows} rows, scrolled`,
@@ -70,10 +70,10 @@ try {
   // This warms up the server, whose first page is slower.
   await firstLoad(browser, product, '/')
   for (const path of screens) loads.push(await medianLoad(path))
-  const most = (of: (load: Load) => number) => loads.reduce((a, b) => (of(a) >= of(b) ? a : b))
-  const script = most(({ scriptKiB }) => scriptKiB)
-  const paint = most(({ paintMs }) => paintMs)
-  const shift = most(({ shift: value }) => value)
+  const maxBy = (of: (load: Load) => number) => loads.reduce((a, b) => (of(a) >= of(b) ? a : b))
+  const script = maxBy(({ scriptKiB }) => scriptKiB)
+  const paint = maxBy(({ paintMs }) => paintMs)
+  const shift = maxBy(({ shift: value }) => value)
   results.push(
     report(
       'script on first load',
@@ -92,7 +92,13 @@ try {
   }
   importMonth()
   results.push(
-    report('hover on Metrics', await hovered(), ' frames/s', { bound: 50, sense: 'at least' }, 'five members, 30 days'),
+    report(
+      'hover on Metrics',
+      await hoverFrameRate(),
+      ' frames/s',
+      { bound: 50, sense: 'at least' },
+      'five members, 30 days',
+    ),
   )
 } finally {
   await browser.close()
@@ -101,7 +107,7 @@ try {
 if (results.includes(false)) process.exitCode = 1
 
 /** Waits for the background work on the demo and the long history to end, as the goals assume an idle machine. */
-async function untilQuiet(): Promise<void> {
+async function waitForIdleCpu(): Promise<void> {
   const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0)
   const [everyMs, atMost, tries] = [5_000, 0.6, 24]
   let share = Number.POSITIVE_INFINITY
@@ -174,7 +180,7 @@ async function idleShare(path: string): Promise<number> {
   return median(shares)
 }
 
-async function scrolled(): Promise<number> {
+async function scrollFrameRate(): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
   // tsx wraps functions in `__name`, including those that are evaluated in the page.
   await page.addInitScript('globalThis.__name = (named) => named')
@@ -241,12 +247,12 @@ function importMonth(): void {
 }
 
 /** Returns the frame rate while the mouse moves across a chart. */
-async function hovered(): Promise<number> {
+async function hoverFrameRate(): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
   await page.goto(`${product.address}/c/month/metrics?range=30d`)
   const plot = page.getByRole('group', { name: 'DB size', exact: true })
   await plot.locator('.recharts-line-curve').nth(5).waitFor({ state: 'attached' })
-  await untilQuiet()
+  await waitForIdleCpu()
   const { x, y, width, height } = await plot.boundingBox()
   await page.evaluate('globalThis.frameCount = 0; (function count() { frameCount++; requestAnimationFrame(count) })()')
   const rates: number[] = []

@@ -21,7 +21,7 @@ const dayMs = 86_400_000
 const workloadCount = 10_000
 const versionsEach = 8
 const longVersions = 10_000
-const asked = 60
+const queryRuns = 60
 
 function cpuSeconds(start: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(start)
@@ -85,11 +85,11 @@ function version(name: string, revision: number, atMs: number, generation: numbe
   }
 }
 
-async function timesOf(count: number, ask: () => Promise<unknown>): Promise<number[]> {
+async function timesOf(count: number, query: () => Promise<unknown>): Promise<number[]> {
   const times: number[] = []
   for (let i = 0; i < count; i++) {
     const start = performance.now()
-    await ask()
+    await query()
     times.push(performance.now() - start)
   }
   return times
@@ -163,14 +163,15 @@ const random = seededRandom(5_000)
 const startMs = Date.now() - 30 * dayMs
 const total = workloadCount * versionsEach + longVersions
 const stepMs = (30 * dayMs) / total
-const made: ChangeInput[] = []
+const generated: ChangeInput[] = []
 for (let revision = 1; revision <= total; revision++) {
   const atMs = Math.round(startMs + revision * stepMs)
   const isLong = revision % 5 === 0 && revision / 5 <= longVersions
-  if (isLong) made.push(version('long', revision, atMs, 1 + Math.floor(revision / 500), revision % 10 === 0 ? 3 : 2))
-  else made.push(version(`app-${Math.floor(random() * workloadCount)}`, revision, atMs, 1, random() < 0.7 ? 3 : 2))
+  if (isLong)
+    generated.push(version('long', revision, atMs, 1 + Math.floor(revision / 500), revision % 10 === 0 ? 3 : 2))
+  else generated.push(version(`app-${Math.floor(random() * workloadCount)}`, revision, atMs, 1, random() < 0.7 ? 3 : 2))
 }
-await record.append(made)
+await record.append(generated)
 await record.derive()
 const scope = scopeOf(record)
 const listAt = async (limit: string, more: Record<string, string> = {}) => {
@@ -184,7 +185,7 @@ for (const [name, limit, more] of [
   ['list at a past revision, 1,000 per page', '1000', {}],
   ['list with steps of a day, 100 on a page', '100', { from: '-30d' }],
 ] as const) {
-  const times = await timesOf(asked, () => listAt(limit, more))
+  const times = await timesOf(queryRuns, () => listAt(limit, more))
   met.push(
     report(
       name,
@@ -203,15 +204,15 @@ const one = () =>
     name: 'long',
     ...endpoints.workload.query.parse({ from: '-30d' }),
   })
-const whole = await one()
-const times = await timesOf(asked, one)
+const longWorkload = await one()
+const times = await timesOf(queryRuns, one)
 met.push(
   report(
     'thirty days of one workload',
     quantile(times, 0.95),
     ' ms p95',
     { bound: 100, sense: 'at most' },
-    `${whole.timeline.length} steps, ${whole.rollouts.length} rollouts, p50 ${quantile(times, 0.5).toFixed(1)} ms`,
+    `${longWorkload.timeline.length} steps, ${longWorkload.rollouts.length} rollouts, p50 ${quantile(times, 0.5).toFixed(1)} ms`,
   ),
 )
 const summaries = await timesOf(20, () =>

@@ -15,7 +15,7 @@ import { until } from '../support/until'
 
 /** Tests channels and silences in Chromium, with the built product, a real etcd and a local webhook receiver. */
 
-interface Told {
+interface WebhookPayload {
   readonly reason: string
   readonly alerts: readonly { readonly status: string; readonly labels: Readonly<Record<string, string>> }[]
 }
@@ -25,7 +25,7 @@ let product: Product
 let browser: Browser
 let receiver: Server
 let receiverUrl = ''
-const received: Told[] = []
+const received: WebhookPayload[] = []
 
 beforeAll(async () => {
   receiver = createServer((request, response) => {
@@ -46,12 +46,12 @@ beforeAll(async () => {
     comparison: '>',
     thresholds: [{ severity: 'critical', value: 0 }],
   }
-  const made = await fetch(`${product.address}/api/v1/alert-rules`, {
+  const created = await fetch(`${product.address}/api/v1/alert-rules`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(rule),
   })
-  expect(made.status).toBe(200)
+  expect(created.status).toBe(200)
   browser = await launchBrowser()
 })
 
@@ -63,10 +63,10 @@ afterAll(async () => {
   receiver?.close()
 })
 
-async function openPage(place: string, width = 1440): Promise<{ page: Page; errors: string[] }> {
+async function openPage(subpath: string, width = 1440): Promise<{ page: Page; errors: string[] }> {
   const page = await browser.newPage({ viewport: { width, height: 900 } })
   const errors = watchErrors(page)
-  await page.goto(`${product.address}/c/default/alerts/${place}`)
+  await page.goto(`${product.address}/c/default/alerts/${subpath}`)
   await page.getByRole('navigation', { name: 'Alerts' }).waitFor()
   return { page, errors }
 }
@@ -107,12 +107,12 @@ describe('a channel', () => {
   it('is notified of a change, and is listed on the alert', async () => {
     await etcd.etcdctl('put', '/live/first', 'x')
     await until('the message', () => firingKeys().includes('/live/first'))
-    const told = await until('the alert to list the notification', async () => {
-      const answer = await fetch(`${product.address}/api/v1/alerts?rule=LiveKey`)
-      const { items } = (await answer.json()) as { items: { notified: { channel: string; state: string }[] }[] }
+    const notification = await until('the alert to list the notification', async () => {
+      const response = await fetch(`${product.address}/api/v1/alerts?rule=LiveKey`)
+      const { items } = (await response.json()) as { items: { notified: { channel: string; state: string }[] }[] }
       return items[0]?.notified.find(({ state }) => state === 'sent') ?? null
     })
-    expect(told.channel).toBe('on call')
+    expect(notification.channel).toBe('on call')
   })
 
   it('has a form that fits a phone without horizontal scrolling', async () => {

@@ -37,10 +37,10 @@ beforeAll(async () => {
     ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1',
   })
   await until('live recording', async () => {
-    const answer = await fetch(`${product.address}/api/v1/health`).then(
+    const response = await fetch(`${product.address}/api/v1/health`).then(
       (r) => r.json() as Promise<{ collectors: { state: string }[] }>,
     )
-    return answer.collectors[0]?.state === 'live'
+    return response.collectors[0]?.state === 'live'
   })
   browser = await launchBrowser()
 })
@@ -60,15 +60,15 @@ async function openPage(path: string): Promise<{ page: Page; errors: string[] }>
 }
 
 const screens = [
-  { path: '/c/default/alerts', words: /alerts? fires? on default|No alerts are firing on default/ },
-  { path: '/c/default/alerts/rules', words: /etcdInsufficientMembers/ },
-  { path: '/c/default/alerts/rules/new', words: /Would (not )?have fired/ },
-  { path: '/c/default/alerts/silences', words: /silence/i },
-  { path: '/c/default/alerts/channels', words: /channel/i },
-  { path: '/c/default/alerts/history', words: /History/ },
+  { path: '/c/default/alerts', readyText: /alerts? fires? on default|No alerts are firing on default/ },
+  { path: '/c/default/alerts/rules', readyText: /etcdInsufficientMembers/ },
+  { path: '/c/default/alerts/rules/new', readyText: /Would (not )?have fired/ },
+  { path: '/c/default/alerts/silences', readyText: /silence/i },
+  { path: '/c/default/alerts/channels', readyText: /channel/i },
+  { path: '/c/default/alerts/history', readyText: /History/ },
 ] as const
 
-describe.each(screens)('the page $path', ({ path, words }) => {
+describe.each(screens)('the page $path', ({ path, readyText: words }) => {
   it('renders without errors or serious axe findings, and fits a phone', async () => {
     const { page, errors } = await openPage(path)
     await page.locator('main').getByText(words).first().waitFor()
@@ -185,7 +185,7 @@ describe('the rule editor', () => {
     await page.getByRole('button', { name: 'Apply' }).click()
     await page.getByRole('searchbox', { name: 'Find a rule' }).fill('filledFromGit')
     await page.getByRole('link', { name: 'filledFromGit' }).waitFor()
-    const exported = await fetch(`${product.address}/api/v1/alert-rule-code`).then((answer) => answer.text())
+    const exported = await fetch(`${product.address}/api/v1/alert-rule-code`).then((response) => response.text())
     expect(exported).toContain('filledFromGit')
     expect(errors.filter((error) => !/\b4\d\d\b/.test(error))).toEqual([])
     await page.close()

@@ -150,8 +150,18 @@ it('keeps every link, request and download below the public URL', async () => {
     await page.goto(url)
     await sidebar().getByRole('link', { name: 'Settings' }).waitFor()
   }
-  const places = ['Overview', 'Members', 'Metrics', 'Revisions', 'Workloads', 'History', 'Keys', 'Alerts', 'Settings']
-  for (const name of byRun(['Settings'], places)) {
+  const pageNames = [
+    'Overview',
+    'Members',
+    'Metrics',
+    'Revisions',
+    'Workloads',
+    'History',
+    'Keys',
+    'Alerts',
+    'Settings',
+  ]
+  for (const name of byRun(['Settings'], pageNames)) {
     await sidebar().getByRole('link', { name }).first().click()
     await page.waitForURL(`${base}/c/demo/${name.toLowerCase()}`)
     await page.locator('main .panel').first().waitFor()

@@ -25,10 +25,10 @@ beforeAll(async () => {
   await etcd.etcdctl('put', hostileKey, '"></script><script>document.title = `run`</script>')
   product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(',') })
   await until('live recording', async () => {
-    const answer = await fetch(`${product.address}/api/v1/health`).then(
+    const response = await fetch(`${product.address}/api/v1/health`).then(
       (r) => r.json() as Promise<{ collectors: { state: string }[] }>,
     )
-    return answer.collectors[0]?.state === 'live'
+    return response.collectors[0]?.state === 'live'
   })
   browser = await launchBrowser()
 })
@@ -50,24 +50,24 @@ async function openPage(path: string, scheme: 'dark' | 'light' = 'dark', width =
 }
 
 const screens = [
-  { path: '/', title: 'Overview', words: /3 of 3 members healthy/ },
-  { path: '/clusters', title: 'Overview', words: /3 of 3 members healthy/ },
-  { path: '/c/default/metrics', title: 'Metrics', words: /Disk sync duration/ },
-  { path: '/c/default/members', title: 'Members', words: /3 of 3 members healthy, tolerates 1 failure/ },
-  { path: '/c/default/revisions', title: 'Revisions', words: /changes\/s/ },
-  { path: '/c/default/workloads', title: 'Workloads', words: /No workloads at this time/ },
-  { path: '/c/default/history', title: 'History', words: /app\/items/ },
-  { path: '/history', title: 'History', words: /app\/items/ },
-  { path: '/c/default/history/requests', title: 'History', words: /No audit events have been received/ },
-  { path: '/c/default/keys', title: 'Keys', words: /\d+ keys/ },
-  { path: '/c/default/compare?from=2', title: 'History', words: /created/ },
-  { path: '/c/default/record', title: 'Settings', words: /Complete: no gap/ },
-  { path: '/c/default/members/leases', title: 'Members', words: /etcd has no leases/ },
-  { path: '/c/default/settings', title: 'Settings', words: /Kept: heartbeats 7 days/ },
-  { path: '/c/default/settings/connect', title: 'Settings', words: /Connect your own cluster/ },
+  { path: '/', title: 'Overview', readyText: /3 of 3 members healthy/ },
+  { path: '/clusters', title: 'Overview', readyText: /3 of 3 members healthy/ },
+  { path: '/c/default/metrics', title: 'Metrics', readyText: /Disk sync duration/ },
+  { path: '/c/default/members', title: 'Members', readyText: /3 of 3 members healthy, tolerates 1 failure/ },
+  { path: '/c/default/revisions', title: 'Revisions', readyText: /changes\/s/ },
+  { path: '/c/default/workloads', title: 'Workloads', readyText: /No workloads at this time/ },
+  { path: '/c/default/history', title: 'History', readyText: /app\/items/ },
+  { path: '/history', title: 'History', readyText: /app\/items/ },
+  { path: '/c/default/history/requests', title: 'History', readyText: /No audit events have been received/ },
+  { path: '/c/default/keys', title: 'Keys', readyText: /\d+ keys/ },
+  { path: '/c/default/compare?from=2', title: 'History', readyText: /created/ },
+  { path: '/c/default/record', title: 'Settings', readyText: /Complete: no gap/ },
+  { path: '/c/default/members/leases', title: 'Members', readyText: /etcd has no leases/ },
+  { path: '/c/default/settings', title: 'Settings', readyText: /Kept: heartbeats 7 days/ },
+  { path: '/c/default/settings/connect', title: 'Settings', readyText: /Connect your own cluster/ },
 ] as const
 
-describe.each(screens)('the $title page', ({ path, title, words }) => {
+describe.each(screens)('the $title page', ({ path, title, readyText: words }) => {
   async function load(scheme: 'dark' | 'light', width: number) {
     const { page, errors } = await openPage(path, scheme, width)
     onTestFinished(() => page.close())
@@ -209,19 +209,19 @@ describe('the history of a value', () => {
 
     // The actions apply to the selected row, including one that is selected by keyboard.
     await page.getByRole('tree', { name: 'Keys' }).press('End')
-    const ofRow = page.getByRole('group', { name: 'Export' }).first().getByRole('link', { name: 'NDJSON' })
-    await expect.poll(() => ofRow.getAttribute('href')).toContain('registry')
+    const exportLink = page.getByRole('group', { name: 'Export' }).first().getByRole('link', { name: 'NDJSON' })
+    await expect.poll(() => exportLink.getAttribute('href')).toContain('registry')
     // A key that is not in the tree does not select another row.
     await page.goto(`${product.address}/c/default/keys?key=%2Fapp%2Fnone`)
     await page.getByRole('treeitem').first().waitFor()
-    await expect.poll(() => ofRow.getAttribute('href')).not.toContain('anybody')
+    await expect.poll(() => exportLink.getAttribute('href')).not.toContain('anybody')
     await page.close()
     for (const format of ['ndjson', 'yaml']) {
-      const whole = await fetch(`${product.address}/api/v1/clusters/default/export?format=${format}`).then((r) =>
+      const fullExport = await fetch(`${product.address}/api/v1/clusters/default/export?format=${format}`).then((r) =>
         r.text(),
       )
-      expect(whole).toContain('login')
-      expect(whole).not.toContain('canary-secret-value')
+      expect(fullExport).toContain('login')
+      expect(fullExport).not.toContain('canary-secret-value')
     }
   })
 

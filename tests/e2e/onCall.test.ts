@@ -31,15 +31,15 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-async function ask<T>(path: string, body?: object): Promise<T> {
-  const given = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-  const answer = await fetch(`${product.address}/api/v1/${path}`, body === undefined ? {} : given)
-  const text = await answer.text()
-  expect(answer.status, text).toBe(200)
+async function api<T>(path: string, body?: object): Promise<T> {
+  const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const response = await fetch(`${product.address}/api/v1/${path}`, body === undefined ? {} : post)
+  const text = await response.text()
+  expect(response.status, text).toBe(200)
   return JSON.parse(text) as T
 }
 
-interface Known {
+interface ClusterSummary {
   readonly leader: { readonly name: string } | null
   readonly quorum: { readonly healthy: number }
 }
@@ -67,7 +67,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
       to: ['a@example.com'],
     },
   ]
-  for (const target of targets) await ask('channels', { name: target.kind, target, groupIntervalMs: 1_000 })
+  for (const target of targets) await api('channels', { name: target.kind, target, groupIntervalMs: 1_000 })
 
   /** Returns the firing notifications that each channel has accepted. */
   const pages = () => {
@@ -94,7 +94,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
   }
   const counts = () => Object.fromEntries(Object.entries(pages()).map(([name, all]) => [name, all.length]))
   const each = (times: number) => Object.fromEntries(targets.map(({ kind }) => [kind, times]))
-  const told = (times: number) =>
+  const waitForNotifications = (times: number) =>
     until(
       `each channel to be notified ${times} times`,
       () => Object.values(counts()).every((count) => count >= times),
@@ -102,17 +102,17 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
     ).catch(() => expect(counts()).toEqual(each(times)))
 
   await until('a scrape of each member', async () => {
-    const { series } = await ask<{ series: unknown[] }>('clusters/default/series?metric=process_cpu_seconds_total')
+    const { series } = await api<{ series: unknown[] }>('clusters/default/series?metric=process_cpu_seconds_total')
     return series.length === 3
   })
   const leader = await until('a leader', async () => {
-    const { leader: known, quorum } = await ask<Known>('clusters/default')
+    const { leader: known, quorum } = await api<ClusterSummary>('clusters/default')
     return quorum.healthy === 3 && known?.name
   })
   const [first, second] = etcd.members.toSorted((one) => (one.name === leader ? -1 : 1))
   await first?.kill('SIGKILL')
   const term = await until('the leader change', async () => {
-    const changes = await ask<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
+    const changes = await api<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
     return changes.items.find(({ fromName }) => fromName === leader)?.term
   })
   // The rule is created after the election, because a notification mentions only changes that precede its alert.
@@ -122,7 +122,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
     fn: '==',
     right: { op: 'number', value: 0 },
   }
-  await ask('alert-rules', {
+  await api('alert-rules', {
     name: 'MembersGone',
     measure: { kind: 'expression', expression: { op: 'aggregate', fn: 'sum', of: { ...down, bool: true } } },
     comparison: '>',
@@ -131,7 +131,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
       { severity: 'critical', value: 1, forMs: 4_000 },
     ],
   })
-  await told(1)
+  await waitForNotifications(1)
   for (const [name, [page = '']] of Object.entries(pages())) {
     expect(page.replaceAll('=\n', ''), name).toContain(`replaced ${leader} as leader`)
   }
@@ -144,9 +144,9 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
 
   const acknowledged = () =>
     receiver.requests.filter(({ path, body }) => /\/acknowledge\?|"event_action":"acknowledge"/.test(path + body))
-  const { items } = await ask<{ items: { id: string; rule: string }[] }>('alerts')
+  const { items } = await api<{ items: { id: string; rule: string }[] }>('alerts')
   const alert = items.find(({ rule }) => rule === 'MembersGone')
-  await ask(`alerts/${alert?.id}/acknowledge`, { by: 'ana', note: 'on it' })
+  await api(`alerts/${alert?.id}/acknowledge`, { by: 'ana', note: 'on it' })
   await until('both incident services to be acknowledged', () => acknowledged().length === 2)
 
   receiver.answers.push(...Array.from({ length: 6 }, () => ({ status: 503 })))
@@ -154,7 +154,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
   await until('the receiver to refuse', () => receiver.answers.length < 6, 60_000)
   await product.stop()
   await product.start()
-  await told(2)
+  await waitForNotifications(2)
 
   expect(counts()).toEqual(each(2))
 

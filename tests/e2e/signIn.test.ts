@@ -78,8 +78,8 @@ it('limits each user to their permissions, and lets an admin sign them out', asy
     await page.getByText(keys).first().waitFor()
     expect((await page.content()).includes('bank')).toBe(hasBank)
   }
-  const places = await bob.getByRole('navigation', { name: 'Main' }).getByRole('link').allInnerTexts()
-  expect(places.join(' ')).not.toMatch(/Members|Settings/)
+  const links = await bob.getByRole('navigation', { name: 'Main' }).getByRole('link').allInnerTexts()
+  expect(links.join(' ')).not.toMatch(/Members|Settings/)
   await bob.goto(`${product.address}/c/default/alerts/rules`)
   await bob.getByRole('grid', { name: 'Rules' }).waitFor()
   await bob.getByRole('link', { name: 'New rule' }).waitFor({ state: 'detached' })

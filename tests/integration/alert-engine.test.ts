@@ -56,13 +56,13 @@ it('fires a pending alert once, after its full pending period, when the engine r
 })
 
 it('fires one alert per changed key within half a second of the put', async () => {
-  const waits: number[] = []
+  const latenciesMs: number[] = []
   for (let i = 0; i < 12; i++) {
     const key = `/config/${i}`
     await client.put(key).value('x').exec()
     const putMs = Date.now()
     const step = await alerts.step('ConfigChanged', 'firing', putMs - 5_000, 5_000, (alert) => alert.labels.key === key)
-    waits.push(step.atMs - putMs)
+    latenciesMs.push(step.atMs - putMs)
   }
   await client.put('/other').value('x').exec()
   const changed = (await alerts.steps()).filter(
@@ -70,7 +70,7 @@ it('fires one alert per changed key within half a second of the put', async () =
   )
   expect(changed).toHaveLength(12)
   // This checks the median. The benchmark checks the target of 500 ms at the 99th percentile on an idle machine.
-  expect(waits.sort((a, b) => a - b)[6]).toBeLessThan(500)
+  expect(latenciesMs.sort((a, b) => a - b)[6]).toBeLessThan(500)
 })
 
 it('fires the lag and reachability alerts while the collector is stopped, and resolves them afterwards', async () => {

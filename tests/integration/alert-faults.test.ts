@@ -63,7 +63,7 @@ beforeAll(async () => {
   await harness.start({ metricsIntervalMs: 500, hashIntervalMs: 5_000 })
   reader = await harness.reader()
   alerts = await startAlerts(harness.databaseUrl, rules)
-  await settled()
+  await waitUntilHealthy()
 })
 
 afterAll(async () => {
@@ -73,13 +73,13 @@ afterAll(async () => {
   await cluster?.stop()
 })
 
-async function row(): Promise<ClusterRow> {
+async function clusterRow(): Promise<ClusterRow> {
   return await until('the cluster to be recorded', () => reader.cluster(testClusterName))
 }
 
 async function leaderName(): Promise<string> {
   return await until('a leader', async () => {
-    const states = await reader.memberStates(await row(), Date.now() - 2_000, Date.now())
+    const states = await reader.memberStates(await clusterRow(), Date.now() - 2_000, Date.now())
     const leading = states.filter((one) => one.state === 'leader').sort((one, other) => other.toMs - one.toMs)
     return leading[0]?.name
   })
@@ -92,34 +92,39 @@ function memberOf(name: string): EtcdMember {
 }
 
 /** Waits until all three members are healthy, one is the leader, and no member alert is firing. */
-async function settled(): Promise<void> {
+async function waitUntilHealthy(): Promise<void> {
   await until(
     'a healthy cluster without alerts about members',
     async () => {
-      const document = (await row()).snapshot?.document as
+      const document = (await clusterRow()).snapshot?.document as
         | { leader: unknown; healthy: boolean; members: { healthy: boolean }[] }
         | undefined
       const firing = await reader.alerts({ phases: ['firing'] }, { limit: 100, after: null })
       const aboutMembers = firing.filter(({ rule }) => ['MemberDown', 'NoLeader', 'QuorumAtRisk'].includes(rule))
-      const well = document?.healthy === true && document.leader !== null
-      return well && document.members.length === 3 && document.members.every((m) => m.healthy) && !aboutMembers.length
+      const hasHealthyLeader = document?.healthy === true && document.leader !== null
+      return (
+        hasHealthyLeader &&
+        document.members.length === 3 &&
+        document.members.every((m) => m.healthy) &&
+        !aboutMembers.length
+      )
     },
     30_000,
   )
 }
 
-async function changeAfter(fromMs: number): Promise<LeaderChangeInput> {
+async function waitForLeaderChange(fromMs: number): Promise<LeaderChangeInput> {
   return await until('the change of leader', async () => {
-    const found = await reader.leaderChanges(await row(), fromMs, Date.now())
+    const found = await reader.leaderChanges(await clusterRow(), fromMs, Date.now())
     return found[0]
   })
 }
 
 /** Expects the given cause to rank first once the scrapes after the leader change have been stored. */
-async function firstCause(change: LeaderChangeInput, expected: string): Promise<void> {
-  let causes = await causesOf(reader, await row(), change, Date.now())
+async function expectTopCause(change: LeaderChangeInput, expected: string): Promise<void> {
+  let causes = await causesOf(reader, await clusterRow(), change, Date.now())
   await until(`${expected} to be ranked first, not ${causes[0]?.kind}`, async () => {
-    causes = await causesOf(reader, await row(), change, Date.now())
+    causes = await causesOf(reader, await clusterRow(), change, Date.now())
     return causes[0]?.kind === expected
   }).catch(() => undefined)
   expect(causes.map(({ kind }) => kind)[0], JSON.stringify(causes)).toBe(expected)
@@ -129,7 +134,7 @@ async function firstCause(change: LeaderChangeInput, expected: string): Promise<
  * Waits for the churn alert to reference the leader change. A change only counts after a few seconds, when it is known
  * whether the old leader's process exited.
  */
-async function churnNames(change: LeaderChangeInput): Promise<void> {
+async function waitForChurnAlert(change: LeaderChangeInput): Promise<void> {
   const isNamed = async () => {
     const firing = await reader.alerts({ phases: ['firing'], rule: 'Churn' }, { limit: 1, after: null })
     return firing[0]?.leaderChangeTerm === change.term
@@ -138,7 +143,7 @@ async function churnNames(change: LeaderChangeInput): Promise<void> {
 }
 
 /** Returns the distinct rules that had a transition of the given kind since `fromMs`. */
-async function stepped(kind: string, fromMs: number): Promise<string[]> {
+async function rulesWithTransition(kind: string, fromMs: number): Promise<string[]> {
   const all = (await alerts.steps()).filter((one) => one.kind === kind && one.atMs >= fromMs)
   return [...new Set(all.map(({ alert }) => alert.rule))].sort()
 }
@@ -149,7 +154,7 @@ describe('alerts on a real cluster', () => {
     const movedTerms: bigint[] = []
     for (const member of cluster.members) {
       if ((await leaderName()) === member.name) {
-        const status = (await row()).snapshot?.document as { members: { id: string; name: string }[] }
+        const status = (await clusterRow()).snapshot?.document as { members: { id: string; name: string }[] }
         const target = status.members.find(({ name }) => name !== member.name)
         const { endpoint } = memberOf(target?.name ?? '')
         await cluster.etcdctl('move-leader', target?.id ?? '', `--endpoints=${member.endpoint}`)
@@ -158,14 +163,14 @@ describe('alerts on a real cluster', () => {
         )
         movedTerms.push(BigInt(Status.raftTerm))
         await until('the transfer to be recorded', async () => {
-          const moves = await reader.leaderChanges(await row(), fromMs, Date.now())
+          const moves = await reader.leaderChanges(await clusterRow(), fromMs, Date.now())
           return moves.some(({ term }) => term >= BigInt(Status.raftTerm))
         })
       }
       await member.stop()
       await until('the member to be recorded as down', async () => (await upOf(member.name)) === 0)
       await member.start()
-      await settled()
+      await waitUntilHealthy()
     }
     // An overloaded machine can cause a real election as well, which is rightly reported.
     const reportedTerms = (await alerts.steps()).map(({ alert }) => alert.leaderChangeTerm)
@@ -179,13 +184,13 @@ describe('alerts on a real cluster', () => {
     await memberOf(name).kill('SIGKILL')
     await alerts.step('MemberDown', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
     await alerts.step('QuorumAtRisk', 'firing', fromMs)
-    const change = await changeAfter(fromMs)
+    const change = await waitForLeaderChange(fromMs)
     expect(change).toMatchObject({ fromName: name, planned: false })
     await memberOf(name).start()
     await alerts.step('MemberDown', 'resolved', fromMs)
-    await firstCause(change, 'crash')
-    await churnNames(change)
-    await settled()
+    await expectTopCause(change, 'crash')
+    await waitForChurnAlert(change)
+    await waitUntilHealthy()
   })
 
   it('reports a frozen leader as down, reports churn for its term, and ranks a freeze as the cause', async () => {
@@ -194,33 +199,33 @@ describe('alerts on a real cluster', () => {
     await memberOf(name).kill('SIGSTOP')
     let change: LeaderChangeInput
     try {
-      change = await changeAfter(fromMs)
+      change = await waitForLeaderChange(fromMs)
       // If the member resumed before its scrape timed out, it would only count as slow.
       await alerts.step('MemberDown', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
     } finally {
       memberOf(name).kill('SIGCONT')
     }
-    await churnNames(change)
-    await firstCause(change, 'freeze')
-    await settled()
+    await waitForChurnAlert(change)
+    await expectTopCause(change, 'freeze')
+    await waitUntilHealthy()
   })
 
   it('reports an isolated leader as having no leader, reports churn, and ranks a partition as the cause', async () => {
     const fromMs = Date.now()
     const name = await leaderName()
-    const id = (await changeSeen(name)) ?? ''
+    const id = (await memberIdOf(name)) ?? ''
     cluster.links?.isolate({ index: cluster.members.findIndex((member) => member.name === name), id })
     try {
       // The other members also have no leader until the election ends. Only the isolated member stays without one.
       await alerts.step('NoLeader', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
-      const change = await changeAfter(fromMs)
-      await churnNames(change)
-      await firstCause(change, 'partition')
+      const change = await waitForLeaderChange(fromMs)
+      await waitForChurnAlert(change)
+      await expectTopCause(change, 'partition')
     } finally {
       cluster.links?.isolate(null)
     }
-    await settled()
-    expect(await stepped('firing', fromMs)).not.toContain('MemberDown')
+    await waitUntilHealthy()
+    expect(await rulesWithTransition('firing', fromMs)).not.toContain('MemberDown')
   })
 
   it('fires an alert for the member whose fsync is slow', { tags: ['strace'] }, async () => {
@@ -229,7 +234,7 @@ describe('alerts on a real cluster', () => {
     const writing = writeUntil(load.signal)
     try {
       // This machine's own disk may already have fired the alert, which must resolve before it can fire again.
-      await until('fsync to be fast', async () => !(await fires('SlowFsync')), 30_000)
+      await until('fsync to be fast', async () => !(await isFiring('SlowFsync')), 30_000)
       const fromMs = Date.now()
       const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=500000']
       const strace = spawn('strace', ['-f', '-q', '-p', String(member?.pid), ...inject], { stdio: 'ignore' })
@@ -243,7 +248,7 @@ describe('alerts on a real cluster', () => {
       load.abort()
       await writing
     }
-    await settled()
+    await waitUntilHealthy()
   })
 
   it('fires the NOSPACE alarm alert when the quota is exceeded', async () => {
@@ -266,12 +271,12 @@ describe('alerts on a real cluster', () => {
   })
 })
 
-async function fires(rule: string): Promise<boolean> {
+async function isFiring(rule: string): Promise<boolean> {
   return (await reader.alerts({ phases: ['firing'], rule }, { limit: 1, after: null })).length > 0
 }
 
-async function changeSeen(name: string): Promise<string | undefined> {
-  const document = (await row()).snapshot?.document as { members: { id: string; name: string }[] } | undefined
+async function memberIdOf(name: string): Promise<string | undefined> {
+  const document = (await clusterRow()).snapshot?.document as { members: { id: string; name: string }[] } | undefined
   return document?.members.find((member) => member.name === name)?.id
 }
 
@@ -280,6 +285,10 @@ async function writeUntil(signal: AbortSignal): Promise<void> {
 }
 
 async function upOf(name: string): Promise<number | undefined> {
-  const series = await reader.samples(await row(), { metrics: ['up'], afterMs: Date.now() - 5_000, toMs: Date.now() })
+  const series = await reader.samples(await clusterRow(), {
+    metrics: ['up'],
+    afterMs: Date.now() - 5_000,
+    toMs: Date.now(),
+  })
   return series.find(({ labels }) => labels.member === name)?.samples.at(-1)?.value
 }

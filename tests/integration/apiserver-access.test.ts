@@ -34,7 +34,10 @@ afterEach(async () => {
 type ServerOptions = Parameters<typeof startApiserver>[1]
 type RecordingOptions = Parameters<typeof createApiRecording>[1]
 
-async function begin(server: ServerOptions, options: RecordingOptions): Promise<[FakeApiserver, ApiRecording]> {
+async function startRecording(
+  server: ServerOptions,
+  options: RecordingOptions,
+): Promise<[FakeApiserver, ApiRecording]> {
   const started = await startApiserver(smallCluster(), server)
   cleanups.push(() => started.stop())
   const recording = await createApiRecording(started.url, options)
@@ -58,22 +61,22 @@ async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
   })
 }
 
-const said = (recording: ApiRecording, words: RegExp) =>
-  until(`${words} in ${recording.log.join('; ')}`, () => words.test(recording.status.view(null).error ?? ''))
+const waitForError = (recording: ApiRecording, pattern: RegExp) =>
+  until(`${pattern} in ${recording.log.join('; ')}`, () => pattern.test(recording.status.view(null).error ?? ''))
 
 describe('authentication with valid credentials', () => {
   it('accepts a client certificate', async () => {
     const user = { 'client-certificate': certificates.clientCertFile, 'client-key': certificates.clientKeyFile }
     const cluster = { 'certificate-authority': certificates.caFile }
-    await expectRecorded(...(await begin({ tls }, { user, cluster })))
+    await expectRecorded(...(await startRecording({ tls }, { user, cluster })))
   })
 
   it('accepts a token, and reloads it after it is revoked', async () => {
-    const [server, recording] = await begin({ token: 'first' }, { user: { token: 'first' } })
+    const [server, recording] = await startRecording({ token: 'first' }, { user: { token: 'first' } })
     await expectRecorded(server, recording)
     server.expectToken('second')
     server.cut()
-    await said(recording, /rejected the kubeconfig credentials/)
+    await waitForError(recording, /rejected the kubeconfig credentials/)
     const file = path.join(recording.folder, 'kubeconfig')
     writeFileSync(file, readFileSync(file, 'utf8').replace('"first"', '"second"'))
     await until('the watches to come back', () => server.openWatches.length === server.model.kinds.size, 30_000)
@@ -83,7 +86,9 @@ describe('authentication with valid credentials', () => {
   it('reads `tokenFile` and ignores its trailing newline', async () => {
     const file = path.join(folder, 'token')
     writeFileSync(file, 'from-a-file\r\n')
-    await expectRecorded(...(await begin({ token: 'from-a-file' }, { user: { tokenFile: file, token: 'older' } })))
+    await expectRecorded(
+      ...(await startRecording({ token: 'from-a-file' }, { user: { tokenFile: file, token: 'older' } })),
+    )
   })
 
   it('runs an exec plugin once for all watches and passes it KUBERNETES_EXEC_INFO', async () => {
@@ -96,7 +101,7 @@ describe('authentication with valid credentials', () => {
     )
     chmodSync(plugin, 0o755)
     const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: plugin, args: ['login'] }
-    await expectRecorded(...(await begin({ token: 'from-a-plug-in' }, { user: { exec } })))
+    await expectRecorded(...(await startRecording({ token: 'from-a-plug-in' }, { user: { exec } })))
     const lines = readFileSync(runs, 'utf8').trim().split('\n')
     expect(lines).toHaveLength(1)
     expect(lines[0]).toMatch(/"apiVersion":"client.authentication.k8s.io\/v1".*"interactive":false.* login$/)
@@ -150,26 +155,26 @@ describe('connection errors', () => {
       { user: { exec: { apiVersion: 'v1', command: '/no/such' } } },
       /no\/such was not found \(ENOENT\)/,
     ],
-  ] as const)('reports %s without exposing secrets', async (_name, server, given, words) => {
+  ] as const)('reports %s without exposing secrets', async (_name, server, given, pattern) => {
     const options = structuredClone(given) as NonNullable<RecordingOptions> & { cluster?: Record<string, string> }
     if (options.cluster?.['certificate-authority'] !== undefined) {
       options.cluster = { 'certificate-authority': certificates.otherCaFile }
     }
     const { tls: encrypted = false, ...rest } = server as { tls?: boolean; token?: string }
-    const [, recording] = await begin(
+    const [, recording] = await startRecording(
       { ...rest, ...(encrypted ? { tls: { ...tls, rejectUnauthorized: false } } : {}) },
       options,
     )
-    await said(recording, words)
+    await waitForError(recording, pattern)
     expect(recording.log.join()).not.toContain('wr0ng')
     expect(recording.status.view(null).state).toBe('reconnecting')
   })
 
   it('reports a refused connection', async () => {
-    const [server, recording] = await begin({}, {})
+    const [server, recording] = await startRecording({}, {})
     await expectRecorded(server, recording)
     await server.stop()
-    await said(recording, /cannot be reached: ECONNREFUSED/)
+    await waitForError(recording, /cannot be reached: ECONNREFUSED/)
     expect(recording.status.view(null).state).toBe('reconnecting')
   })
 })

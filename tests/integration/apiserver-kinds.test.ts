@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-async function begin(
+async function startRecording(
   model: ApiserverModel,
   prepare: (server: FakeApiserver) => void = () => undefined,
 ): Promise<[FakeApiserver, ApiRecording]> {
@@ -33,7 +33,7 @@ async function begin(
   return [server, recording]
 }
 
-async function record({ reader }: ApiRecording) {
+async function readVerifiedHistory({ reader }: ApiRecording) {
   const cluster = await recordedCluster(reader, testClusterName)
   const epoch = cluster.epochs.at(-1)?.epoch ?? 1
   const rows = await allChanges(reader, cluster, epoch)
@@ -41,9 +41,9 @@ async function record({ reader }: ApiRecording) {
   return { cluster, rows }
 }
 
-const shown = ({ revision, op, key }: ChangeRow) => `${revision} ${op} ${Buffer.from(key)}`
+const formatRow = ({ revision, op, key }: ChangeRow) => `${revision} ${op} ${Buffer.from(key)}`
 
-async function told(recording: ApiRecording, resource: string, revision: bigint) {
+async function waitForResourceCursor(recording: ApiRecording, resource: string, revision: bigint) {
   const { writer, cluster } = recording
   await until(`${resource} to be recorded through ${revision}`, async () => {
     const { epoch } = await writer.cursor(cluster)
@@ -57,10 +57,10 @@ describe.each([
 ])('%s', (_name, aggregated) => {
   it('records a newly defined kind from its first list, after a gap', async () => {
     const model = smallCluster()
-    const [server, recording] = await begin(model, (started) => {
+    const [server, recording] = await startRecording(model, (started) => {
       started.aggregated = aggregated
     })
-    const { revision: born } = model.write(paths.definitions, 'ADDED', definition())
+    const { revision: definedAt } = model.write(paths.definitions, 'ADDED', definition())
     model.serve(databases)
     model.write(paths.databases, 'ADDED', database('orders', 1))
     model.write(paths.databases, 'MODIFIED', database('orders', 2))
@@ -71,24 +71,24 @@ describe.each([
     model.write(paths.databases, 'ADDED', database('users', 1))
     server.tellThrough(model.head)
     server.bookmark()
-    await told(recording, 'databases.db.acme.example', model.head)
-    const { cluster, rows } = await record(recording)
+    await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
+    const { cluster, rows } = await readVerifiedHistory(recording)
     const own = rows.filter(({ resource }) => resource === 'databases.db.acme.example')
-    expect(own.map(shown)).toEqual([
+    expect(own.map(formatRow)).toEqual([
       `${listedAt} update /registry/db.acme.example/databases/shop/orders`,
       `${listedAt + 1n} update /registry/db.acme.example/databases/shop/orders`,
       `${listedAt + 2n} create /registry/db.acme.example/databases/shop/users`,
     ])
     expect(cluster.gaps.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])).toEqual([
       [1n, 3n],
-      [born + 1n, listedAt],
+      [definedAt + 1n, listedAt],
     ])
   })
 })
 
 it('leaves no gap for a new kind without objects, and records the creation of its first object', async () => {
   const model = smallCluster()
-  const [server, recording] = await begin(model)
+  const [server, recording] = await startRecording(model)
   model.write(paths.definitions, 'ADDED', definition())
   model.serve(databases)
   server.tellThrough(model.head)
@@ -96,9 +96,9 @@ it('leaves no gap for a new kind without objects, and records the creation of it
   model.write(paths.databases, 'ADDED', database('orders', 1))
   server.tellThrough(model.head)
   server.bookmark()
-  await told(recording, 'databases.db.acme.example', model.head)
-  const { cluster, rows } = await record(recording)
-  expect(rows.map(shown)).toContain(`${model.head} create /registry/db.acme.example/databases/shop/orders`)
+  await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
+  const { cluster, rows } = await readVerifiedHistory(recording)
+  expect(rows.map(formatRow)).toContain(`${model.head} create /registry/db.acme.example/databases/shop/orders`)
   expect(cluster.gaps).toHaveLength(1)
 })
 
@@ -106,9 +106,9 @@ it('records a gap and deletions for a kind that was removed while the collector 
   const model = smallCluster()
   model.serve(databases)
   model.write(paths.databases, 'ADDED', database('orders', 1))
-  const [server, recording] = await begin(model)
+  const [server, recording] = await startRecording(model)
   server.bookmark()
-  await told(recording, 'databases.db.acme.example', model.head)
+  await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
   await recording.stop()
   const before = model.head
   model.write(paths.databases, 'DELETED', database('orders', 1))
@@ -118,10 +118,10 @@ it('records a gap and deletions for a kind that was removed while the collector 
   recording.start()
   await until('the watches to be open', () => server.openWatches.length === model.kinds.size)
   server.bookmark()
-  await told(recording, 'pods', model.head)
-  const { cluster, rows } = await record(recording)
-  expect(rows.map(shown)).toContain(`${model.head} delete /registry/db.acme.example/databases/shop/orders`)
-  expect(rows.map(shown)).toContain(`${model.head} create /registry/pods/shop/new`)
+  await waitForResourceCursor(recording, 'pods', model.head)
+  const { cluster, rows } = await readVerifiedHistory(recording)
+  expect(rows.map(formatRow)).toContain(`${model.head} delete /registry/db.acme.example/databases/shop/orders`)
+  expect(rows.map(formatRow)).toContain(`${model.head} create /registry/pods/shop/new`)
   expect(cluster.gaps.at(-1)).toMatchObject({ fromRevision: before + 1n, toRevision: model.head })
 })
 
@@ -129,7 +129,7 @@ it('continues to record a kind whose API version changes, without deleting its o
   const model = smallCluster()
   model.serve(databases)
   model.write(paths.databases, 'ADDED', database('orders', 1))
-  const [server, recording] = await begin(model)
+  const [server, recording] = await startRecording(model)
   await until('the kind to be watched', () => server.openWatches.includes(paths.databases))
   const moved = '/apis/db.acme.example/v2/databases'
   model.kinds.delete(paths.databases)
@@ -140,8 +140,8 @@ it('continues to record a kind whose API version changes, without deleting its o
   model.write(moved, 'MODIFIED', { ...database('orders', 2), apiVersion: 'db.acme.example/v2' })
   server.tellThrough(model.head)
   await recording.recorded(model.head)
-  const { cluster, rows } = await record(recording)
-  expect(rows.filter(({ resource }) => resource?.startsWith('databases')).map(shown)).toEqual([
+  const { cluster, rows } = await readVerifiedHistory(recording)
+  expect(rows.filter(({ resource }) => resource?.startsWith('databases')).map(formatRow)).toEqual([
     `${model.head - 1n} update /registry/db.acme.example/databases/shop/orders`,
     `${model.head} update /registry/db.acme.example/databases/shop/orders`,
   ])
@@ -156,7 +156,7 @@ it('reports resources that are forbidden or stored in another etcd, and records 
     namespaced: true,
     ownRevision: 7_777_777n,
   })
-  const [server, recording] = await begin(model, (started) =>
+  const [server, recording] = await startRecording(model, (started) =>
     started.refuse({ status: 403, times: Number.POSITIVE_INFINITY, match: ({ path }) => path === paths.secrets }),
   )
   await until('four watches', () => server.openWatches.length === 4)
@@ -166,17 +166,19 @@ it('reports resources that are forbidden or stored in another etcd, and records 
   model.write(paths.pods, 'ADDED', pod('new'))
   server.tellThrough(model.head)
   await recording.recorded(model.head)
-  expect((await record(recording)).rows.map(shown)).toContain(`${model.head} create /registry/pods/shop/new`)
+  expect((await readVerifiedHistory(recording)).rows.map(formatRow)).toContain(
+    `${model.head} create /registry/pods/shop/new`,
+  )
 })
 
 describe('a cluster that does not continue the recorded history', () => {
   it.each([
     ['a different cluster responds', 'ffffffff-0000-4000-8000-000000000000', 9, 'cluster id changed'],
     ['the cluster was rolled back', clusterUid, 0, 'the newest revision fell'],
-  ])('starts a new epoch when %s', async (_name, uid, pods, words) => {
+  ])('starts a new epoch when %s', async (_name, uid, pods, reason) => {
     const model = smallCluster()
     for (let i = 0; i < 5; i++) model.write(paths.pods, 'ADDED', pod(`p${i}`))
-    const [server, recording] = await begin(model)
+    const [server, recording] = await startRecording(model)
     await recording.recorded(model.head)
     await recording.stop()
     const other = smallCluster(uid)
@@ -189,8 +191,8 @@ describe('a cluster that does not continue the recorded history', () => {
       const cluster = await recording.reader.cluster(testClusterName)
       return (cluster?.epochs.at(-1)?.storedRevision ?? 0n) === other.head && cluster?.epochs.length === 2
     })
-    const { cluster } = await record(recording)
-    expect(cluster.epochs.at(-1)?.reason).toContain(words)
+    const { cluster } = await readVerifiedHistory(recording)
+    expect(cluster.epochs.at(-1)?.reason).toContain(reason)
   })
 })
 
@@ -215,13 +217,13 @@ it('keeps Secret data out of the database and the log', async () => {
     metadata: { name: 'sh.helm.release.v1.web.v1', namespace: 'shop' },
     data: { release: `${canary}-2` },
   })
-  const [server, recording] = await begin(model)
+  const [server, recording] = await startRecording(model)
   model.write(paths.secrets, 'ADDED', secret('watched', `${canary}-3`, applied))
   model.write(paths.secrets, 'MODIFIED', secret('listed', `${canary}-4`, applied))
   model.write(paths.secrets, 'DELETED', secret('watched', `${canary}-3`, applied))
   server.tellThrough(model.head)
   await recording.recorded(model.head)
-  const { rows } = await record(recording)
+  const { rows } = await readVerifiedHistory(recording)
   const secrets = rows.filter(({ resource }) => resource === 'secrets')
   expect(secrets.map(({ op, fingerprint }) => [op, fingerprint !== null])).toEqual([
     ['update', true],

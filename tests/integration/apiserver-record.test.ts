@@ -36,7 +36,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-async function begin(
+async function startRecording(
   model: ApiserverModel,
   through: bigint,
   limits: Partial<ApiLimits> = {},
@@ -103,7 +103,7 @@ describe('replaying the captured streams', () => {
   it('stores every version, with the same result as the etcd source', async () => {
     const model = recordedModel(streams)
     // With the production timeout, a stream that lags on a busy machine is not treated as stalled.
-    const { server, recording } = await begin(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
+    const { server, recording } = await startRecording(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
     await everythingTold(server, recording, 300n)
     // The objects' timestamps are days old, so the events are delivered as backfill after a restart.
@@ -143,12 +143,14 @@ async function expectEqualsEtcdSource(recording: ApiRecording, cluster: ClusterR
   })
   const throughEtcd = await recordedCluster(reader, 'through-etcd')
   const after = (rows: readonly ChangeRow[]) => rows.filter(({ revision }) => revision > 300n && revision <= 12_000n)
-  const own = after(await allChanges(reader, cluster, 1))
-  const theirs = after(await allChanges(reader, throughEtcd, 1))
-  const byPlace = new Map(theirs.map((row) => [placeOf(row), told(row)]))
-  expect(own.map(placeOf)).toEqual([...byPlace.keys()])
-  expect(own.map(told).filter((row) => !isDeepStrictEqual(row, byPlace.get(placeOf(row))))).toEqual([])
-  for (const [i, row] of own.entries()) {
+  const apiserverRows = after(await allChanges(reader, cluster, 1))
+  const etcdRows = after(await allChanges(reader, throughEtcd, 1))
+  const byPosition = new Map(etcdRows.map((row) => [positionOf(row), comparableFields(row)]))
+  expect(apiserverRows.map(positionOf)).toEqual([...byPosition.keys()])
+  expect(
+    apiserverRows.map(comparableFields).filter((row) => !isDeepStrictEqual(row, byPosition.get(positionOf(row)))),
+  ).toEqual([])
+  for (const [i, row] of apiserverRows.entries()) {
     if (row.op === 'delete' || i % 9 !== 0) continue
     const values = await Promise.all(
       [cluster, throughEtcd].map(async (of) => (await reader.valueAt(of, 1, row.key, row.revision))?.value ?? null),
@@ -158,9 +160,20 @@ async function expectEqualsEtcdSource(recording: ApiRecording, cluster: ClusterR
   }
 }
 
-const placeOf = ({ revision, ordinal }: Pick<ChangeRow, 'revision' | 'ordinal'>) => `${revision}.${ordinal}`
+const positionOf = ({ revision, ordinal }: Pick<ChangeRow, 'revision' | 'ordinal'>) => `${revision}.${ordinal}`
 
-function told({ revision, ordinal, op, key, resource, namespace, name, manager, significance, summary }: ChangeRow) {
+function comparableFields({
+  revision,
+  ordinal,
+  op,
+  key,
+  resource,
+  namespace,
+  name,
+  manager,
+  significance,
+  summary,
+}: ChangeRow) {
   return {
     revision,
     ordinal,
@@ -183,12 +196,12 @@ describe('an unreliable API server connection', () => {
       const model = recordedModel(streams)
       const paths = [...model.kinds.keys()]
       const pick = () => paths[Math.floor(random() * paths.length)] ?? ''
-      const { server, recording } = await begin(model, 300n)
+      const { server, recording } = await startRecording(model, 300n)
       const end = 4_000n
       const last = model.changes.findIndex(({ revision }) => revision > end)
       model.changes.splice(last)
       model.head = model.changes.at(-1)?.revision ?? 0n
-      const deeds: (() => unknown)[] = [
+      const faults: (() => unknown)[] = [
         () => server.cut(),
         () => server.endWatches(),
         () => server.bookmark(),
@@ -206,9 +219,9 @@ describe('an unreliable API server connection', () => {
       while (server.told() < model.head) {
         const next = server.told() + BigInt(1 + Math.floor(random() * 120))
         server.tellThrough(next < model.head ? next : model.head)
-        const deed = deeds[Math.floor(random() * deeds.length)]
+        const fault = faults[Math.floor(random() * faults.length)]
         try {
-          deed?.()
+          fault?.()
         } catch {
           // The path has no further event to truncate.
         }
@@ -230,17 +243,19 @@ describe('an unreliable API server connection', () => {
 
   it('leaves no gap after an API server restart that lost no events', async () => {
     const model = smallCluster()
-    const { server, recording } = await begin(model, model.head)
+    const { server, recording } = await startRecording(model, model.head)
     const gapsOf = async () => (await recording.reader.cluster(recording.cluster.name))?.gaps.length ?? 0
     const before = await gapsOf()
-    const asked = server.requests.length
+    const requestsBefore = server.requests.length
     // Simulates a new watch cache, which has no earlier events.
     model.head += 3n
     server.tellThrough(model.head)
     server.forget(model.head, 'status')
     server.cut()
     await until('all to be listed again', () => {
-      const lists = server.requests.slice(asked).filter((request) => request.includes('resourceVersionMatch=Exact'))
+      const lists = server.requests
+        .slice(requestsBefore)
+        .filter((request) => request.includes('resourceVersionMatch=Exact'))
       return lists.length >= model.kinds.size && server.openWatches.length === model.kinds.size
     })
     model.write(paths.pods, 'ADDED', pod('new'))
@@ -259,7 +274,7 @@ describe('an unreliable API server connection', () => {
     }
     model.serve({ path: leases, kind: 'Lease', namespaced: true })
     model.write(leases, 'ADDED', lease)
-    const { server, recording } = await begin(model, model.head)
+    const { server, recording } = await startRecording(model, model.head)
     await everythingTold(server, recording, model.head)
     server.stall(leases, true)
     model.write(leases, 'MODIFIED', lease)
@@ -276,7 +291,7 @@ describe('an unreliable API server connection', () => {
 
   it('limits the gap to the resource whose changes were lost', async () => {
     const model = smallCluster()
-    const { server, recording } = await begin(model, model.head)
+    const { server, recording } = await startRecording(model, model.head)
     server.stall(paths.pods, true)
     model.write(paths.pods, 'ADDED', pod('unheard'))
     model.write(paths.pods, 'DELETED', pod('unheard'))
@@ -298,7 +313,7 @@ describe('an unreliable API server connection', () => {
 
   it('records delayed events after the collector restarts', async () => {
     const model = recordedModel(streams)
-    const { server, recording } = await begin(model, 300n)
+    const { server, recording } = await startRecording(model, 300n)
     server.stall('/api/v1/pods', true)
     server.tellThrough(900n)
     // The other resources advance the cursor, so the stalled stream later delivers events below it.

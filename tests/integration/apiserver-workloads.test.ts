@@ -29,9 +29,23 @@ import { until } from '../support/until'
  * which shifts times and durations by seconds. Everything else, including revisions, must be identical.
  */
 
-const first = 300n
+const firstRevision = 300n
 /** Revisions that cover a missed progress deadline, a rollback, a node failure, a crashing release and the end. */
-const moments = ['301', '800', '1500', '2443', '2600', '3116', '3229', '4400', '5800', '8936', '9400', '9690', '11000']
+const sampledRevisions = [
+  '301',
+  '800',
+  '1500',
+  '2443',
+  '2600',
+  '3116',
+  '3229',
+  '4400',
+  '5800',
+  '8936',
+  '9400',
+  '9690',
+  '11000',
+]
 const etcdName = 'through-etcd'
 
 let server: FakeApiserver
@@ -48,7 +62,7 @@ async function derive(cluster: ClusterRef, owner: Ownership): Promise<void> {
   await createDeriver({ cluster, writer, ownership: () => owner, clock: systemClock, signal, log }).catchUp()
 }
 
-async function own(writer: StoreWriter, cluster: ClusterRef): Promise<Ownership> {
+async function acquireOwnership(writer: StoreWriter, cluster: ClusterRef): Promise<Ownership> {
   const acquired = await writer.acquire(cluster, 'test', 3_600_000, systemClock.nowMs())
   if (acquired === null) throw new Error('the lease was refused')
   return acquired
@@ -60,7 +74,7 @@ const eventOf = ({ op, ...event }: RecordedEvent): KeyEvent => ({ ...event, type
 async function recordThroughEtcd(readMs: number): Promise<void> {
   const { writer } = recording
   etcd = await writer.ensureCluster(etcdName, 'etcd', false)
-  ownership = await own(writer, etcd)
+  ownership = await acquireOwnership(writer, etcd)
   const prefixes = [...model.kinds.keys()].map(prefixOfPath)
   const history = readRecordedHistory().filter(({ key, modRevision }) => {
     const text = key.toString()
@@ -73,12 +87,12 @@ async function recordThroughEtcd(readMs: number): Promise<void> {
     nowMs: () => readMs,
   }
   async function* pages(): AsyncGenerator<KeyspacePage> {
-    const live = [...liveKeysAt(history, first).values()].sort((a, b) => Buffer.compare(a.key, b.key))
+    const live = [...liveKeysAt(history, firstRevision).values()].sort((a, b) => Buffer.compare(a.key, b.key))
     yield { kvs: live.map(eventOf), nextKey: null }
   }
-  await resync(pages(), first, await writer.cursor(etcd), 'before this record began', { ...context, ownership })
+  await resync(pages(), firstRevision, await writer.cursor(etcd), 'before this record began', { ...context, ownership })
   async function* items(): AsyncGenerator<WatchItem> {
-    const events = history.filter(({ modRevision }) => modRevision > first).map(eventOf)
+    const events = history.filter(({ modRevision }) => modRevision > firstRevision).map(eventOf)
     yield { kind: 'events', events, through: model.head, receivedAtMs: Date.now(), catchingUp: true }
   }
   await recordSession(items, signal, await writer.cursor(etcd), {
@@ -91,13 +105,13 @@ async function recordThroughEtcd(readMs: number): Promise<void> {
 
 beforeAll(async () => {
   model = recordedModel(readRecordedStreams())
-  server = await startApiserver(model, { through: first })
+  server = await startApiserver(model, { through: firstRevision })
   recording = await createApiRecording(server.url, { limits: { holdMs: apiLimits.holdMs, frontiersEveryMs: 200 } })
   recording.start()
-  await recording.recorded(first)
-  await everythingTold(server, recording, first)
+  await recording.recorded(firstRevision)
+  await everythingTold(server, recording, firstRevision)
   await recording.stop()
-  const owner = await own(recording.writer, recording.cluster)
+  const owner = await acquireOwnership(recording.writer, recording.cluster)
   // The events arrive as backfill. The Pods of the broken release arrive after all events that refer to them.
   server.stall('/api/v1/pods', true)
   server.tellThrough(3_300n)
@@ -151,23 +165,23 @@ const boundsDifferMs = 5_000
 
 /** Expects equal responses, except that durations may differ and times may differ by `boundsDifferMs`. */
 function expectSame(a: object, b: object, of: string): void {
-  const [own, theirs]: [number[], number[]] = [[], []]
-  const timeless = (answer: object, times: number[]) =>
-    JSON.parse(JSON.stringify(answer), (name, value: unknown) => {
+  const [timesOfA, timesOfB]: [number[], number[]] = [[], []]
+  const maskTimes = (response: object, times: number[]) =>
+    JSON.parse(JSON.stringify(response), (name, value: unknown) => {
       if (typeof value === 'number' && durations.has(name)) return 'a duration'
       if (typeof value !== 'string' || !time.test(value)) return value
       times.push(Date.parse(value))
       return 'a time'
     })
-  expect(timeless(a, own), of).toEqual(timeless(b, theirs))
-  const apart = own.map((ms, at) => Math.abs(ms - (theirs[at] ?? Number.NaN)))
-  expect(apart.filter((ms) => !(ms <= boundsDifferMs))).toEqual([])
+  expect(maskTimes(a, timesOfA), of).toEqual(maskTimes(b, timesOfB))
+  const differences = timesOfA.map((ms, at) => Math.abs(ms - (timesOfB[at] ?? Number.NaN)))
+  expect(differences.filter((ms) => !(ms <= boundsDifferMs))).toEqual([])
 }
 
 describe('workloads from the API server source and the etcd source', () => {
   it('lists the same workloads at every sampled revision', async () => {
     let listed = 0
-    for (const at of [...moments, String(model.head)]) {
+    for (const at of [...sampledRevisions, String(model.head)]) {
       const [a, b] = [await listAt(testClusterName, at), await listAt(etcdName, at)]
       listed += b.items.length
       expectSame(a, b, at)
@@ -177,7 +191,7 @@ describe('workloads from the API server source and the etcd source', () => {
 
   it('shows the same timeline, rollouts and Pods for each workload, including deleted ones', async () => {
     const seen = new Map<string, ResponseOf<'workloads'>['items'][number]>()
-    for (const at of moments) for (const item of (await listAt(etcdName, at)).items) seen.set(item.key, item)
+    for (const at of sampledRevisions) for (const item of (await listAt(etcdName, at)).items) seen.set(item.key, item)
     const outcomes = new Set<string>()
     for (const item of seen.values()) {
       const [a, b] = [await detailOf(testClusterName, item), await detailOf(etcdName, item)]

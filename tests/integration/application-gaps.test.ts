@@ -51,7 +51,7 @@ async function leadership() {
   return item.leadership
 }
 
-async function compactUnseen(...holders: string[]) {
+async function electDuringGap(...holders: string[]) {
   await harness.stop()
   await elect(...holders)
   for (const value of ['2', '3']) await etcd.etcdctl('put', 'tick', value)
@@ -76,7 +76,7 @@ it('keeps a term that was seen live if the leader changes while nothing is recor
 
 it('derives no change from a gap that ends with the same leader', async () => {
   const before = await leadership()
-  await compactUnseen('c', 'b')
+  await electDuringGap('c', 'b')
   const { changes, terms } = await leadership()
   expect(changes).toEqual(before.changes)
   expect(terms.map(({ holder }) => holder)).toEqual(['a', 'b', 'b'])
@@ -84,7 +84,7 @@ it('derives no change from a gap that ends with the same leader', async () => {
 })
 
 it('reports another leader after a gap as one change of unknown type and time', async () => {
-  await compactUnseen('c', 'd')
+  await electDuringGap('c', 'd')
   const { changes, holder } = await leadership()
   expect(holder).toBe('d')
   expect(changes[0]).toMatchObject({ from: 'b', to: 'd', classification: 'unknown', estimated: true })

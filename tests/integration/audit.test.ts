@@ -104,8 +104,8 @@ describe('attribution', () => {
     }[]
     const row = await recordedCluster(reader, cluster)
     const counts = { right: 0, wrong: 0, unsure: 0, open: 0 }
-    for (const { user, requests: made } of timeline) {
-      for (const { resourceVersion } of made) {
+    for (const { user, requests: actionRequests } of timeline) {
+      for (const { resourceVersion } of actionRequests) {
         if (resourceVersion === null || user === null) continue
         for (const revision of String(resourceVersion).split(',')) {
           const [found] = await reader.authorsOf(row, [{ epoch: 1, revision: BigInt(revision) }])
@@ -139,8 +139,8 @@ describe('attribution', () => {
 describe('client statistics', () => {
   it('reports the client that lists all Pods, with its request count', async () => {
     const { items } = await clients(scope(), { cluster, ...range })
-    const [most] = items.filter(({ verb, everywhere }) => verb === 'list' && everywhere)
-    expect(most).toMatchObject({
+    const [topClient] = items.filter(({ verb, everywhere }) => verb === 'list' && everywhere)
+    expect(topClient).toMatchObject({
       user: 'system:serviceaccount:monitoring:pod-exporter',
       agent: 'pod-exporter/0.3.1',
       resource: 'pods',

@@ -22,7 +22,7 @@ import { until } from '../support/until'
 
 /** Tests the API, `status` and the built-in rules on a real etcd, which is repaired with the suggested commands. */
 
-async function watched(options: StartEtcdOptions) {
+async function startMonitoredCluster(options: StartEtcdOptions) {
   const etcd = await startEtcd(options)
   const collector = await createCollectorHarness(etcd)
   onTestFinished(async () => {
@@ -60,7 +60,7 @@ async function watched(options: StartEtcdOptions) {
 
 it('follows a cluster through a wiped member, its replacement, a lost quorum and a forced new cluster', async () => {
   // Without this flag, etcd rejects membership changes for five seconds after a member connects.
-  const { etcd, when, status, advice, shell, memberList, expectRule } = await watched({
+  const { etcd, when, status, advice, shell, memberList, expectRule } = await startMonitoredCluster({
     version: '3.5',
     members: 3,
     args: ['--strict-reconfig-check=false'],
@@ -124,7 +124,10 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
 
 describeNewestEtcd('maintenance on etcd %s', (version) => {
   it('clears NOSPACE and detects the snapshot', async () => {
-    const { etcd, when, status, advice, shell } = await watched({ version, args: ['--quota-backend-bytes=1000000'] })
+    const { etcd, when, status, advice, shell } = await startMonitoredCluster({
+      version,
+      args: ['--quota-backend-bytes=1000000'],
+    })
     await until(
       'a rejected write',
       () =>

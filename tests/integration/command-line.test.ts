@@ -32,7 +32,7 @@ beforeAll(async () => {
   await etcd.etcdctl('put', 'app/config', 'a\nb\n')
   await etcd.etcdctl('put', 'app/config', 'a\nc\n')
   await etcd.etcdctl('put', 'app/\u001b[31mred', '\u001b]0;renamed\u0007')
-  await recorded(4)
+  await waitForRevision(4)
   await until('the workloads to be derived', async () => {
     const { out } = await runHere(['workloads', '--json'], sources.record)
     return JSON.parse(out).derivedThrough === '4'
@@ -43,7 +43,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-async function recorded(revision: number) {
+async function waitForRevision(revision: number) {
   await until(`revision ${revision} to be recorded`, async () => {
     const { out } = await runHere(['status', '--json'], sources.record)
     return out !== '' && JSON.parse(out)[0]?.cluster.storedRevision === String(revision)
@@ -51,7 +51,7 @@ async function recorded(revision: number) {
 }
 
 /** Returns the options for running the CLI as a child process. */
-const options = (env: Record<string, string>) => ({
+const processOptions = (env: Record<string, string>) => ({
   env: { ...env, PATH: process.env.PATH ?? '', NODE_ENV: 'production' as const },
   cwd: tmpdir(),
 })
@@ -81,7 +81,7 @@ it.each([
 
 /** Runs `changes --follow` as a child process and collects the keys that it prints. */
 function follow({ env }: Source) {
-  const child = spawn(process.execPath, [program, 'changes', '--follow', '--json', 'load/'], options(env))
+  const child = spawn(process.execPath, [program, 'changes', '--follow', '--json', 'load/'], processOptions(env))
   const keys: string[] = []
   createInterface({ input: child.stdout }).on('line', (text) => keys.push(JSON.parse(text).key))
   let complaint = ''
@@ -96,7 +96,7 @@ function follow({ env }: Source) {
 
 it('prints each change once with --follow across a server restart, and exits silently on SIGINT', async () => {
   await etcd.etcdctl('put', 'load/first', '0')
-  await recorded(5)
+  await waitForRevision(5)
   const followers = Object.values(sources).map(follow)
   await until('both to follow', () => followers.every(({ keys }) => keys.length === 1))
 
@@ -123,7 +123,7 @@ it('creates a consistent backup during writes, which can be verified and restore
   const { stdout, stderr } = await run(
     process.execPath,
     [program, 'backup', file],
-    options(sources.record.env),
+    processOptions(sources.record.env),
   ).finally(() => clearInterval(writing))
   expect(stdout).toMatch(/ changes, checked\n$/)
   expect(stderr).toContain('channels.key')
@@ -152,7 +152,7 @@ it('creates a consistent backup during writes, which can be verified and restore
 
 it('stops --follow when its output pipe is closed', async () => {
   const line = `'${process.execPath}' '${program}' changes --follow load/ | head -n 2; echo "\${PIPESTATUS[0]}"`
-  const following = run('bash', ['--norc', '-c', line], options(sources.record.env))
+  const following = run('bash', ['--norc', '-c', line], processOptions(sources.record.env))
   // The closed pipe is detected at the next change.
   const writing = setInterval(() => void etcd.etcdctl('put', 'load/more', 'x').catch(() => {}), 200)
   const { stdout, stderr } = await following.finally(() => clearInterval(writing))

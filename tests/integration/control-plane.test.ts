@@ -153,9 +153,9 @@ const kinds =
   'configmaps,secrets,limitranges,persistentvolumeclaims,deployments,services,jobs,cronjobs,roles,rolebindings,serviceaccounts,widgets'
 
 /** Returns the objects by kind and name, without their status and server-generated fields. */
-async function written(): Promise<Record<string, unknown>> {
+async function declaredObjects(): Promise<Record<string, unknown>> {
   const list = JSON.parse(await plane.kubectl(['get', kinds, '-n', 'shop', '-o', 'json']))
-  const text = JSON.stringify(list.items, (name, value) => (anew.has(name) ? undefined : value))
+  const text = JSON.stringify(list.items, (name, value) => (generatedFields.has(name) ? undefined : value))
   return Object.fromEntries(
     JSON.parse(text).map((one: Record<string, unknown> & { metadata: { name: string } }) => {
       const { status: _, metadata, ...rest } = one
@@ -163,7 +163,7 @@ async function written(): Promise<Record<string, unknown>> {
     }),
   )
 }
-const anew = new Set([
+const generatedFields = new Set([
   'annotations',
   'batch.kubernetes.io/controller-uid',
   'clusterIP',
@@ -177,7 +177,7 @@ const anew = new Set([
 ])
 
 /** Waits until both sources have recorded the latest revision, and returns it. */
-async function recorded(): Promise<string> {
+async function waitForHead(): Promise<string> {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
   // The API server does not report keys that it does not serve, so its head revision is taken from a list.
@@ -193,7 +193,7 @@ async function exported(...args: string[]): Promise<string> {
   return out
 }
 
-async function accusations(reader: StoreReader) {
+async function outsideWrites(reader: StoreReader) {
   const cluster = await recordedCluster(reader, testClusterName)
   const rows = await allChanges(reader, cluster, 1)
   expect(rows.length).toBeGreaterThan(300)
@@ -210,7 +210,7 @@ describe('a real control plane', () => {
     await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
     apiserver = await createApiRecording('', { kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
     apiserver.start()
-    await recorded()
+    await waitForHead()
     await plane.kubectl(['create', '-f', '-'], definition('v1'))
     await plane.kubectl(['create', '-f', '-'], node)
     await plane.kubectl(['create', 'namespace', 'shop'])
@@ -229,8 +229,8 @@ describe('a real control plane', () => {
 
   describe('a point-in-time export', () => {
     it('reverts edits and additions in an existing namespace', async () => {
-      const before = await written()
-      const moment = await recorded()
+      const before = await declaredObjects()
+      const savedRevision = await waitForHead()
       const edits: [string, object][] = [
         ['configmap/settings', { data: { mode: 'slow', added: 'x' } }],
         ['deployment/web', { spec: { replicas: 5, template: { spec: { nodeSelector: { disk: 'ssd' } } } } }],
@@ -243,28 +243,28 @@ describe('a real control plane', () => {
         await plane.kubectl(['patch', name, '-n', 'shop', '--type=merge', '-p', JSON.stringify(patch)])
       }
       await plane.kubectl(['create', 'configmap', 'newcomer', '-n', 'shop'])
-      expect(await written()).not.toEqual(before)
+      expect(await declaredObjects()).not.toEqual(before)
 
-      await recorded()
-      const file = await exported('--namespace', 'shop', '--at', moment)
+      await waitForHead()
+      const file = await exported('--namespace', 'shop', '--at', savedRevision)
       expect(file).not.toContain('c4n4ry')
       expect((await plane.tryKubectl(['replace', '-f', '-'], file)).err).toBe('')
       const removal = /#\s+kubectl (delete configmaps newcomer -n shop)\n/.exec(file)?.[1]
       await plane.kubectl(removal?.split(' ') ?? [])
-      expect(await written()).toEqual(before)
+      expect(await declaredObjects()).toEqual(before)
     })
 
     it('restores a deleted namespace with its limits, Secret types, chosen ports and 64-bit integers', async () => {
-      const before = await written()
+      const before = await declaredObjects()
       const get = (name: string, field: string) =>
         plane.kubectl(['get', name, '-n', 'shop', '-o', `jsonpath={${field}}`])
       const nodePort = await get('service/public', '.spec.ports[0].nodePort')
-      const moment = await recorded()
+      const savedRevision = await waitForHead()
       await plane.kubectl(['delete', 'namespace', 'shop', '--timeout=60s'])
       await plane.kubectl(['create', 'service', 'nodeport', 'other', '--tcp=80', `--node-port=${nodePort}`])
-      await recorded()
+      await waitForHead()
 
-      const file = await exported('--namespace', 'shop', '--at', moment)
+      const file = await exported('--namespace', 'shop', '--at', savedRevision)
       expect(file).toContain('# none of these objects exist any more: kubectl create -f FILE\n')
       expect(file).toContain('#   password: FILL IN\n')
       const filledIn = file
@@ -272,7 +272,7 @@ describe('a real control plane', () => {
         .replace('FILL IN', 'c4n4ry')
       expect(await plane.tryKubectl(['create', '-f', '-'], filledIn)).toMatchObject({ code: 0, err: '' })
       await until('the pods', async () => (await podNames()).length === 3)
-      expect(await written()).toEqual(before)
+      expect(await declaredObjects()).toEqual(before)
       expect(await get('pods', '..limits.memory')).toBe('96Mi 96Mi 96Mi')
       expect(await get('service/public', '.spec.ports[1].nodePort')).toBe('30081')
       expect(await get('widget/small', '.spec.serial')).toBe('9007199254740993')
@@ -282,12 +282,12 @@ describe('a real control plane', () => {
       const key = '/registry/apiextensions.k8s.io/customresourcedefinitions/gadgets.acme.example'
       await putRaw(key, Buffer.from(storedDefinition))
       await plane.kubectl(['create', '-f', '-'], volumeClass)
-      const moment = await recorded()
+      const savedRevision = await waitForHead()
       await plane.kubectl(['delete', 'crd/gadgets.acme.example', 'volumeattributesclass/gold'])
-      await recorded()
+      await waitForHead()
 
       for (const prefix of [key, '/registry/volumeattributesclasses/gold']) {
-        const file = await exported(prefix, '--at', moment)
+        const file = await exported(prefix, '--at', savedRevision)
         expect(await plane.tryKubectl(['create', '-f', '-'], file)).toMatchObject({ code: 0, err: '' })
       }
       await plane.kubectl(['wait', '--for=condition=Established', 'crd/gadgets.acme.example'])
@@ -299,17 +299,17 @@ describe('a real control plane', () => {
   })
 
   it('records the same objects through both sources', async () => {
-    await recorded()
-    const [theirs, ours] = [
+    await waitForHead()
+    const [etcdCluster, apiserverCluster] = [
       await recordedCluster(await etcd.reader(), testClusterName),
       await recordedCluster(apiserver.reader, testClusterName),
     ]
     // The API server keeps renewing its Lease, so both must be read at one revision.
-    const head = ours.epochs.at(-1)?.storedRevision ?? 0n
+    const head = apiserverCluster.epochs.at(-1)?.storedRevision ?? 0n
     await etcd.recorded(head)
     const states = await Promise.all([
-      recordedState(await etcd.reader(), theirs, 1, head),
-      recordedState(apiserver.reader, ours, 1, head),
+      recordedState(await etcd.reader(), etcdCluster, 1, head),
+      recordedState(apiserver.reader, apiserverCluster, 1, head),
     ])
     const [throughEtcd, throughApiserver] = states.map(objectsOf)
     expect(throughApiserver?.size).toBeGreaterThan(150)
@@ -324,7 +324,7 @@ describe('a real control plane', () => {
   describe('detection of writes that bypass the API server', () => {
     it('reports no spec change for an encryption key rotation or a storage version migration', async () => {
       await plane.kubectl(['create', 'secret', 'generic', 'rotated', '-n', 'shop', '--from-literal=password=c4n4ry'])
-      const from = BigInt(await recorded())
+      const from = BigInt(await waitForHead())
       const config = path.join(plane.etcd.folder, 'encryption.json')
       const rotate = async (...names: string[]) => {
         const keys = names.map((name) => ({ name, secret: keyOf(name) }))
@@ -345,7 +345,7 @@ describe('a real control plane', () => {
         const stored = await plane.etcd.etcdctl('get', '/registry/acme.example/widgets/shop/small')
         return stored.includes('acme.example/v2')
       })
-      await recorded()
+      await waitForHead()
 
       const reader = await etcd.reader()
       const rows = await allChanges(reader, await recordedCluster(reader, testClusterName), 1)
@@ -369,9 +369,9 @@ describe('a real control plane', () => {
       const drain = ['drain', 'node-1', '--ignore-daemonsets', '--timeout=1s']
       expect((await plane.tryKubectl(drain)).out).toContain('evicting pod shop/web')
       await plane.kubectl(['delete', 'crd', 'widgets.acme.example'])
-      await recorded()
-      expect(await accusations(await etcd.reader())).toEqual([])
-      expect(await accusations(apiserver.reader)).toEqual([])
+      await waitForHead()
+      expect(await outsideWrites(await etcd.reader())).toEqual([])
+      expect(await outsideWrites(apiserver.reader)).toEqual([])
     })
 
     it('flags a direct write to etcd', async () => {
@@ -382,9 +382,9 @@ describe('a real control plane', () => {
       expect(at).toBeGreaterThan(0)
       value.write('nginx:6', at)
       await putRaw(key, value)
-      await recorded()
-      const [accusation = ''] = await accusations(await etcd.reader())
-      expect(accusation).toMatch(/written outside the apiserver: image web: 1 → 6 \(its generation stayed \d+\)/)
+      await waitForHead()
+      const [outsideWrite = ''] = await outsideWrites(await etcd.reader())
+      expect(outsideWrite).toMatch(/written outside the apiserver: image web: 1 → 6 \(its generation stayed \d+\)/)
     })
   })
 })

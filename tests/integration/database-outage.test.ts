@@ -16,7 +16,7 @@ import { until } from '../support/until'
 
 /** Tests the built product with a PostgreSQL server that is locked, refuses connections or stops responding. */
 
-const undo: (() => unknown)[] = []
+const cleanups: (() => unknown)[] = []
 let [etcd, server, proxy, receiver, product] = []
 
 const get = (route: string) => fetch(`${product.address}${route}`)
@@ -33,7 +33,7 @@ async function moveLeader() {
 beforeAll(async () => {
   ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
   proxy = await startTcpProxy(server.port)
-  undo.push(etcd.stop, server.dispose, proxy.stop)
+  cleanups.push(etcd.stop, server.dispose, proxy.stop)
   const file = path.join(etcd.folder, 'etcdscope.yaml')
   writeFileSync(
     file,
@@ -41,12 +41,12 @@ beforeAll(async () => {
   )
   const url = `postgresql://postgres@127.0.0.1:${proxy.port}/postgres?schema=scope&connection_limit=5`
   product = await startProduct({ ETCDSCOPE_CONFIG: file, DATABASE_URL: url })
-  undo.push(product.dispose)
+  cleanups.push(product.dispose)
   await etcd.etcdctl('put', '/first', 'x')
   await until('the first change', async () => (await changes()).length > 0)
 })
 afterAll(async () => {
-  for (const step of undo.reverse()) await step()
+  for (const cleanup of cleanups.reverse()) await cleanup()
 })
 
 it('applies the recommended retention to a new database', async () => {

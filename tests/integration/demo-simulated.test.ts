@@ -34,7 +34,7 @@ async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) 
 }
 
 /** Reads the cluster's keyspace in the format of `recordedState`. Secret values are blank, as they are not recorded. */
-function heldState(endpoints: readonly string[]) {
+function readKeyspace(endpoints: readonly string[]) {
   return withClient(endpoints, async (client) => {
     const { kvs, header } = await client.kv.range(everythingFrom)
     const recorded = ({ key, value }: (typeof kvs)[number]) =>
@@ -47,8 +47,8 @@ function heldState(endpoints: readonly string[]) {
 async function expectSameState(harness: CollectorHarness, reader: StoreReader, endpoints: readonly string[]) {
   // The demo writes its first objects over several seconds.
   const { revision, state } = await until('more than 100 keys', async () => {
-    const held = await heldState(endpoints)
-    return held.state.size > 100 && held
+    const keyspace = await readKeyspace(endpoints)
+    return keyspace.state.size > 100 && keyspace
   })
   await harness.recorded(revision)
   const cluster = await recordedCluster(reader, testClusterName)
@@ -106,33 +106,33 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
       children.push(child)
-      const started = { child, said: '', gone: new Promise((resolve) => child.once('exit', resolve)) }
+      const started = { child, output: '', exited: new Promise((resolve) => child.once('exit', resolve)) }
       child.stdout.on('data', (chunk) => {
-        started.said += chunk
+        started.output += chunk
       })
       return started
     }
     const first = run()
-    await until('the startup message', () => first.said.includes('a simulated etcd of three members'), 20_000)
+    await until('the startup message', () => first.output.includes('a simulated etcd of three members'), 20_000)
     const endpoints = (await runningDemo(demoFolder))?.endpoints ?? []
     const harness = await createCollectorHarness({ endpoints })
     try {
       await harness.start()
       await harness.recorded(200n)
-      const beside = run()
+      const standby = run()
       await until('the second process to stand by', () =>
-        beside.said.includes(`already running in process ${first.child.pid}`),
+        standby.output.includes(`already running in process ${first.child.pid}`),
       )
       first.child.kill('SIGKILL')
-      await first.gone
+      await first.exited
       // The standby takes over the cluster with every write that was acknowledged.
-      await until('the standby to take over', () => beside.said.includes('a simulated etcd'), 20_000)
+      await until('the standby to take over', () => standby.output.includes('a simulated etcd'), 20_000)
       const reader = await harness.reader()
       const { storedRevision = 0n } = (await recordedCluster(reader, testClusterName)).epochs.at(-1) ?? {}
       await harness.recorded(storedRevision + 20n)
       await expectSameState(harness, reader, endpoints)
-      beside.child.kill('SIGTERM')
-      await beside.gone
+      standby.child.kill('SIGTERM')
+      await standby.exited
       expect(readClusterFile(clusterFilePath(demoFolder))?.owner).toBeNull()
     } finally {
       await harness.dispose()

@@ -20,13 +20,13 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** Runs the scripted events within seconds instead of minutes. */
-const quickly = { firstLeaderMoveMs: 2_000, firstMemberStopMs: 5_000, everyMs: 600_000, awayMs: 2_000 }
+const fastSchedule = { firstLeaderMoveMs: 2_000, firstMemberStopMs: 5_000, everyMs: 600_000, awayMs: 2_000 }
 
 const lines: string[] = []
 
 function start(folder: string): Promise<Demo> {
   const signal = new AbortController().signal
-  return startDemo({ folder, seed, signal, log: (line) => lines.push(line), env: process.env, schedule: quickly })
+  return startDemo({ folder, seed, signal, log: (line) => lines.push(line), env: process.env, schedule: fastSchedule })
 }
 
 async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) => Promise<T>): Promise<T> {
@@ -41,7 +41,7 @@ async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) 
 const statusOf = (endpoint: string | undefined) =>
   withClient([endpoint ?? ''], (client) => client.maintenance.status()).catch(() => null)
 
-function membersOf(folder: string): number[] {
+function memberPids(folder: string): number[] {
   return readClusterFile(clusterFilePath(folder))?.members.flatMap(({ pid }) => (pid === null ? [] : [pid])) ?? []
 }
 
@@ -50,7 +50,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
     const folder = join(root, 'story')
     const demo = await start(folder)
     const startedMs = performance.now()
-    const pids = membersOf(folder)
+    const pids = memberPids(folder)
     expect(pids).toHaveLength(3)
     const first = await statusOf(demo.endpoints[0])
     const clusterId = first?.header.cluster_id
@@ -72,12 +72,12 @@ describe(`the demo cluster (seed ${seed})`, () => {
     await until('a later term', async () => Number((await statusOf(demo.endpoints[0]))?.raftTerm ?? 0) > term, 30_000)
     await until('a member to stop', () => lines.some((line) => line.includes('is stopped for 2 s')), 60_000)
     const isBack = () =>
-      membersOf(folder).length === 3 && membersOf(folder).filter((pid) => !pids.includes(pid)).length === 1
+      memberPids(folder).length === 3 && memberPids(folder).filter((pid) => !pids.includes(pid)).length === 1
     await until('the member to come back', isBack, 30_000)
-    const allAnswer = async () => (await Promise.all(demo.endpoints.map(statusOf))).every((status) => status !== null)
-    await until('every member to respond', allAnswer, 30_000)
+    const allRespond = async () => (await Promise.all(demo.endpoints.map(statusOf))).every((status) => status !== null)
+    await until('every member to respond', allRespond, 30_000)
 
-    const last = membersOf(folder)
+    const last = memberPids(folder)
     await demo.stop()
     for (const pid of [...pids, ...last]) expect(commandLineOf(pid)).toBeNull()
 
@@ -113,28 +113,28 @@ describe(`the demo cluster (seed ${seed})`, () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
     const firstRun = run()
-    await until('three members', () => membersOf(folder).length === 3, 20_000)
+    await until('three members', () => memberPids(folder).length === 3, 20_000)
     expect((await runningDemo(folder))?.pid).toBe(firstRun.pid)
 
-    const beside = run()
-    let said = ''
-    beside.stdout.on('data', (chunk) => {
-      said += chunk
+    const standby = run()
+    let output = ''
+    standby.stdout.on('data', (chunk) => {
+      output += chunk
     })
     await until(
       'the second process to stand by',
-      () => said.includes(`already running in process ${firstRun.pid}`),
+      () => output.includes(`already running in process ${firstRun.pid}`),
       20_000,
     )
-    const orphans = membersOf(folder)
-    const besideGone = new Promise((resolve) => beside.once('exit', resolve))
-    beside.kill('SIGTERM')
-    await besideGone
+    const orphans = memberPids(folder)
+    const standbyExited = new Promise((resolve) => standby.once('exit', resolve))
+    standby.kill('SIGTERM')
+    await standbyExited
     expect(orphans.every((pid) => commandLineOf(pid) !== null)).toBe(true)
 
-    const gone = new Promise((resolve) => firstRun.once('exit', resolve))
+    const exited = new Promise((resolve) => firstRun.once('exit', resolve))
     firstRun.kill('SIGKILL')
-    await gone
+    await exited
     expect(await runningDemo(folder)).toBeNull()
     const next = await start(folder)
     for (const pid of orphans) expect(commandLineOf(pid)).toBeNull()

@@ -20,20 +20,20 @@ import { until } from '../support/until'
 
 /** Tests that proxies, load balancers and learner endpoints do not affect the recorded history. */
 
-const stops: (() => Promise<void>)[] = []
+const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
-  for (const stop of stops.splice(0).reverse()) await stop()
+  for (const stop of cleanups.splice(0).reverse()) await stop()
 })
 
 async function start(options: StartEtcdOptions): Promise<EtcdCluster> {
   const cluster = await startEtcd(options)
-  stops.push(() => cluster.stop())
+  cleanups.push(() => cluster.stop())
   return cluster
 }
 
 function watch(options: Parameters<typeof watching>[0]): Watching {
   const session = watching(options)
-  stops.push(() => session.stop())
+  cleanups.push(() => session.stop())
   return session
 }
 
@@ -41,20 +41,20 @@ async function expectComplete(session: Watching, cluster: EtcdCluster, version: 
   const head = await headRevision(cluster)
   await session.through(head)
   const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, after + 1n, head)
-  const told = asWitnessed(session.events).filter((event) => event.revision <= head)
-  expect(firstDifference(told, witnessed)).toBeNull()
+  const received = asWitnessed(session.events).filter((event) => event.revision <= head)
+  expect(firstDifference(received, witnessed)).toBeNull()
 }
 
-const lost = (session: Watching) =>
+const connectionErrors = (session: Watching) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
 describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
   it('gets heartbeat headers from a member, and fails once etcd is stopped', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)
-    stops.push(stop)
+    cleanups.push(stop)
     const source = etcdTransport(clusterSettings([endpoint]), systemClock).connect(endpoint)
-    stops.push(async () => source.close())
+    cleanups.push(async () => source.close())
     for (let n = 0; n < 3; n++) {
       await cluster.etcdctl('put', 'key', `${n}`)
       expect((await source.header(2_000)).revision).toBe(await headRevision(cluster))
@@ -66,15 +66,15 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
   it('delivers every event during backfill, live and across reconnects, and reports compaction', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)
-    stops.push(stop)
-    const between = await startTcpProxy(Number(new URL(endpoint).port))
-    stops.push(() => between.stop())
+    cleanups.push(stop)
+    const tcpProxy = await startTcpProxy(Number(new URL(endpoint).port))
+    cleanups.push(() => tcpProxy.stop())
     await writeSeededLoad(cluster.endpoints, { seed: 51, operations: 3_000, leases: false })
-    const settings = clusterSettings([between.endpoint])
+    const settings = clusterSettings([tcpProxy.endpoint])
     const first = watch({ settings })
     await first.through(await headRevision(cluster))
     for (let cut = 0; cut < 3; cut++) {
-      between.cut()
+      tcpProxy.cut()
       await writeSeededLoad(cluster.endpoints, { seed: 60 + cut, operations: 150, leases: false })
     }
     await expectComplete(first, cluster, version)
@@ -91,7 +91,7 @@ describe('a load balancer in front of several members', () => {
   it('continues without reporting a restore when each connection reaches a different member', async () => {
     const cluster = await start({ version: '3.5', members: 3 })
     const balancer = await startTcpProxy(cluster.endpoints.map((url) => Number(new URL(url).port)))
-    stops.push(() => balancer.stop())
+    cleanups.push(() => balancer.stop())
     const session = watch({ settings: clusterSettings([balancer.endpoint]) })
     for (let cut = 0; cut < 8; cut++) {
       const opened = () => session.items.filter((item) => item.kind === 'connection' && item.state === 'open').length
@@ -111,7 +111,7 @@ describe('endpoints that serve only some requests', () => {
     const session = watch({ settings: clusterSettings([learner, ...cluster.endpoints]) })
     await cluster.etcdctl('put', 'a', '1')
     await expectComplete(session, cluster, '3.5')
-    expect(lost(session)).toEqual([expect.stringMatching(/is a learner and cannot serve a watch/)])
+    expect(connectionErrors(session)).toEqual([expect.stringMatching(/is a learner and cannot serve a watch/)])
   })
 
   it('requests leases and users from the next member', async () => {
@@ -160,9 +160,9 @@ async function startLearner(cluster: EtcdCluster): Promise<string> {
     certificates: null,
   })
   member.spawn()
-  stops.push(() => member.kill('SIGKILL'))
+  cleanups.push(() => member.kill('SIGKILL'))
   const connection = connectMember(member.endpoint, clusterSettings([member.endpoint]))
-  stops.push(async () => connection.close())
+  cleanups.push(async () => connection.close())
   await until('the learner to respond', () =>
     connection.status().then(
       ({ isLearner }) => isLearner,

@@ -84,16 +84,16 @@ describeNewestEtcd('reading from etcd %s', (version) => {
   })
 
   it('returns the same Status as etcdctl', async () => {
-    const answer = await cluster.etcdctl(`--endpoints=${connection.endpoint}`, 'endpoint', 'status', '-w', 'json')
-    const [theirs] = JSON.parse(answer.replace(/:(\d{15,})/g, ':"$1"'))
-    const ours = await connection.status()
-    expect(ours.version).toBe(cluster.version)
-    expect(ours.header.memberId).toBe(BigInt(theirs.Status.header.member_id).toString(16))
-    expect(ours.header.clusterId).toBe(BigInt(theirs.Status.header.cluster_id).toString(16))
-    expect(ours.leaderId).toBe(BigInt(theirs.Status.leader).toString(16))
-    expect(ours.raftTerm).toBe(BigInt(theirs.Status.raftTerm))
-    expect(ours.dbSizeBytes).toBe(theirs.Status.dbSize)
-    expect(ours.dbSizeInUseBytes).toBeGreaterThan(0)
+    const output = await cluster.etcdctl(`--endpoints=${connection.endpoint}`, 'endpoint', 'status', '-w', 'json')
+    const [expected] = JSON.parse(output.replace(/:(\d{15,})/g, ':"$1"'))
+    const actual = await connection.status()
+    expect(actual.version).toBe(cluster.version)
+    expect(actual.header.memberId).toBe(BigInt(expected.Status.header.member_id).toString(16))
+    expect(actual.header.clusterId).toBe(BigInt(expected.Status.header.cluster_id).toString(16))
+    expect(actual.leaderId).toBe(BigInt(expected.Status.leader).toString(16))
+    expect(actual.raftTerm).toBe(BigInt(expected.Status.raftTerm))
+    expect(actual.dbSizeBytes).toBe(expected.Status.dbSize)
+    expect(actual.dbSizeInUseBytes).toBeGreaterThan(0)
   })
 
   it('lists the members, which have equal hashes at one revision', async () => {
@@ -249,18 +249,18 @@ describe('TLS', () => {
       () => clusterSettings([`http://127.0.0.1:${portOf(cluster)}`]),
       /^127\.0\.0\.1:\d+ requires TLS\. Use https:\/\/ in (ETCDCTL_ENDPOINTS|metricsUrls)\.$/,
     ],
-  ])('reports %s for calls, scrapes and watches', async (_, settingsOf, sentence) => {
+  ])('reports %s for calls, scrapes and watches', async (_, settingsOf, pattern) => {
     const settings = settingsOf()
     const failures = [
       await failureOf(open(settings).status()),
       await failureOf(scrapeMetrics(settings.endpoints[0] ?? '', settings.tls)),
     ]
     for (const { code, message } of failures) {
-      expect(message).toMatch(sentence)
+      expect(message).toMatch(pattern)
       expect(code).toBe('TLS')
     }
     const watch = watching({ settings })
-    expect(await watch.end()).toMatchObject({ code: 'TLS', message: expect.stringMatching(sentence) })
+    expect(await watch.end()).toMatchObject({ code: 'TLS', message: expect.stringMatching(pattern) })
   })
 
   it('reports an https URL for a plain HTTP endpoint', async () => {
@@ -348,19 +348,19 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
       'PERMISSION_DENIED',
       /^User reader lacks permission to read all keys on .* run: etcdctl role grant-permission ROLE read '' --from-key$/,
     ],
-  ])('ends the watch for %s with an error that omits the password', async (_, who, code, sentence) => {
-    const watch = watching({ settings: clusterSettings(cluster.endpoints, who ? { auth: who } : {}) })
+  ])('ends the watch for %s with an error that omits the password', async (_, credentials, code, pattern) => {
+    const watch = watching({ settings: clusterSettings(cluster.endpoints, credentials ? { auth: credentials } : {}) })
     const error = await watch.end()
-    expect(error).toMatchObject({ code, message: expect.stringMatching(sentence) })
-    if (who) expect(String(error)).not.toContain(who.password === 'x' ? ' x ' : who.password)
+    expect(error).toMatchObject({ code, message: expect.stringMatching(pattern) })
+    if (credentials) expect(String(error)).not.toContain(credentials.password === 'x' ? ' x ' : credentials.password)
   })
 
   it('ignores credentials if the cluster has authentication disabled', async () => {
-    const free = await startEtcd({ version })
+    const withoutAuth = await startEtcd({ version })
     try {
-      await linearizableRead(open(clusterSettings(free.endpoints, { auth })))
+      await linearizableRead(open(clusterSettings(withoutAuth.endpoints, { auth })))
     } finally {
-      await free.stop()
+      await withoutAuth.stop()
     }
   })
 })
@@ -383,10 +383,10 @@ describeNewestEtcd('permissions and users on etcd %s', (version) => {
     await cluster.etcdctl('user', 'add', 'watcher:watches')
     await cluster.etcdctl('user', 'grant-role', 'watcher', 'whole')
     const settings = clusterSettings(cluster.endpoints, { auth: { user: 'watcher', password: 'watches' } })
-    const before = await committed(cluster)
+    const before = await committedProposals(cluster)
     const connections = [open(settings), open(settings), open(settings)]
     await Promise.all(connections.map((connection) => linearizableRead(connection)))
-    const logins = (await committed(cluster)) - before
+    const logins = (await committedProposals(cluster)) - before
     expect(await findCompactRevision(open(settings))).toBe(compacted)
     for await (const page of readKeyspace(open(settings), { revision: compacted }))
       expect(page.revision).toBe(compacted)
@@ -419,7 +419,7 @@ describeNewestEtcd('permissions and users on etcd %s', (version) => {
 })
 
 /** Returns the number of committed Raft entries. Each login adds one. */
-async function committed(cluster: EtcdCluster): Promise<number> {
+async function committedProposals(cluster: EtcdCluster): Promise<number> {
   const wanted = new Set(['etcd_server_proposals_committed_total'])
   const families = await scrapeMetrics(cluster.endpoints[0] ?? '', null, { wanted })
   return families[0]?.series[0]?.value ?? Number.NaN

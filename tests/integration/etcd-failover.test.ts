@@ -15,10 +15,10 @@ import { until } from '../support/until'
 
 let cluster: EtcdCluster | null = null
 let watch: Watching | null = null
-const stops: (() => Promise<void>)[] = []
+const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
   await watch?.stop()
-  for (const stop of stops.splice(0)) await stop()
+  for (const stop of cleanups.splice(0)) await stop()
   await cluster?.stop()
   watch = null
   cluster = null
@@ -39,15 +39,15 @@ describe('member failure', () => {
       await until('the watch to be open', () => watch && isOpen(watch))
       await writeSeededLoad(cluster.endpoints, { seed: 31, operations: 200, leases: false })
       await leader.kill('SIGKILL')
-      const rest = members.filter((m) => m !== leader).map((m) => m.endpoint)
-      await until('a new leader', () => putThrough(cluster, rest), 30_000)
-      await writeSeededLoad(rest, { seed: 32, operations: 200, leases: false })
+      const survivors = members.filter((m) => m !== leader).map((m) => m.endpoint)
+      await until('a new leader', () => putThrough(cluster, survivors), 30_000)
+      await writeSeededLoad(survivors, { seed: 32, operations: 200, leases: false })
       await leader.start()
       const head = await headRevision(cluster)
       await watch.through(head)
       const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
-      const told = asWitnessed(watch.events).filter((event) => event.revision <= head)
-      expect(firstDifference(told, witnessed)).toBeNull()
+      const received = asWitnessed(watch.events).filter((event) => event.revision <= head)
+      expect(firstDifference(received, witnessed)).toBeNull()
     })
   })
 
@@ -55,13 +55,13 @@ describe('member failure', () => {
     cluster = await startEtcd({ version: '3.5', members: 3 })
     const [first, ...others] = cluster.members
     if (!first) throw new Error('no members')
-    const alone = await startEtcd({ version: '3.5', members: 3 })
-    stops.push(() => alone.stop())
-    const [stranded, ...peers] = alone.members
+    const noQuorumCluster = await startEtcd({ version: '3.5', members: 3 })
+    cleanups.push(() => noQuorumCluster.stop())
+    const [stranded, ...peers] = noQuorumCluster.members
     // With two of three members down, the third responds to Status but has no leader.
     for (const peer of peers) await peer.kill('SIGKILL')
-    const connection = connectMember(stranded?.endpoint ?? '', clusterSettings(alone.endpoints))
-    stops.push(async () => connection.close())
+    const connection = connectMember(stranded?.endpoint ?? '', clusterSettings(noQuorumCluster.endpoints))
+    cleanups.push(async () => connection.close())
     await expect(connection.status()).resolves.toMatchObject({ version: expect.stringMatching(/^3\.5/) })
     await putOne(cluster, 1)
     watch = watching({ settings: clusterSettings([stranded?.endpoint ?? '', ...others.map((m) => m.endpoint)]) })
@@ -95,18 +95,18 @@ describe('a restored or replaced cluster', () => {
   it('checks continuity before it watches, which detects a restore even if the head has advanced', async () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
-    const asked: bigint[] = []
+    const checkedRevisions: bigint[] = []
     watch = watching({
       settings: clusterSettings(cluster.endpoints),
       continues: async (connection, header) => {
         expect((await linearizableRead(connection)).clusterId).toBe(header.clusterId)
-        asked.push(header.revision)
+        checkedRevisions.push(header.revision)
         return 'revision 2 holds something else'
       },
     })
     expect(await watch.end()).toBeNull()
     // The check runs once on connect and three more times to confirm the restore.
-    expect([watch.events, asked]).toEqual([[], [2n, 2n, 2n, 2n]])
+    expect([watch.events, checkedRevisions]).toEqual([[], [2n, 2n, 2n, 2n]])
     expect(watch.items.at(-1)).toMatchObject({
       kind: 'restored',
       reason: 'restored from a backup: revision 2 holds something else',
@@ -127,7 +127,7 @@ describe('an endpoint that conflicts with the recorded history', () => {
   it('is skipped if another endpoint continues the history', async () => {
     cluster = await startEtcd({ version: '3.5' })
     const other = await startEtcd({ version: '3.5' })
-    stops.push(() => other.stop())
+    cleanups.push(() => other.stop())
     await putOne(cluster, 1)
     const connection = connectMember(cluster.endpoints[0] ?? '', clusterSettings(cluster.endpoints))
     const { clusterId, revision } = await linearizableRead(connection)
@@ -165,15 +165,15 @@ describe('a slow consumer', () => {
     writer.close()
     const head = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
-    stops.push(() => proxy.stop())
-    let letGo: () => void = () => undefined
-    const held = new Promise<void>((resolve) => {
-      letGo = resolve
+    cleanups.push(() => proxy.stop())
+    let release: () => void = () => undefined
+    const released = new Promise<void>((resolve) => {
+      release = resolve
     })
     watch = watching({
       settings: clusterSettings([proxy.endpoint]),
       limits: { queueBytes: 2_000_000, reorderBytes: 4_000_000 },
-      consume: (item) => (item.kind === 'events' ? held : Promise.resolve()),
+      consume: (item) => (item.kind === 'events' ? released : Promise.resolve()),
     })
     await until('the first events', () => (watch?.events.length ?? 0) > 0)
     let settledAt = { bytes: proxy.bytesDown, sinceMs: Date.now() }
@@ -184,7 +184,7 @@ describe('a slow consumer', () => {
     // The member has 120 MB to send. Only the queue, sixteen 2 MiB messages and two 8 MiB flow control windows may have
     // passed the proxy.
     expect(proxy.bytesDown).toBeLessThan(70_000_000)
-    letGo()
+    release()
     await watch.through(head)
     expect(watch.events).toHaveLength(keys)
     expect(watch.events.map((event) => event.modRevision)).toEqual(
@@ -207,6 +207,6 @@ async function leaderOf(c: EtcdCluster) {
 }
 
 async function putThrough(c: EtcdCluster | null, endpoints: readonly string[]): Promise<boolean> {
-  const answer = await c?.etcdctl(`--endpoints=${endpoints.join(',')}`, 'put', 'failover/key', 'x').catch(() => null)
-  return typeof answer === 'string'
+  const output = await c?.etcdctl(`--endpoints=${endpoints.join(',')}`, 'put', 'failover/key', 'x').catch(() => null)
+  return typeof output === 'string'
 }

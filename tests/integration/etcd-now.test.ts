@@ -11,7 +11,7 @@ import { freePorts } from '../support/freePorts'
 
 /** Tests the queries that go directly to etcd: leases, users and the connection check. */
 
-const now = (settings: ClusterSettings) => createLiveEtcd(() => [{ ...settings, name: 'prod' }], systemClock)
+const liveQueries = (settings: ClusterSettings) => createLiveEtcd(() => [{ ...settings, name: 'prod' }], systemClock)
 
 describeEachEtcd('etcd %s with users', (version) => {
   let cluster: EtcdCluster
@@ -31,7 +31,7 @@ describeEachEtcd('etcd %s with users', (version) => {
     const id = /lease ([0-9a-f]+)/.exec(await cluster.etcdctl('lease', 'grant', '300'))?.[1] ?? ''
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/a', 'x')
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/b', 'x')
-    const { problem, total, items } = await now(as('root', 'for root')).leases('prod')
+    const { problem, total, items } = await liveQueries(as('root', 'for root')).leases('prod')
     expect({ problem, total }).toEqual({ problem: null, total: 1 })
     expect(items).toMatchObject([
       { leaseId: String(BigInt(`0x${id}`)), grantedTtlSeconds: 300, keys: 2, firstKeys: [{ key: '/locks/a' }, {}] },
@@ -40,8 +40,8 @@ describeEachEtcd('etcd %s with users', (version) => {
   })
 
   it('lists users and roles for root, and reports the missing permission for other users', async () => {
-    const answer = await now(as('root', 'for root')).users('prod')
-    expect(answer).toMatchObject({
+    const response = await liveQueries(as('root', 'for root')).users('prod')
+    expect(response).toMatchObject({
       problem: null,
       // AuthStatus was added in etcd 3.5.
       enabled: version === '3.4' ? null : true,
@@ -50,11 +50,11 @@ describeEachEtcd('etcd %s with users', (version) => {
         { name: 'root', roles: ['root'] },
       ],
     })
-    expect(answer.roles.find(({ name }) => name === 'reader')?.permissions).toEqual([
+    expect(response.roles.find(({ name }) => name === 'reader')?.permissions).toEqual([
       { type: 'read', from: { key: '/app/' }, to: { key: '/app0' }, prefix: true },
       { type: 'readwrite', from: { key: 'one' }, to: null, prefix: false },
     ])
-    const refused = await now(as('ann', 'for ann')).users('prod')
+    const refused = await liveQueries(as('ann', 'for ann')).users('prod')
     expect(refused).toMatchObject({ enabled: null, users: [], roles: [] })
     expect(refused.problem).toContain('User ann lacks permission to call UserList')
   })
@@ -64,12 +64,12 @@ describeEachEtcd('etcd %s with users', (version) => {
     ['a wrong password', 'ann', 'wrong', 'sign-in', 'Authentication failed for user ann'],
     ['a user with partial read permission', 'ann', 'for ann', 'permission', 'role grant-permission ROLE read'],
     ['root', 'root', 'for root', null, 'etcd 3.'],
-  ])('stops the connection check for %s at the first failing step', async (_, user, password, failing, words) => {
-    const { endpoints } = await now(as('root', '')).check({ endpoints: cluster.endpoints[0], user, password })
+  ])('stops the connection check for %s at the first failing step', async (_, user, password, failing, detail) => {
+    const { endpoints } = await liveQueries(as('root', '')).check({ endpoints: cluster.endpoints[0], user, password })
     const steps = endpoints[0]?.steps ?? []
     const failed = steps.find(({ outcome }) => outcome === 'failed')
     expect(failed?.step ?? null).toBe(failing)
-    expect(failed?.detail ?? steps.at(-1)?.detail).toContain(words)
+    expect(failed?.detail ?? steps.at(-1)?.detail).toContain(detail)
     const after = steps.slice(steps.findIndex(({ outcome }) => outcome === 'failed') + 1)
     if (failing !== null) expect(after.every(({ outcome }) => outcome === 'not-tried')).toBe(true)
   })
@@ -83,19 +83,19 @@ describe('the connection check', () => {
   afterAll(() => cluster?.stop())
 
   const failedStep = async (settings: ClusterSettings) => {
-    const { endpoints } = await now(settings).check({ cluster: 'prod' })
+    const { endpoints } = await liveQueries(settings).check({ cluster: 'prod' })
     return endpoints[0]?.steps.find(({ outcome }) => outcome === 'failed')
   }
 
   it('suggests a fix for each failing step', async () => {
-    const whole = clientTls(cluster)
-    expect(await failedStep(clusterSettings(cluster.endpoints, { tls: whole }))).toBeUndefined()
-    expect(await failedStep(clusterSettings(cluster.endpoints, { tls: { ...whole, ca: null } }))).toMatchObject({
+    const validTls = clientTls(cluster)
+    expect(await failedStep(clusterSettings(cluster.endpoints, { tls: validTls }))).toBeUndefined()
+    expect(await failedStep(clusterSettings(cluster.endpoints, { tls: { ...validTls, ca: null } }))).toMatchObject({
       step: 'tls',
       remedy: expect.stringContaining('ETCDCTL_CACERT'),
     })
     expect(
-      await failedStep(clusterSettings(cluster.endpoints, { tls: { ...whole, cert: null, key: null } })),
+      await failedStep(clusterSettings(cluster.endpoints, { tls: { ...validTls, cert: null, key: null } })),
     ).toMatchObject({ step: 'tls', detail: expect.stringContaining('client certificate') })
     const [port] = await freePorts(1)
     expect(await failedStep(clusterSettings([`http://127.0.0.1:${port}`]))).toMatchObject({
@@ -115,7 +115,7 @@ describe('the connection check', () => {
     [{ user: 'ann', password: 'x' }, 'endpoints'],
     [{ cluster: 'unknown' }, 'cluster'],
   ])('rejects %j and names the invalid field', async (input, subject) => {
-    await expect(now(clusterSettings(cluster.endpoints)).check(input)).rejects.toMatchObject({
+    await expect(liveQueries(clusterSettings(cluster.endpoints)).check(input)).rejects.toMatchObject({
       code: 'BAD_REQUEST',
       subject,
     })
@@ -123,6 +123,6 @@ describe('the connection check', () => {
 })
 
 it('reports that a cluster without endpoints has no etcd connection', async () => {
-  const { problem, total } = await now(clusterSettings([])).leases('prod')
+  const { problem, total } = await liveQueries(clusterSettings([])).leases('prod')
   expect({ total, problem }).toEqual({ total: null, problem: expect.stringContaining('no etcd connection') })
 })

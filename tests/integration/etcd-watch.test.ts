@@ -16,7 +16,7 @@ import { until } from '../support/until'
 
 const seed = 4711
 /** With small segments, a short history needs many watchers, and etcd sends events beyond the end of each segment. */
-const small = {
+const smallSegments = {
   segmentRevisions: 150n,
   staggerAboveRevisions: 300n,
   relapseRevisions: 2_000n,
@@ -37,7 +37,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     // batch that is large and also has many events.
     await writeSeededLoad(cluster.endpoints, { seed: seed + 1, operations: 1_400, leases: false })
     await writeManyAtOnce(cluster.endpoints)
-    await leasesToExpire(cluster)
+    await waitForLeaseExpiry(cluster)
     head = await headRevision(cluster)
     witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
   })
@@ -54,9 +54,9 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
 
   it.each([
     ['the default limits', {}],
-    ['many small segments', small],
-    ['a small reorder buffer', { ...small, reorderBytes: 200_000 }],
-    ['one watcher', { ...small, maxWatchers: 1, firstWatchers: 1 }],
+    ['many small segments', smallSegments],
+    ['a small reorder buffer', { ...smallSegments, reorderBytes: 200_000 }],
+    ['one watcher', { ...smallSegments, maxWatchers: 1, firstWatchers: 1 }],
   ])('backfills exactly the events that etcdctl receives, with %s', async (_, limits) => {
     const watch = watching({ settings: clusterSettings(cluster.endpoints), limits })
     await watch.through(head)
@@ -72,7 +72,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     try {
       const watch = watching({
         settings: clusterSettings([proxy.endpoint]),
-        limits: small,
+        limits: smallSegments,
         consume: async (item) => {
           if (item.kind === 'connection' && item.state === 'open' && proxy.accepted < 12) {
             proxy.cutAfter(proxy.bytesDown + Math.floor(random() * 250_000))
@@ -93,8 +93,8 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   it('loses events if it resumes from the response header during backfill (negative control)', async () => {
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     try {
-      const told = await watchLikeTheStockClient(proxy.endpoint, head, () => proxy.cut())
-      expect(told).toBeLessThan(witnessed.length - 1_000)
+      const received = await watchLikeTheStockClient(proxy.endpoint, head, () => proxy.cut())
+      expect(received).toBeLessThan(witnessed.length - 1_000)
     } finally {
       await proxy.stop()
     }
@@ -103,7 +103,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   it('neither loses nor repeats live events across disconnects, and marks them as live', async () => {
     const from = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
-    const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from, limits: small })
+    const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from, limits: smallSegments })
     try {
       await until('the watch to be open', () => isOpen(watch.items))
       let cutting = true
@@ -233,7 +233,7 @@ async function writeManyAtOnce(endpoints: readonly string[]): Promise<void> {
   }
 }
 
-async function leasesToExpire(cluster: EtcdCluster): Promise<void> {
+async function waitForLeaseExpiry(cluster: EtcdCluster): Promise<void> {
   await until('the leases of the load to expire', async () => {
     const leases = JSON.parse(await cluster.etcdctl('lease', 'list', '-w', 'json')) as { leases?: unknown[] }
     return (leases.leases ?? []).length === 0
@@ -246,8 +246,8 @@ async function leasesToExpire(cluster: EtcdCluster): Promise<void> {
  */
 async function watchLikeTheStockClient(endpoint: string, until: bigint, cut: () => void): Promise<number> {
   const connection = connectMember(endpoint, clusterSettings([endpoint]))
-  const whole = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1), progressNotify: false, fragment: false }
-  let told = 0
+  const allKeys = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1), progressNotify: false, fragment: false }
+  let received = 0
   let next = 1n
   try {
     for (let first = true; next <= until; first = false) {
@@ -257,7 +257,7 @@ async function watchLikeTheStockClient(endpoint: string, until: bigint, cut: () 
         const opening = connection.openWatch({
           onResponse: (response) => {
             if (response.events.length === 0 || isCut) return
-            told += response.events.length
+            received += response.events.length
             next = response.header.revision + 1n
             isCut = first
             if (first) cut()
@@ -266,11 +266,11 @@ async function watchLikeTheStockClient(endpoint: string, until: bigint, cut: () 
           onEnd: () => resolve(),
         })
         opening.then((stream) => {
-          stream.send({ create: { ...whole, startRevision: next, watchId: 1n } })
+          stream.send({ create: { ...allKeys, startRevision: next, watchId: 1n } })
         }, reject)
       })
     }
-    return told
+    return received
   } finally {
     connection.close()
   }

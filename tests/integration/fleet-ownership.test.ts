@@ -34,31 +34,31 @@ it('applies backpressure to etcd instead of buffering when the database is slow'
   await sql.unsafe(`CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
     CREATE TRIGGER slowly AFTER INSERT ON change EXECUTE FUNCTION slowly()`)
   const [beforeMiB, writtenMiB] = [residentMiB(pid), 400]
-  let mostMiB = 0
-  for (let turn = 0; turn < writtenMiB; turn++) {
-    await client.put('large').value(Buffer.alloc(1024 ** 2, turn))
-    mostMiB = Math.max(mostMiB, residentMiB(pid))
+  let peakMiB = 0
+  for (let i = 0; i < writtenMiB; i++) {
+    await client.put('large').value(Buffer.alloc(1024 ** 2, i))
+    peakMiB = Math.max(peakMiB, residentMiB(pid))
   }
   await sql`DROP TRIGGER slowly ON change`
-  expect(mostMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
+  expect(peakMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
   await fleet.reached(60_000)
 })
 
 it("keeps the current owner when another collector's clock is an hour ahead", async () => {
   const before = await token()
-  const said: string[] = []
-  fleet.collect(undefined, 3_600_000).stderr?.on('data', (text) => said.push(String(text)))
-  await until('the second to stand by', () => said.join('').includes('standing by'), 30_000)
+  const stderr: string[] = []
+  fleet.collect(undefined, 3_600_000).stderr?.on('data', (text) => stderr.push(String(text)))
+  await until('the second to stand by', () => stderr.join('').includes('standing by'), 30_000)
   expect(await token()).toBe(before)
 })
 
 it('takes over from a collector that is paused in a transaction, and fences its writes', async () => {
   const [first] = fleet.collectors
-  const said: string[] = []
-  first?.stderr?.on('data', (text) => said.push(String(text)))
+  const stderr: string[] = []
+  first?.stderr?.on('data', (text) => stderr.push(String(text)))
   const before = await token()
-  await sql.begin(async (holding) => {
-    await holding`LOCK TABLE value`
+  await sql.begin(async (transaction) => {
+    await transaction`LOCK TABLE value`
     await client.put('in').value('the middle')
     await until(
       'it to wait',
@@ -71,7 +71,7 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   await fleet.reached(20_000)
   first?.kill('SIGCONT')
   await client.put('after').value('the pause')
-  await until('the first to stand by', () => said.join('').includes('standing by'), 30_000)
+  await until('the first to stand by', () => stderr.join('').includes('standing by'), 30_000)
   await fleet.reached(20_000)
   expect(await token()).toBe(taken)
   const cluster = await recordedCluster(fleet.reader, 'one')

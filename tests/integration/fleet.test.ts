@@ -29,7 +29,7 @@ import { until } from '../support/until'
  */
 
 const seed = 2_412
-const mishaps = 3
+const faultCount = 3
 
 describe('collectors that share one PostgreSQL database', () => {
   let fleet: Fleet
@@ -45,9 +45,9 @@ describe('collectors that share one PostgreSQL database', () => {
     if (first === undefined) throw new Error('no collector runs')
     await reached(30_000)
     const second = collect()
-    const said: string[] = []
-    second.stderr?.on('data', (text) => said.push(String(text)))
-    await until('a cluster to be given to the second', () => said.join('').includes('standing by'), 20_000)
+    const stderr: string[] = []
+    second.stderr?.on('data', (text) => stderr.push(String(text)))
+    await until('a cluster to be given to the second', () => stderr.join('').includes('standing by'), 20_000)
     for (const etcd of clusters.values()) await etcd.etcdctl('put', 'before', 'the end')
     await reached(20_000)
     await end(first)
@@ -60,7 +60,7 @@ describe('collectors that share one PostgreSQL database', () => {
     expect(await sql`SELECT DISTINCT owner FROM lease`).toHaveLength(1)
   })
 
-  it(`neither loses nor duplicates changes through ${mishaps} faults, including a database crash`, async () => {
+  it(`neither loses nor duplicates changes through ${faultCount} faults, including a database crash`, async () => {
     const { clusters, collectors, collect, end, reached, reader, server } = fleet
     const random = seededRandom(seed)
     let writing = true
@@ -71,13 +71,13 @@ describe('collectors that share one PostgreSQL database', () => {
         await new Promise((resolve) => setTimeout(resolve, 400))
       }
     })
-    for (let mishap = 0; mishap < mishaps; mishap++) {
+    for (let fault = 0; fault < faultCount; fault++) {
       while (collectors.size < 3) collect()
       await new Promise((resolve) => setTimeout(resolve, 1_000 + random() * 2_000))
       const [victim] = [...collectors].sort(() => random() - 0.5)
       if (victim === undefined) throw new Error('no collector runs')
-      if (mishap % 3 === 0) await end(victim)
-      else if (mishap % 3 === 1) {
+      if (fault % 3 === 0) await end(victim)
+      else if (fault % 3 === 1) {
         await server.kill()
         await server.start()
       } else {
@@ -204,15 +204,15 @@ describe('failover to a standby that lacks the latest transactions', () => {
     const args = [bundle.file, databaseUrl, `one=${etcd.endpoints.join(',')}`]
     const collector = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe'] })
     onTestFinished(() => void collector.kill('SIGKILL'))
-    const said: string[] = []
-    collector.stderr?.on('data', (text) => said.push(String(text)))
+    const stderr: string[] = []
+    collector.stderr?.on('data', (text) => stderr.push(String(text)))
     const reader = await openReader({ databaseUrl, waitMs: 30_000 })
     onTestFinished(() => reader.close())
     const recordedTo = async () => (await reader.cluster('one').catch(() => null))?.epochs.at(-1)?.storedRevision ?? 0n
     const reached = async () => {
       const head = await headRevision(etcd)
       await until(
-        `the history to reach ${head} (${said.slice(-3).join('')})`,
+        `the history to reach ${head} (${stderr.slice(-3).join('')})`,
         async () => (await recordedTo()) >= head,
         30_000,
       )
@@ -237,6 +237,6 @@ describe('failover to a standby that lacks the latest transactions', () => {
     expect(await recordedEvents(reader, cluster, 1)).toEqual(await witnessEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     // The message depends on what the collector was writing during the failover.
-    expect(said.join('')).toMatch(/lost its latest transactions|switched to a different server/)
+    expect(stderr.join('')).toMatch(/lost its latest transactions|switched to a different server/)
   })
 })

@@ -57,12 +57,12 @@ describe('the manifests', () => {
     const { caFile, clientCertFile, clientKeyFile } = await makeCertificates(folder)
     const written = readFileSync(`${deploy}/example/etcdscope.yaml`, 'utf8')
     // Replaces the files and the service account that exist only inside a Pod.
-    const here = written
+    const localConfig = written
       .replace('/etcd/ca.crt', caFile)
       .replace('/etcd/client.crt', clientCertFile)
       .replace('/etcd/client.key', clientKeyFile)
       .replace(/^ *kubernetes: .*$/m, '')
-    writeFileSync(path.join(folder, 'etcdscope.yaml'), here)
+    writeFileSync(path.join(folder, 'etcdscope.yaml'), localConfig)
     const env = find<V1ConfigMap>(await renderManifests(`${deploy}/example`), 'ConfigMap').data ?? {}
     const settings = loadSettings({ ...env, ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') }, { cwd: folder })
     expect(settings).toMatchObject({
@@ -131,11 +131,11 @@ describe('the ClusterRole', () => {
     onTestFinished(() => recording.dispose())
     recording.start()
     await recording.recorded(server.model.head)
-    const asked = server.requests.map((request) => new URL(request, server.url))
+    const requests = server.requests.map((request) => new URL(request, server.url))
     // Every account can read discovery and the version.
-    const ofObjects = asked.filter(({ pathname }) => /^\/(api|apis\/[^/]+)\/[^/]+\/./.test(pathname))
-    expect(ofObjects.length).toBeGreaterThan(5)
-    for (const { pathname, searchParams } of ofObjects) {
+    const resourceRequests = requests.filter(({ pathname }) => /^\/(api|apis\/[^/]+)\/[^/]+\/./.test(pathname))
+    expect(resourceRequests.length).toBeGreaterThan(5)
+    for (const { pathname, searchParams } of resourceRequests) {
       const [, root, ...rest] = pathname.split('/')
       const group = root === 'apis' ? (rest.shift() ?? '') : ''
       const [, resource = '', name] = rest
@@ -148,11 +148,11 @@ describe('the ClusterRole', () => {
 
   it('allows all other built-in kinds when Secrets are excluded', async () => {
     const role = find<V1ClusterRole>(await render('without-secrets'), 'ClusterRole')
-    const refused = [...Object.keys(readRecordedLists())].filter((listed) => {
+    const denied = [...Object.keys(readRecordedLists())].filter((listed) => {
       const parts = listed.split('/')
       return !isAllowed(role, 'watch', parts[1] === 'apis' ? (parts[2] ?? '') : '', parts.at(-1) ?? '')
     })
-    expect(refused).toEqual([
+    expect(denied).toEqual([
       // This resource cannot be watched.
       '/api/v1/componentstatuses',
       '/api/v1/secrets',

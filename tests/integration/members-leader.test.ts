@@ -22,8 +22,8 @@ const processOf = (name: string) => {
   if (found === undefined) throw new Error(`No process ${name}`)
   return found
 }
-const lanesOf = (name: string) =>
-  watching.writer.looks.map((look) => look.states.find((s) => s.name === name)?.state ?? 'none')
+const statesOf = (name: string) =>
+  watching.writer.looks.map((poll) => poll.states.find((s) => s.name === name)?.state ?? 'none')
 
 describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
   beforeEach(async () => {
@@ -48,7 +48,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(change?.leaderlessMs).toBeGreaterThan(500)
     expect(change?.leaderlessMs).toBeLessThan(5_000)
     expect(BigInt(change?.elections ?? 0)).toBe((change?.term ?? 0n) - BigInt(termBefore ?? '0'))
-    expect(lanesOf(old).at(-1)).toBe('down')
+    expect(statesOf(old).at(-1)).toBe('down')
     expect(watching.member(old)).toMatchObject({ healthy: false, isLeader: false })
     expect(watching.member(old).error).toMatch(/\w+/)
     expect(watching.view().healthy).toBe(true)
@@ -63,7 +63,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
       { fromName: old, toName: target?.name, toMemberId: target?.id, planned: true, elections: 1 },
     ])
     expect(watching.view().leader?.sinceMs).not.toBeNull()
-    expect(lanesOf(old)).not.toContain('down')
+    expect(statesOf(old)).not.toContain('down')
   })
 
   it('records an unplanned change if the leader is killed and restarted between two polls', async () => {

@@ -51,40 +51,51 @@ it('records a pause as unobserved time, without a member failure, leader change 
   const fromMs = Date.now()
   const child = spawn(process.execPath, [bundle.file, databaseUrl, cluster.endpoints.join(',')], { stdio: 'ignore' })
   collector = child
-  const record = await until('the database', () => openReader({ databaseUrl }).catch(() => null), 20_000)
-  reader = record
-  const row = await until('the cluster', () => record.cluster(testClusterName), 20_000)
-  const lanes = () => record.memberStates(row, fromMs, Date.now())
-  const seenThrough = async () => Math.max(0, ...(await lanes()).map(({ toMs }) => toMs))
-  await until('all members to be recorded', async () => new Set((await lanes()).map((s) => s.memberId)).size === 3)
+  const openedReader = await until('the database', () => openReader({ databaseUrl }).catch(() => null), 20_000)
+  reader = openedReader
+  const row = await until('the cluster', () => openedReader.cluster(testClusterName), 20_000)
+  const memberStates = () => openedReader.memberStates(row, fromMs, Date.now())
+  const seenThrough = async () => Math.max(0, ...(await memberStates()).map(({ toMs }) => toMs))
+  await until(
+    'all members to be recorded',
+    async () => new Set((await memberStates()).map((s) => s.memberId)).size === 3,
+  )
 
   for (let round = 0; round < 2; round++) {
     child.kill('SIGSTOP')
     const pausedMs = Date.now()
     await until('the pause', () => Date.now() - pausedMs >= pauseMs, pauseMs + 5_000)
     child.kill('SIGCONT')
-    const goesOnMs = Date.now()
-    await until('polls after the pause', async () => (await seenThrough()) > goesOnMs + 3_000, 20_000)
+    const resumedMs = Date.now()
+    await until('polls after the pause', async () => (await seenThrough()) > resumedMs + 3_000, 20_000)
   }
 
   const toMs = Date.now()
-  const states = await lanes()
+  const states = await memberStates()
   expect([...new Set(states.map(({ state }) => state))].sort()).toEqual(['follower', 'leader'])
   // The two pauses split the timeline of each of the three members into three intervals.
   expect(states).toHaveLength(9)
-  expect(await record.leaderChanges(row, fromMs, toMs)).toEqual([])
+  expect(await openedReader.leaderChanges(row, fromMs, toMs)).toEqual([])
   const samples = async (metric: string) =>
-    (await record.samples(row, { metrics: [metric], afterMs: fromMs, toMs })).flatMap((one) => one.samples)
+    (await openedReader.samples(row, { metrics: [metric], afterMs: fromMs, toMs })).flatMap((one) => one.samples)
   expect([...new Set((await samples('up')).map(({ value }) => value))]).toEqual([1])
-  const standstills = await samples(stallMetric)
-  expect(standstills.filter(({ value }) => value * 1_000 >= pauseMs - 1_000)).toHaveLength(2)
+  const pauses = await samples(stallMetric)
+  expect(pauses.filter(({ value }) => value * 1_000 >= pauseMs - 1_000)).toHaveLength(2)
 
   for (const name of rules) {
     const rule = builtInRules.find((one) => one.name === name)
     if (rule === undefined) throw new Error(`no rule ${name}`)
-    const atOnce = { ...rule, thresholds: rule.thresholds.map((threshold) => ({ ...threshold, forMs: 0 })) }
-    const options = { reader: record, cluster: row, fromMs, toMs, intervalMs: 1_000, series: false, thresholds: [] }
-    const { firings } = await backtest({ ...options, rule: atOnce, elapsedMs: () => performance.now() })
+    const withoutPending = { ...rule, thresholds: rule.thresholds.map((threshold) => ({ ...threshold, forMs: 0 })) }
+    const options = {
+      reader: openedReader,
+      cluster: row,
+      fromMs,
+      toMs,
+      intervalMs: 1_000,
+      series: false,
+      thresholds: [],
+    }
+    const { firings } = await backtest({ ...options, rule: withoutPending, elapsedMs: () => performance.now() })
     expect(firings, name).toEqual([])
   }
 })

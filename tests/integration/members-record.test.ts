@@ -24,12 +24,12 @@ afterAll(async () => {
   await cluster?.stop()
 })
 
-async function row(): Promise<ClusterRow> {
+async function clusterRow(): Promise<ClusterRow> {
   return await until('the cluster', async () => (await reader.clusters())[0] ?? null)
 }
 
 async function snapshot() {
-  const parsed = clusterSnapshot.safeParse((await row()).snapshot?.document)
+  const parsed = clusterSnapshot.safeParse((await clusterRow()).snapshot?.document)
   return parsed.success ? parsed.data : null
 }
 
@@ -44,7 +44,7 @@ it('stores a snapshot that matches the schema and lists the members and the lead
 
 it('stores the leader change, member states, `up` samples and non-negative rates after a leader is killed', async () => {
   const fromMs = Date.now() - 60_000
-  const ref = await row()
+  const ref = await clusterRow()
   const before = await until('a leader', async () => (await snapshot())?.leader ?? null)
   const process = cluster.members.find((m) => m.name === before.name)
   await process?.kill('SIGKILL')
@@ -54,12 +54,12 @@ it('stores the leader change, member states, `up` samples and non-negative rates
   })
   expect(changes).toMatchObject([{ fromName: before.name, planned: false }])
   await process?.start()
-  const lane = await until('the member to be a follower again', async () => {
-    const lanes = await reader.memberStates(ref, fromMs, Date.now())
-    const own = lanes.filter((s) => s.name === before.name).map((s) => s.state)
+  const states = await until('the member to be a follower again', async () => {
+    const allStates = await reader.memberStates(ref, fromMs, Date.now())
+    const own = allStates.filter((s) => s.name === before.name).map((s) => s.state)
     return own.includes('down') && own.at(-1) === 'follower' ? own : null
   })
-  expect(lane[0]).toBe('leader')
+  expect(states[0]).toBe('leader')
   const series = (metric: string, agg: 'min' | 'rate' | 'p99') =>
     reader.series(ref, { metric, fromMs, toMs: Date.now(), stepMs: 1_000, agg })
   // The step of the kill or the restart can contain both values. A later step shows the member as up.
@@ -81,7 +81,7 @@ it('stores the leader change, member states, `up` samples and non-negative rates
 })
 
 it('records no leader change when the collector restarts', async () => {
-  const ref = await row()
+  const ref = await clusterRow()
   const count = async () => (await reader.leaderChanges(ref, 0, Date.now())).length
   const before = await count()
   await harness.stop()

@@ -179,12 +179,12 @@ describe('unreachable endpoints', () => {
 
 describe('a read-only user on an etcd that restricts Status to root', () => {
   it('reports members, the leader and leader changes, and does not retry Status', async () => {
-    const closed = await startEtcd({ version: '3.5', members: 3, auth: { password: 'secret' } })
-    await closed.etcdctl('role', 'add', 'reader')
-    await closed.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')
-    await closed.etcdctl('user', 'add', 'watcher:watching')
-    await closed.etcdctl('user', 'grant-role', 'watcher', 'reader')
-    const own = watchMembers(closed, { auth: { user: 'watcher', password: 'watching' } })
+    const restricted = await startEtcd({ version: '3.5', members: 3, auth: { password: 'secret' } })
+    await restricted.etcdctl('role', 'add', 'reader')
+    await restricted.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')
+    await restricted.etcdctl('user', 'add', 'watcher:watching')
+    await restricted.etcdctl('user', 'grant-role', 'watcher', 'reader')
+    const own = watchMembers(restricted, { auth: { user: 'watcher', password: 'watching' } })
     try {
       await own.settled()
       await until('every version', () => own.view().members.every((m) => m.version !== null))
@@ -196,8 +196,8 @@ describe('a read-only user on an etcd that restricts Status to root', () => {
         expect(member.dbSizeBytes).toBeGreaterThan(0)
         expect(Number(member.raftIndex)).toBeGreaterThan(0)
       }
-      const old = closed.members.find((m) => m.name === before.leader?.name)
-      const others = closed.members.filter((m) => m !== old)
+      const old = restricted.members.find((m) => m.name === before.leader?.name)
+      const others = restricted.members.filter((m) => m !== old)
       await old?.kill('SIGKILL')
       await until('the change', () => own.writer.changes.length > 0, 15_000)
       await until('the new leader', () => own.view().leader !== null)
@@ -216,7 +216,7 @@ describe('a read-only user on an etcd that restricts Status to root', () => {
       }
     } finally {
       await own.watch.stop()
-      await closed.stop()
+      await restricted.stop()
     }
   })
 })

@@ -54,19 +54,19 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
       ['a/é', "it's\n\nTXN\n$(id)\\"],
     ]
     for (const [key, value] of pairs) await client.put(key).value(value)
-    const then = await headRevision(etcd)
+    const savedRevision = await headRevision(etcd)
     for (const [key] of pairs.slice(0, 3)) await client.put(key).value('changed')
     await client.delete().key('a/é')
     await client.put('a/new').value('1')
 
-    const stale = await exported('a/', then, 'txn')
+    const stale = await exported('a/', savedRevision, 'txn')
     await client.put('a/é').value('by somebody else')
     const before = await values()
     expect(apply('etcdctl txn <', stale).stdout).toMatch(/^FAILURE/)
     expect(await values()).toEqual(before)
     await client.delete().key('a/é')
-    expect(apply('etcdctl txn <', await exported('a/', then, 'txn')).stdout).toMatch(/^SUCCESS/)
-    expect(await values()).toEqual(await values(then))
+    expect(apply('etcdctl txn <', await exported('a/', savedRevision, 'txn')).stdout).toMatch(/^SUCCESS/)
+    expect(await values()).toEqual(await values(savedRevision))
   })
 
   it('splits a rollback that exceeds one transaction, and writes nothing if any key has changed', async () => {
@@ -75,10 +75,10 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
       for (const key of ['b/x', 'b/y']) await client.put(key).value(value.repeat(800_000))
     }
     await fill('1')
-    const then = await headRevision(etcd)
+    const savedRevision = await headRevision(etcd)
     await fill('2')
-    await expect(exported('b/', then, 'txn')).rejects.toThrow('Use the format txn-script')
-    const stale = await exported('b/', then, 'txn-script')
+    await expect(exported('b/', savedRevision, 'txn')).rejects.toThrow('Use the format txn-script')
+    const stale = await exported('b/', savedRevision, 'txn-script')
     await client.put('b/y').value('by somebody else')
     const head = await headRevision(etcd)
     expect(apply('sh', stale)).toMatchObject({
@@ -86,21 +86,21 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
       stderr: 'A key has changed since the export. Nothing was written.\n',
     })
     expect(await headRevision(etcd)).toBe(head)
-    expect(apply('sh', await exported('b/', then, 'txn-script'))).toMatchObject({ status: 0 })
+    expect(apply('sh', await exported('b/', savedRevision, 'txn-script'))).toMatchObject({ status: 0 })
     expect(await client.getAll().prefix('b/').strings()).toEqual(
-      await client.getAll().prefix('b/').revision(String(then)).strings(),
+      await client.getAll().prefix('b/').revision(String(savedRevision)).strings(),
     )
   })
 
   it('lists the leased and redacted keys that it leaves out', async () => {
     await client.put('c/url').value('postgres://app:first-canary@db/app')
-    const then = await headRevision(etcd)
+    const savedRevision = await headRevision(etcd)
     await client.put('c/url').value('postgres://app:second-canary@db/app')
     await client
       .put('c/session')
       .value('1')
       .lease((await client.leaseClient.leaseGrant({ TTL: 600 })).ID)
-    const text = await exported('c/', then, 'txn')
+    const text = await exported('c/', savedRevision, 'txn')
     expect(text.match(/# left out: .*/g)).toEqual([
       '# left out: "c/session": leased',
       '# left out: "c/url": redacted, the earlier value is not stored in full',
@@ -113,9 +113,9 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
   // etcd 3.6 has no v2 API.
   if (version === '3.6') return
   it('logs that the v2 API is in use only after a v2 request', async () => {
-    const isSaid = () => harness.log.some((line) => line.includes('v2 API'))
-    expect(isSaid()).toBe(false)
+    const isLogged = () => harness.log.some((line) => line.includes('v2 API'))
+    expect(isLogged()).toBe(false)
     await fetch(`${etcd.endpoints[0]}/v2/keys/a?value=1`, { method: 'PUT' })
-    await until('the notice', isSaid)
+    await until('the notice', isLogged)
   })
 })

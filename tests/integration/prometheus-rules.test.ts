@@ -46,7 +46,7 @@ it('exports a file that promtool accepts for arbitrary labels and annotations', 
   expect(execFileSync(program('promtool'), ['check', 'rules', file], { encoding: 'utf8' })).toContain('300 rules found')
 })
 
-interface Told {
+interface RuleCase {
   readonly rule: Partial<AlertRuleInput> | object
   readonly series: Readonly<Record<string, string>>
   readonly labels: Readonly<Record<string, string>>
@@ -54,12 +54,12 @@ interface Told {
 }
 
 const target = 'job="etcd",instance="10.0.0.1:2379"'
-const at = { job: 'etcd', instance: '10.0.0.1:2379' }
+const targetLabels = { job: 'etcd', instance: '10.0.0.1:2379' }
 const to = (value: string) => ({ where: [{ name: 'to', op: '=', value }] })
 const size = 'etcd_mvcc_db_total_size_in_bytes'
 const quota = 'etcd_server_quota_backend_bytes'
 
-it.each<[string, Told]>([
+it.each<[string, RuleCase]>([
   [
     'the round trip to one peer',
     {
@@ -70,7 +70,7 @@ it.each<[string, Told]>([
           [`etcd_network_peer_round_trip_time_seconds_bucket{${target},To="${peer}",le="+Inf"}`, '0+100x20'],
         ]),
       ),
-      labels: { ...at, To: 'bbb2' },
+      labels: { ...targetLabels, To: 'bbb2' },
       summary: '500ms to bbb2, above 100 ms',
     },
   ],
@@ -82,7 +82,7 @@ it.each<[string, Told]>([
         [`etcd_network_active_peers{${target},Local="aaa1",Remote="bbb2"}`]: '1x20',
         [`etcd_network_active_peers{${target},Local="aaa1",Remote="ccc3"}`]: '1x20',
       },
-      labels: { ...at, Local: 'aaa1', Remote: 'bbb2' },
+      labels: { ...targetLabels, Local: 'aaa1', Remote: 'bbb2' },
       summary: '1 to bbb2, above 0.1',
     },
   ],
@@ -96,7 +96,7 @@ it.each<[string, Told]>([
         }),
       },
       series: { [`etcd_network_peer_received_failures_total{${target},From="bbb2"}`]: '0+30x20' },
-      labels: { ...at, From: 'bbb2' },
+      labels: { ...targetLabels, From: 'bbb2' },
       summary: '0.5/s to , above 0.1/s',
     },
   ],
@@ -115,7 +115,7 @@ it.each<[string, Told]>([
         },
       },
       series: { [`${size}{${target}}`]: '77x20', [`${quota}{${target}}`]: '100x20' },
-      labels: at,
+      labels: targetLabels,
       summary: '77% to , above 10%',
     },
   ],
@@ -124,7 +124,7 @@ it.each<[string, Told]>([
     {
       rule: { measure: metric(size) },
       series: { [`${size}{${target}}`]: '1610612736x20' },
-      labels: at,
+      labels: targetLabels,
       summary: '1.5GiB to , above 0 B',
     },
   ],

@@ -82,16 +82,16 @@ afterAll(async () => {
 })
 
 /** Returns the firing alerts as `<rule> <member>`. */
-async function oursFiring(): Promise<string[]> {
+async function firingInEtcdscope(): Promise<string[]> {
   const reader = await harness.reader()
   const firing = await reader.alerts({ phases: ['firing'] }, { limit: 100, after: null })
   const own = firing.filter(({ rule }) => rules.some(({ name }) => name === rule))
   return own.map(({ rule, labels }) => `${rule} ${labels.member ?? ''}`).sort()
 }
 
-async function theirsFiring(): Promise<string[]> {
-  const answer = await fetch(`${prometheus.url}/api/v1/alerts`)
-  const { data } = (await answer.json()) as { data: { alerts: { state: string; labels: Record<string, string> }[] } }
+async function firingInPrometheus(): Promise<string[]> {
+  const response = await fetch(`${prometheus.url}/api/v1/alerts`)
+  const { data } = (await response.json()) as { data: { alerts: { state: string; labels: Record<string, string> }[] } }
   const memberAt = (instance: string | undefined) =>
     cluster.members.find(({ endpoint }) => new URL(endpoint).host === instance)?.name ?? ''
   const firing = data.alerts.filter(({ state }) => state === 'firing')
@@ -102,12 +102,15 @@ const bothFire = (expected: string[]) =>
   until(
     expected.join(', '),
     async () => {
-      const [ours, theirs] = [await oursFiring(), await theirsFiring()]
+      const [ours, theirs] = [await firingInEtcdscope(), await firingInPrometheus()]
       return JSON.stringify([ours, theirs]) === JSON.stringify([expected, expected])
     },
     30_000,
   ).catch(async () => {
-    expect({ ours: await oursFiring(), theirs: await theirsFiring() }).toEqual({ ours: expected, theirs: expected })
+    expect({ ours: await firingInEtcdscope(), theirs: await firingInPrometheus() }).toEqual({
+      ours: expected,
+      theirs: expected,
+    })
   })
 
 describe('the exported rules on a real Prometheus', () => {
@@ -133,8 +136,8 @@ it('generates valid PromQL for the dashboard', async () => {
   const rulesOf = filled.map((expr, i) => ({ record: `dashboard:${i}`, expr }))
   const file = path.join(cluster.folder, 'dashboard.yml')
   await writeFile(file, JSON.stringify({ groups: [{ name: 'dashboard', rules: rulesOf }] }))
-  const said = execFileSync(program('promtool'), ['check', 'rules', file], { encoding: 'utf8' })
-  expect(said).toContain(`${some.length} rules found`)
+  const output = execFileSync(program('promtool'), ['check', 'rules', file], { encoding: 'utf8' })
+  expect(output).toContain(`${some.length} rules found`)
 })
 
 describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
@@ -158,7 +161,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
     runbookUrl: null,
     acknowledged: null,
   }
-  const told = (given: Partial<NotifiedAlert> = {}): Delivery => ({
+  const delivery = (given: Partial<NotifiedAlert> = {}): Delivery => ({
     key: 'k',
     externalUrl: 'https://scope.example',
     notification: {
@@ -203,33 +206,33 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
     const channel = fakeChannel('am', { target })
     const active = async () => {
       const headers = { authorization: `Basic ${btoa('scope:sesame')}` }
-      const answer = await fetch(`${running.url}/api/v2/alerts`, { headers })
-      return ((await answer.json()) as { labels: Record<string, string> }[]).map(({ labels }) => labels.member)
+      const response = await fetch(`${running.url}/api/v2/alerts`, { headers })
+      return ((await response.json()) as { labels: Record<string, string> }[]).map(({ labels }) => labels.member)
     }
     try {
       const refused = fakeChannel('am', { target: { ...target, password: 'wrong' } })
-      expect(await deliver(refused, told())).toMatchObject({ ok: false, status: 401, refused: false })
-      expect(await deliver(channel, told())).toMatchObject({ ok: true })
+      expect(await deliver(refused, delivery())).toMatchObject({ ok: false, status: 401, refused: false })
+      expect(await deliver(channel, delivery())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
       await until('its message', () => receiver.requests.length > 0)
       await running.stop()
       running = await start()
       // etcdscope resends all firing alerts every minute.
-      expect(await deliver(channel, told())).toMatchObject({ ok: true })
+      expect(await deliver(channel, delivery())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
-      expect(await deliver(channel, told({ firing: false, endsMs: Date.now() }))).toMatchObject({ ok: true })
+      expect(await deliver(channel, delivery({ firing: false, endsMs: Date.now() }))).toMatchObject({ ok: true })
       await until('the resolved notification', () =>
         receiver.requests.some(({ body }) => JSON.parse(body).status === 'resolved'),
       )
 
       // etcdscope's webhook payload has the same fields and types as Alertmanager's.
-      await deliver(fakeChannel('hook', { target: { kind: 'webhook', url: `${receiver.url}/ours` } }), told())
+      await deliver(fakeChannel('hook', { target: { kind: 'webhook', url: `${receiver.url}/ours` } }), delivery())
       const bodyAt = (at: string) => JSON.parse(receiver.requests.find((one) => one.path === at)?.body ?? '{}')
       const [theirs, ours] = [bodyAt('/theirs'), bodyAt('/ours')]
-      const forms = (value: object) =>
+      const fieldTypes = (value: object) =>
         Object.fromEntries(Object.entries(value).map(([name, of]) => [name, Array.isArray(of) ? 'list' : typeof of]))
-      expect(forms(ours)).toMatchObject(forms(theirs))
-      expect(forms(ours.alerts[0])).toMatchObject(forms(theirs.alerts[0]))
+      expect(fieldTypes(ours)).toMatchObject(fieldTypes(theirs))
+      expect(fieldTypes(ours.alerts[0])).toMatchObject(fieldTypes(theirs.alerts[0]))
       const own = ['status', 'labels', 'endsAt'] as const
       for (const name of own) expect(ours.alerts[0][name], name).toEqual(theirs.alerts[0][name])
       // Go omits trailing zeros of the fraction, so equal times can differ as text.

@@ -32,17 +32,20 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     await etcd?.stop()
   })
 
-  async function shown(what: string, isShown: (snapshot: ClusterSnapshot) => boolean): Promise<ClusterSnapshot> {
+  async function waitForSnapshot(
+    what: string,
+    matches: (snapshot: ClusterSnapshot) => boolean,
+  ): Promise<ClusterSnapshot> {
     const reader = await harness.reader()
     return until(`${what} (${harness.log.slice(-3).join('; ')})`, async () => {
       const row = await reader.cluster(testClusterName)
       const parsed = clusterSnapshot.safeParse(row?.snapshot?.document)
-      return parsed.success && isShown(parsed.data) ? parsed.data : null
+      return parsed.success && matches(parsed.data) ? parsed.data : null
     })
   }
 
   it('reports an empty keyspace as live, without gaps or lag', async () => {
-    const snapshot = await shown(
+    const snapshot = await waitForSnapshot(
       'a live state at revision 1',
       (now) => now.state === 'live' && now.storedRevision === '1',
     )
@@ -58,7 +61,7 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     const reader = await harness.reader()
     const cluster = await recordedCluster(reader, testClusterName)
     expect(await recordedState(reader, cluster, 1, head)).toEqual(await witnessState(etcd, head))
-    expect(await shown('no lag', (now) => now.lagMs === 0)).toMatchObject({ state: 'live' })
+    expect(await waitForSnapshot('no lag', (now) => now.lagMs === 0)).toMatchObject({ state: 'live' })
   })
 
   it('keeps the password out of the database and the log', async () => {

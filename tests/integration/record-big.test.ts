@@ -14,13 +14,13 @@ import { startDistantServer } from '../support/tcpProxy'
 import { until } from '../support/until'
 
 /** Starts an etcd with the given number of thousands of keys under `many/`. */
-async function filled(version: EtcdVersion, thousands: number, valueBytes: number) {
+async function startFilledEtcd(version: EtcdVersion, thousands: number, valueBytes: number) {
   const etcd = await startEtcd({ version, args: ['--max-txn-ops=1000', '--max-request-bytes=4000000'] })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
   onTestFinished(() => etcd.stop())
   const value = Buffer.alloc(valueBytes, 'v')
-  for (let turn = 0; turn < thousands; turn++) {
-    const keys = Array.from({ length: 1_000 }, (_, i) => Buffer.from(`many/of/one/kind/and/namespace/${turn}/${i}`))
+  for (let batch = 0; batch < thousands; batch++) {
+    const keys = Array.from({ length: 1_000 }, (_, i) => Buffer.from(`many/of/one/kind/and/namespace/${batch}/${i}`))
     await client.kv.txn({ success: keys.map((key) => ({ request_put: { key, value } })) })
   }
   client.close()
@@ -29,7 +29,7 @@ async function filled(version: EtcdVersion, thousands: number, valueBytes: numbe
 
 describeNewestEtcd('a large keyspace on etcd %s', (version) => {
   it('delivers one deletion of 100,000 keys without reconnecting', async () => {
-    const { etcd, head, settings } = await filled(version, 100, 0)
+    const { etcd, head, settings } = await startFilledEtcd(version, 100, 0)
     // The watch starts behind the head, so that it is opened with fragmentation.
     const watch = watching({ settings, after: head - 40n })
     onTestFinished(watch.stop)
@@ -41,7 +41,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
   })
 
   it('backfills large transactions in unfragmented batches, with each event once', async () => {
-    const { head, settings } = await filled(version, 40, 200)
+    const { head, settings } = await startFilledEtcd(version, 40, 200)
     const watch = watching({ settings })
     onTestFinished(watch.stop)
     await watch.through(head)
@@ -52,7 +52,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
   })
 
   it('falls back to fragments for a response that is too large', async () => {
-    const { head, settings } = await filled(version, 20, 3_500)
+    const { head, settings } = await startFilledEtcd(version, 20, 3_500)
     const watch = watching({ settings })
     onTestFinished(watch.stop)
     await watch.through(head)
@@ -62,7 +62,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
 })
 
 it('throttles the initial keyspace read while etcd is slow, reports its progress, and completes', async () => {
-  const { etcd, head } = await filled('3.5', 30, 2_000)
+  const { etcd, head } = await startFilledEtcd('3.5', 30, 2_000)
   await etcd.etcdctl('compact', String(head))
   const proxy = await startDistantServer(Number(new URL(etcd.endpoints[0] ?? '').port), 0)
   const harness = await createCollectorHarness({ endpoints: [`http://127.0.0.1:${proxy.port}`] })
@@ -70,13 +70,14 @@ it('throttles the initial keyspace read while etcd is slow, reports its progress
   onTestFinished(harness.dispose)
   await harness.start()
   const reader = await harness.reader()
-  const said = async () => clusterSnapshot.safeParse((await reader.cluster(testClusterName))?.snapshot?.document).data
-  await until('a prompt read', async () => (await said())?.healthy)
+  const snapshot = async () =>
+    clusterSnapshot.safeParse((await reader.cluster(testClusterName))?.snapshot?.document).data
+  await until('a prompt read', async () => (await snapshot())?.healthy)
   proxy.move(1_500)
   const { backfill } = await until(
     'the backfill to be throttled',
     async () => {
-      const now = await said()
+      const now = await snapshot()
       return now?.backfill?.heldBack && now
     },
     60_000,
@@ -85,6 +86,6 @@ it('throttles the initial keyspace read while etcd is slow, reports its progress
   expect(backfill?.keys?.total).toBe(30_000)
   expect(harness.log.join()).toMatch(/throttling the backfill: etcd read latency is \d+ ms/)
   await harness.recorded(head, 60_000)
-  await until('it to be live', async () => (await said())?.state === 'live')
-  expect((await said())?.backfill).toBeUndefined()
+  await until('it to be live', async () => (await snapshot())?.state === 'live')
+  expect((await snapshot())?.backfill).toBeUndefined()
 })

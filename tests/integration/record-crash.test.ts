@@ -57,11 +57,11 @@ describe('a collector that is killed', () => {
     })()
     for (let kill = 0; kill < kills; kill++) {
       child = start()
-      const gone = new Promise((resolve) => child?.once('exit', resolve))
+      const exited = new Promise((resolve) => child?.once('exit', resolve))
       const lifeMs = 350 + random() * 900
       await new Promise((resolve) => setTimeout(resolve, lifeMs))
       child.kill('SIGKILL')
-      await gone
+      await exited
     }
     writing = false
     await load

@@ -23,7 +23,7 @@ afterEach(async () => {
   etcd = null
 })
 
-async function begin(version: EtcdVersion) {
+async function setUp(version: EtcdVersion) {
   etcd = await startEtcd({ version, members: 1 })
   harness = await createCollectorHarness(etcd)
   return { etcd, harness }
@@ -31,7 +31,7 @@ async function begin(version: EtcdVersion) {
 
 describeNewestEtcd('on etcd %s', (version) => {
   it('records exactly one gap for a compaction while disconnected', async () => {
-    const { etcd, harness } = await begin(version)
+    const { etcd, harness } = await setUp(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 300, leases: false })
     await harness.start()
     const before = await headRevision(etcd)
@@ -57,7 +57,7 @@ describeNewestEtcd('on etcd %s', (version) => {
   })
 
   it('records a gap for the revisions that were compacted before recording began', async () => {
-    const { etcd, harness } = await begin(version)
+    const { etcd, harness } = await setUp(version)
     await writeSeededLoad(etcd.endpoints, { seed: 4, operations: 300, leases: false })
     const compacted = await headRevision(etcd)
     await etcd.etcdctl('compaction', String(compacted))
@@ -77,7 +77,7 @@ describeNewestEtcd('on etcd %s', (version) => {
     ['with the same cluster id and fewer revisions', undefined],
     ['with another cluster id', 'another-token'],
   ])('starts a separate epoch after a snapshot restore %s', async (_, token) => {
-    const { etcd, harness } = await begin(version)
+    const { etcd, harness } = await setUp(version)
     await writeSeededLoad(etcd.endpoints, { seed: 5, operations: 200, leases: false })
     const file = path.join(etcd.folder, 'snapshot.db')
     await etcd.etcdctl('snapshot', 'save', file)

@@ -25,8 +25,8 @@ afterEach(async () => {
 })
 
 /** Writes the same keys before and after the restore. `label` distinguishes the values. */
-async function write(cluster: EtcdCluster, past: string, count: number) {
-  for (let i = 0; i < count; i++) await cluster.etcdctl('put', `app/${i % 3}`, `${past} ${i}`)
+async function write(cluster: EtcdCluster, label: string, count: number) {
+  for (let i = 0; i < count; i++) await cluster.etcdctl('put', `app/${i % 3}`, `${label} ${i}`)
 }
 
 async function secondEpoch(reader: StoreReader, head: bigint) {

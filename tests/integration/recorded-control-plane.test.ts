@@ -37,16 +37,16 @@ describe('an API server with the captured cluster', () => {
     })
     const documents = file.split('\n---\n').slice(1)
     expect(documents.length).toBeGreaterThan(150)
-    const isNamed = documents.filter((one) => one.includes('cannot be changed in place'))
-    expect(isNamed.length).toBeLessThan(4)
-    const taken = new Set<string>()
+    const markedImmutable = documents.filter((one) => one.includes('cannot be changed in place'))
+    expect(markedImmutable.length).toBeLessThan(4)
+    const accepted = new Set<string>()
     for (const command of ['replace', 'create']) {
       const { out } = await plane.tryKubectl([command, '--dry-run=server', '-o', 'json', '-f', '-'], file)
-      for (const name of namesIn(out)) taken.add(name)
+      for (const name of namesIn(out)) accepted.add(name)
     }
-    expect(taken.size).toBeGreaterThan(150)
-    const refused = documents.filter((one) => !taken.has(nameOf(one)))
-    expect(refused.map(nameOf).filter((name) => !isNamed.map(nameOf).includes(name))).toEqual([])
+    expect(accepted.size).toBeGreaterThan(150)
+    const rejected = documents.filter((one) => !accepted.has(nameOf(one)))
+    expect(rejected.map(nameOf).filter((name) => !markedImmutable.map(nameOf).includes(name))).toEqual([])
   })
 })
 

@@ -39,10 +39,10 @@ function swap(text: string): void {
 }
 
 /** Runs `action`, and returns the first new log line that matches. */
-async function logged(pattern: RegExp, action: () => unknown, of = product): Promise<string> {
-  const from = of.output.length
+async function logged(pattern: RegExp, action: () => unknown, instance = product): Promise<string> {
+  const from = instance.output.length
   await action()
-  return until(`${pattern} in the log`, () => of.output.slice(from).find((line) => pattern.test(line)), 60_000)
+  return until(`${pattern} in the log`, () => instance.output.slice(from).find((line) => pattern.test(line)), 60_000)
 }
 
 const signalGroup = (signal: NodeJS.Signals) => process.kill(-Number(product.serverPid()), signal)
@@ -52,15 +52,19 @@ const reload = (text: string, pattern = /Configuration reloaded/) =>
     signalGroup('SIGHUP')
   })
 
-async function api(route: string, method = 'GET', body?: object, of = product) {
+async function api(route: string, method = 'GET', body?: object, instance = product) {
   const headers = { 'content-type': 'application/json' }
-  const response = await fetch(`${of.address}/api/v1${route}`, { method, headers, body: body && JSON.stringify(body) })
+  const response = await fetch(`${instance.address}/api/v1${route}`, {
+    method,
+    headers,
+    body: body && JSON.stringify(body),
+  })
   return { http: response.status, ...(await response.json()) }
 }
-const stateIs = (name: string, state: string, of = product) =>
+const stateIs = (name: string, state: string, instance = product) =>
   until(
     `${name} to be ${state}`,
-    async () => (await api(`/clusters/${name}`, 'GET', undefined, of)).state === state,
+    async () => (await api(`/clusters/${name}`, 'GET', undefined, instance)).state === state,
     60_000,
   )
 const recorded = (name: string, key: string) =>

@@ -47,9 +47,9 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
   })
   const comparison = (): ICompare => {
     const target = upTo(5)
-    const place = ['version', 'create_revision', 'mod_revision', 'value', 'lease'][target] ?? 'version'
+    const field = ['version', 'create_revision', 'mod_revision', 'value', 'lease'][target] ?? 'version'
     const value = target === 3 ? bytesOf(random, 1) : target === 0 ? upTo(4) : upTo(count)
-    return { key: key(), ...(random() < 0.2 ? end() : {}), target, result: upTo(4), [place]: value }
+    return { key: key(), ...(random() < 0.2 ? end() : {}), target, result: upTo(4), [field]: value }
   }
   const operation = (depth: number): IRequestOp => {
     const dice = random()
@@ -64,7 +64,7 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
     success: operations(depth),
     failure: operations(depth),
   })
-  const makers: Record<string, () => Call> = {
+  const callFactories: Record<string, () => Call> = {
     put: () => {
       const request = put()
       return (client) => client.kv.put(request)
@@ -94,15 +94,15 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
       return (client) => client.leaseClient.leaseRevoke({ ID })
     },
   }
-  const often = ['put', 'put', 'put', 'txn', 'txn', 'range', 'range', 'delete', 'grant', 'revoke']
+  const weightedKinds = ['put', 'put', 'put', 'txn', 'txn', 'range', 'range', 'delete', 'grant', 'revoke']
   return Array.from({ length: count }, () => {
-    const what = random() < 0.01 ? 'compact' : (often[upTo(often.length)] ?? 'put')
-    return { what, call: (makers[what] ?? (() => async () => null))() }
+    const what = random() < 0.01 ? 'compact' : (weightedKinds[upTo(weightedKinds.length)] ?? 'put')
+    return { what, call: (callFactories[what] ?? (() => async () => null))() }
   })
 }
 
 /** Returns the response without the fields that identify the server, or the error text. */
-async function answerOf(client: Etcd3, call: Call): Promise<unknown> {
+async function responseOf(client: Etcd3, call: Call): Promise<unknown> {
   try {
     return JSON.parse(
       JSON.stringify(await call(client), (name, value) =>
@@ -124,14 +124,14 @@ it('returns the same responses and watch events as a real etcd', async () => {
     if (one === undefined || other === undefined) return
     let revision = 0n
     for (const [i, { what, call }] of seededCalls(7, 500).entries()) {
-      const [expected, answer] = await Promise.all([answerOf(one, call), answerOf(other, call)])
-      expect(answer, `call ${i}, ${what}`).toEqual(expected)
+      const [expected, actual] = await Promise.all([responseOf(one, call), responseOf(other, call)])
+      expect(actual, `call ${i}, ${what}`).toEqual(expected)
     }
     revision = BigInt((await one.kv.range({ key: everything })).header.revision)
     await Promise.all(watches.map((watch) => watch.through(revision)))
-    const [expected, told] = watches.map((watch) => asWitnessed(watch.events))
-    expect(told).toEqual(expected)
-    expect(told?.length).toBeGreaterThan(150)
+    const [expected, received] = watches.map((watch) => asWitnessed(watch.events))
+    expect(received).toEqual(expected)
+    expect(received?.length).toBeGreaterThan(150)
   } finally {
     for (const client of clients) client.close()
     await Promise.all(watches.map((watch) => watch.stop()))

@@ -68,13 +68,13 @@ describe('startup errors', () => {
       { DATABASE_URL: 'file:./none.db' },
       /No database exists at .* Set DATABASE_URL/,
     ],
-  ])('exits with a one-line error for %s', (_name, args, env, sentence) => {
+  ])('exits with a one-line error for %s', (_name, args, env, pattern) => {
     writeFileSync(path.join(folder, 'file'), '')
     writeFileSync(path.join(folder, 'broken.yaml'), '{ clusters: [')
     writeFileSync(path.join(folder, 'noise.db'), 'x'.repeat(5000))
     const { status, stderr } = run(args, env)
     expect(stderr.trim().split('\n')).toHaveLength(1)
-    expect(stderr).toMatch(sentence)
+    expect(stderr).toMatch(pattern)
     expect(stderr).not.toContain('hush')
     expect(status).toBe(1)
   })
@@ -102,9 +102,9 @@ describe('startup errors', () => {
   })
 
   it('reports a PORT that is in use', async () => {
-    const squatter = createServer()
-    await new Promise<void>((resolve) => squatter.listen(0, '127.0.0.1', resolve))
-    const address = squatter.address()
+    const portOwner = createServer()
+    await new Promise<void>((resolve) => portOwner.listen(0, '127.0.0.1', resolve))
+    const address = portOwner.address()
     const port = String(typeof address === 'object' ? address?.port : '')
     // The child runs asynchronously, because the server that occupies the port runs in this process.
     const child = spawn(process.execPath, [program], {
@@ -116,7 +116,7 @@ describe('startup errors', () => {
       stderr += chunk
     })
     const status = await new Promise((resolve) => child.once('close', resolve))
-    squatter.close()
+    portOwner.close()
     expect(stderr).toBe(`etcdscope: PORT ${port} on 127.0.0.1 is already in use. Choose another port.\n`)
     expect(status).toBe(1)
   })
@@ -126,14 +126,14 @@ describe('the running program', () => {
   it('serves pages and reports the error while its cluster is unreachable, and rejects unknown Host headers', async () => {
     const product = await startProduct({ ETCDCTL_ENDPOINTS: unreachable, ETCDSCOPE_CLUSTER: 'away' })
     try {
-      const said = product.output.join('\n')
-      expect(said).toContain(`watching  away: http://${unreachable}`)
-      expect(said).toContain(`data      ${product.databaseUrl.slice('file:'.length)}`)
+      const output = product.output.join('\n')
+      expect(output).toContain(`watching  away: http://${unreachable}`)
+      expect(output).toContain(`data      ${product.databaseUrl.slice('file:'.length)}`)
       const error = await until(
         'the cluster to report an error',
         async () => {
-          const answer = await fetch(`${product.address}/api/v1/clusters`)
-          const { items } = (await answer.json()) as { items: { name: string; error: string | null }[] }
+          const response = await fetch(`${product.address}/api/v1/clusters`)
+          const { items } = (await response.json()) as { items: { name: string; error: string | null }[] }
           const error = items.find(({ name }) => name === 'away')?.error
           // The web server can be ready before the collector has started.
           return error?.startsWith('No collector has reported') ? null : error
@@ -149,8 +149,8 @@ describe('the running program', () => {
         expect(await statusWithHost(product.address, target, 'evil.example')).toBe(421)
       }
       expect(await statusWithHost(product.address, '/livez', 'localhost:9')).toBe(200)
-      const ofNext = { rsc: '1', 'next-router-state-tree': 'x' }
-      expect((await fetch(`${product.address}/sign-in`, { headers: ofNext })).status).toBe(200)
+      const nextHeaders = { rsc: '1', 'next-router-state-tree': 'x' }
+      expect((await fetch(`${product.address}/sign-in`, { headers: nextHeaders })).status).toBe(200)
       const unreadable = await fetch(`${product.address}/api/v1/clusters/%ff`)
       expect(unreadable.status).toBe(400)
       expect(await unreadable.json()).toMatchObject({ code: 'BAD_REQUEST', parameter: 'path' })
@@ -197,9 +197,9 @@ describe('the running program', () => {
 /** Uses `node:http`, because `fetch` cannot set the Host header. */
 function statusWithHost(address: string, target: string, host: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const outgoing = request(`${address}${target}`, { headers: { Host: host } }, (answer) => {
-      answer.resume()
-      resolve(answer.statusCode)
+    const outgoing = request(`${address}${target}`, { headers: { Host: host } }, (response) => {
+      response.resume()
+      resolve(response.statusCode)
     })
     outgoing.once('error', reject)
     outgoing.end()

@@ -14,7 +14,7 @@ const span = z.object({
   name: z.string(),
 })
 type Span = z.infer<typeof span>
-const export_ = z.object({
+const traceExport = z.object({
   resourceSpans: z.array(
     z.object({
       resource: z.object({ attributes: z.array(z.object({ key: z.string(), value: z.looseObject({}) })) }),
@@ -59,24 +59,24 @@ it('writes JSON logs and exports OTLP spans when configured, without keys, value
   const exported = () => receiver.requests.filter(({ path }) => path === '/v1/traces')
   const spansOf = (process: string): Span[] =>
     exported()
-      .flatMap(({ body }) => export_.parse(JSON.parse(body)).resourceSpans)
+      .flatMap(({ body }) => traceExport.parse(JSON.parse(body)).resourceSpans)
       .filter(({ resource }) =>
         JSON.stringify(resource).includes(`"etcdscope.process","value":{"stringValue":"${process}"}`),
       )
       .flatMap(({ scopeSpans }) => scopeSpans.flatMap(({ spans }) => spans))
-  const named = (process: string, name: string) =>
+  const waitForSpan = (process: string, name: string) =>
     until(`a span ${name} of ${process}`, () => spansOf(process).find((one) => one.name === name))
 
-  const request = await named('web', 'GET /api/v1/clusters/{cluster}/value')
+  const request = await waitForSpan('web', 'GET /api/v1/clusters/{cluster}/value')
   expect(request).toMatchObject({ traceId, parentSpanId: 'b7ad6b7169203331' })
   expect(spansOf('web')).toContainEqual(expect.objectContaining({ name: 'query value', parentSpanId: request.spanId }))
-  expect(await named('web', 'notify webhook')).toMatchObject({
-    traceId: (await named('web', 'POST /api/v1/channels/{id}/test')).traceId,
+  expect(await waitForSpan('web', 'notify webhook')).toMatchObject({
+    traceId: (await waitForSpan('web', 'POST /api/v1/channels/{id}/test')).traceId,
   })
-  const batch = await named('collector', 'record batch')
+  const batch = await waitForSpan('collector', 'record batch')
   const write = (one: Span) => one.name === 'store transaction' && one.parentSpanId === batch.spanId
   await until('the batch to be written', () => spansOf('collector').some(write))
-  await named('alerts', 'store transaction')
+  await waitForSpan('alerts', 'store transaction')
   expect(exported()[0]?.headers['x-tenant']).toBe('us')
   expect(exported()[0]?.body).toContain('deployment.environment.name')
 
@@ -85,6 +85,6 @@ it('writes JSON logs and exports OTLP spans when configured, without keys, value
   expect(log).toContainEqual(
     expect.objectContaining({ process: 'web', level: 'info', message: 'etcdscope is shutting down.' }),
   )
-  const told = [...exported().map(({ body }) => body), ...product.output].join('\n')
-  expect(told).not.toMatch(/hidden-(?:key|value|path|secret)/)
+  const emitted = [...exported().map(({ body }) => body), ...product.output].join('\n')
+  expect(emitted).not.toMatch(/hidden-(?:key|value|path|secret)/)
 })

@@ -17,14 +17,14 @@ beforeAll(async () => {
     ETCDCTL_ENDPOINTS: etcd.endpoints.join(','),
     NODE_OPTIONS: '--max-old-space-size=384',
   })
-  await until('recording', async () => (await ask('')).body.includes('"state":"live"'))
+  await until('recording', async () => (await request('')).body.includes('"state":"live"'))
 })
 afterAll(async () => {
   await product?.dispose()
   await etcd?.stop()
 })
 
-async function ask(route: string, parameters: Record<string, string> = {}, body?: string) {
+async function request(route: string, parameters: Record<string, string> = {}, body?: string) {
   const path = route.startsWith('/') ? route : `/api/v1/clusters/default${route && `/${route}`}`
   const init = body === undefined ? {} : { method: 'POST', body, headers: { 'content-type': 'application/json' } }
   const response = await fetch(`${product.address}${path}?${new URLSearchParams(parameters)}`, init)
@@ -37,7 +37,7 @@ async function write(action: 'put' | 'deleterange', key: string, value?: string)
   const { header } = await (await fetch(`${etcd.endpoints[0]}/v3/kv/${action}`, { method: 'POST', body })).json()
   await until(
     `revision ${header.revision}`,
-    async () => JSON.parse((await ask('')).body).storedRevision === header.revision,
+    async () => JSON.parse((await request('')).body).storedRevision === header.revision,
   )
   return header.revision
 }
@@ -88,13 +88,13 @@ async function expectEveryRouteToRespond(key: string, valueAt: Case[1], more: [s
   ]
   const bodies = new Map<string, string>()
   for (const [route, parameters] of routes) {
-    const { status, body } = await ask(route, parameters)
+    const { status, body } = await request(route, parameters)
     expect([route, status, status === 200 ? '' : body]).toEqual([route, 200, ''])
     bodies.set(route, body)
   }
   const deleted = await write('deleterange', key)
-  expect((await ask('diff', { key, from: to, to: deleted })).status).toBe(200)
-  expect((await ask('deletions')).status).toBe(200)
+  expect((await request('diff', { key, from: to, to: deleted })).status).toBe(200)
+  expect((await request('deletions')).status).toBe(200)
   expect(product.output.join('\n')).not.toMatch(
     /call stack|RangeError|heap|unexpectedly|recording failed|failed to derive/i,
   )
@@ -114,7 +114,7 @@ describe.each(isLongRun ? [...cases, ...longCases] : cases)('%s', (title, valueA
     const key = `/registry/deployments/shop/${name}`
     const workload = `workloads/Deployment/shop/${name}`
     await write('put', key, deployment(name, '0', '[]'))
-    await until('the workload', async () => (await ask(workload)).status === 200)
+    await until('the workload', async () => (await request(workload)).status === 200)
     const bodyOf = await expectEveryRouteToRespond(key, (n) => deployment(name, n, valueAt(n)), [
       [workload, {}],
       ['workloads', {}],
@@ -125,7 +125,7 @@ describe.each(isLongRun ? [...cases, ...longCases] : cases)('%s', (title, valueA
 
 it('finds a Secret at any depth, and records a deep value that only mentions one', async () => {
   await write('put', '/limits/secret', nested(10_000, '{"kind":"Secret","data":{"password":"c2VzYW1l"}}'))
-  expect(JSON.parse((await ask('value', { key: '/limits/secret' })).body).redacted).not.toBeNull()
+  expect(JSON.parse((await request('value', { key: '/limits/secret' })).body).redacted).not.toBeNull()
   const bodyOf = await expectEveryRouteToRespond('/limits/mention', (n) => nested(10_000, `{"data":"Secret ${n}"}`))
   expect(bodyOf('value').note).toBe(tooDeep)
 })
@@ -139,12 +139,12 @@ it('blames only the first lines of a very long text, and says so', async () => {
 describe('the audit webhook', () => {
   const event = (id: string, requestObject: string) =>
     `{"auditID":"${id}","stage":"ResponseComplete","verb":"create","requestReceivedTimestamp":"${new Date().toISOString()}","user":{"username":"ada"},"objectRef":{"resource":"configmaps","name":"deep"},"requestObject":${requestObject}}`
-  const send = (...events: string[]) => ask('audit-events', {}, `{"items":[${events.join(',')}]}`)
+  const send = (...events: string[]) => request('audit-events', {}, `{"items":[${events.join(',')}]}`)
 
   it('keeps an event with a deeply nested body or a very long ID', async () => {
     const { status, body } = await send(event('deep', nested(100_000, '1')), event('x'.repeat(1_000_000), '{}'))
     expect([status, JSON.parse(body).stored]).toEqual([200, 2])
-    expect((await ask('requests')).body.length).toBeLessThan(10_000)
+    expect((await request('requests')).body.length).toBeLessThan(10_000)
   })
 
   it.each([
@@ -159,7 +159,7 @@ describe('the audit webhook', () => {
 })
 
 describe('importing rules', () => {
-  const send = (yaml: string) => ask('/api/v1/alert-rule-code', {}, JSON.stringify({ yaml, check: true }))
+  const send = (yaml: string) => request('/api/v1/alert-rule-code', {}, JSON.stringify({ yaml, check: true }))
   const aliases = (levels: number) =>
     Array.from({ length: levels }, (_, n) => `a${n}: &a${n} ${list(9, n === 0 ? 'x' : `*a${n - 1}`)}\n`).join('')
 

@@ -29,7 +29,7 @@ afterEach(async () => {
   etcd = null
 })
 
-async function recorded(version: EtcdVersion) {
+async function setUp(version: EtcdVersion) {
   etcd = await startEtcd({ version, members: 1 })
   harness = await createCollectorHarness(etcd)
   await writeSeededLoad(etcd.endpoints, { seed: 11, operations: 400, leases: false })
@@ -64,7 +64,7 @@ async function recorded(version: EtcdVersion) {
 
 describeNewestEtcd('comparing with etcd %s', (version) => {
   it('finds no difference, even after later writes to etcd', async () => {
-    const { etcd, compare } = await recorded(version)
+    const { etcd, compare } = await setUp(version)
     await etcd.etcdctl('put', 'zz/later', 'not recorded')
     const { keys, firstDifference } = await compare()
     expect(firstDifference).toBeNull()
@@ -105,7 +105,7 @@ describe('comparing altered history', () => {
       'the values differ',
     ],
   ])('reports the key if the history %s', async (_, sql, key, reason) => {
-    const { compare, alter, head } = await recorded('3.5')
+    const { compare, alter, head } = await setUp('3.5')
     expect(alter(sql.replace('$head', String(head)))).toBe(1)
     const { firstDifference } = await compare()
     expect(Buffer.from(firstDifference?.key ?? []).toString()).toBe(key)

@@ -15,13 +15,13 @@ usePostgresql()
  * Counts the database round trips of `work`. These tests count round trips and scanned rows instead of measuring time.
  */
 
-async function waysOf<T>(work: () => Promise<T>): Promise<[roundTrips: number, result: T]> {
+async function countRoundTrips<T>(work: () => Promise<T>): Promise<[roundTrips: number, result: T]> {
   const posted = vi.spyOn(MessagePort.prototype, 'postMessage')
   try {
     const result = await work()
-    const ways = posted.mock.calls.filter(([message]) => message?.request).length
-    expect(ways).toBeGreaterThan(0)
-    return [ways, result]
+    const roundTrips = posted.mock.calls.filter(([message]) => message?.request).length
+    expect(roundTrips).toBeGreaterThan(0)
+    return [roundTrips, result]
   } finally {
     posted.mockRestore()
   }
@@ -46,7 +46,7 @@ const rounds = (count: number) =>
     }),
   )
 
-const always = { fromMs: 0, toMs: 1_800_000_000_000 }
+const allTime = { fromMs: 0, toMs: 1_800_000_000_000 }
 const everyKey = { from: noEnd, to: noEnd }
 const pods = { resources: new Set(['pods']), withHeartbeats: new Set<string>(), custom: false }
 const between = (from: bigint, to: bigint) => ({ from: { epoch: 1, revision: from }, to: { epoch: 1, revision: to } })
@@ -55,21 +55,24 @@ describe('round trips', () => {
   it('reads hundreds of keys in a few round trips', async () => {
     const { reader, writer, cluster, append } = await testRecord()
     await append(rounds(3))
-    const questions = {
+    const queries = {
       values: () => Promise.all(rounds(1).map(({ key }) => reader.valueAt(cluster, 1, key, 500n))),
       tree: () => reader.treeAt(cluster, 1, 500n, bytes('/registry/pods/shop/'), 0x2f, { limit: 500, afterKey: null }),
-      ledger: () => reader.ledger(cluster, { ...always, by: 'key', limit: 500 }),
+      ledger: () => reader.ledger(cluster, { ...allTime, by: 'key', limit: 500 }),
       versions: () => reader.lastVersions(cluster, 1, everyKey, { from: 0n, to: 600n, limit: 500 }),
       objects: async () => (await writer.objectChanges(cluster, 1, { after: 400n, through: 600n }, pods, 500)).rows,
       compared: async () =>
         (await reader.differences(cluster, between(200n, 600n), everyKey, { limit: 500, fromKey: null })).rows,
     }
-    for (const [name, ask] of Object.entries(questions)) {
-      const [ways, found] = await waysOf<readonly unknown[]>(ask)
+    for (const [name, query] of Object.entries(queries)) {
+      const [roundTrips, found] = await countRoundTrips<readonly unknown[]>(query)
       expect(found.filter(Boolean), name).toHaveLength(keys)
-      expect(ways, name).toBeLessThan(16)
+      expect(roundTrips, name).toBeLessThan(16)
     }
-    expect(await waysOf(() => reader.revisionAt(cluster, 1, change({ revision: 333n }).atMs))).toEqual([5, 333n])
+    expect(await countRoundTrips(() => reader.revisionAt(cluster, 1, change({ revision: 333n }).atMs))).toEqual([
+      5,
+      333n,
+    ])
   })
 
   it('appends a batch in two round trips, and verifies and prunes in far fewer than one per change', async () => {
@@ -79,25 +82,25 @@ describe('round trips', () => {
     const each: number[] = []
     for (let at = keys; at < all.length; at += 3) {
       const batch = { cluster, epoch: 1, ownership, changes: all.slice(at, at + 3), through: BigInt(at + 3) }
-      each.push((await waysOf(() => writer.append(batch)))[0])
+      each.push((await countRoundTrips(() => writer.append(batch)))[0])
     }
     expect(each.sort((a, b) => a - b)[each.length / 2]).toBe(2)
 
     const run = { pause: async () => {}, signal: new AbortController().signal }
-    const cutoffs = { heartbeats: null, events: null, status: always.toMs, configuration: null }
-    const [proving, proof] = await waysOf(() => reader.verify(cluster))
-    const [removing, removed] = await waysOf(() =>
-      writer.retain(cluster, { ...run, ownership: () => ownership, cutoffs, nowMs: () => always.toMs }),
+    const cutoffs = { heartbeats: null, events: null, status: allTime.toMs, configuration: null }
+    const [verifyTrips, proof] = await countRoundTrips(() => reader.verify(cluster))
+    const [retainTrips, removed] = await countRoundTrips(() =>
+      writer.retain(cluster, { ...run, ownership: () => ownership, cutoffs, nowMs: () => allTime.toMs }),
     )
-    const [sweeping, swept] = await waysOf(() => writer.sweepValues(run))
+    const [sweepTrips, swept] = await countRoundTrips(() => writer.sweepValues(run))
     expect([proof.checkedChanges, removed.removedChanges, swept.bytes > 0]).toEqual([800, 600, true])
-    expect(Math.max(proving, removing, sweeping)).toBeLessThan(100)
+    expect(Math.max(verifyTrips, retainTrips, sweepTrips)).toBeLessThan(100)
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
   it('stores, reads and rolls up samples in far fewer round trips than series', async () => {
     const { reader, writer, cluster } = await testRecord()
-    const atMs = always.toMs
+    const atMs = allTime.toMs
     const samples = Array.from({ length: 300 }, (_, at) => ({
       metric: 'size',
       labels: { at: `${at}` },
@@ -105,9 +108,11 @@ describe('round trips', () => {
       value: at,
       spanMs: 0,
     }))
-    const [storing] = await waysOf(() => writer.writeSamples(cluster, atMs, samples))
-    const [reading, series] = await waysOf(() => reader.samples(cluster, { metrics: ['size'], afterMs: 0, toMs: atMs }))
-    const [rolling, { rolledUp }] = await waysOf(() => writer.maintainSamples(atMs + 90_000))
+    const [storing] = await countRoundTrips(() => writer.writeSamples(cluster, atMs, samples))
+    const [reading, series] = await countRoundTrips(() =>
+      reader.samples(cluster, { metrics: ['size'], afterMs: 0, toMs: atMs }),
+    )
+    const [rolling, { rolledUp }] = await countRoundTrips(() => writer.maintainSamples(atMs + 90_000))
     expect([series.length, rolledUp]).toEqual([300, 300])
     expect(storing + reading + rolling).toBeLessThan(80)
   })
@@ -129,20 +134,20 @@ it('uses indexes for a cluster that was added after the last ANALYZE', async () 
   const ownership = (await writer.acquire(cluster, 'test', 60_000, Date.now())) ?? expect.unreachable()
   await writer.append({ cluster, epoch: 1, ownership, changes: rounds(10), through: 2_000n })
   /** A connection reports its counters when it ends. */
-  const readUntil = async (...closed: Pick<StoreReader, 'close'>[]) => {
+  const indexReadsAfterClosing = async (...closed: Pick<StoreReader, 'close'>[]) => {
     for (const one of closed) await one.close()
     const open = 'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
     await until('the other connections to end', () => tables.cell(open) === 1)
     return Number(tables.cell(`SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 'change'`))
   }
-  const before = await readUntil(writer, first)
+  const before = await indexReadsAfterClosing(writer, first)
   const reader = await openReader({ databaseUrl })
   expect(await reader.keysAt(cluster, 1, 1_500n, everyKey, { limit: 500, afterKey: null })).toHaveLength(keys)
   expect(
     (await reader.differences(cluster, between(900n, 1_500n), everyKey, { limit: 500, fromKey: null })).rows,
   ).toHaveLength(keys)
-  expect(await reader.storedSizes(cluster, always)).toHaveLength(1)
-  const read = (await readUntil(reader)) - before
+  expect(await reader.storedSizes(cluster, allTime)).toHaveLength(1)
+  const read = (await indexReadsAfterClosing(reader)) - before
   expect(read).toBeGreaterThan(2_000)
   expect(read).toBeLessThan(12_000)
 })
@@ -163,23 +168,23 @@ it.each(['before', 'after'])(
     if (when === 'after') tables.exec('ANALYZE')
     const indexes = "('key_cluster_id_key_key', 'key_kind', 'label_text_key')"
     /** A connection reports its counters when it ends. */
-    const readUntil = async (...closed: Pick<StoreReader, 'close'>[]) => {
+    const indexReadsAfterClosing = async (...closed: Pick<StoreReader, 'close'>[]) => {
       for (const one of closed) await one.close()
       const open =
         'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
       await until('the other connections to end', () => tables.cell(open) === 1)
       return Number(tables.cell(`SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE indexrelname IN ${indexes}`))
     }
-    let before = await readUntil(writer, first)
-    const expectFewReads = async (what: string, most: number, connection: Pick<StoreReader, 'close'>) => {
-      const after = await readUntil(connection)
-      expect.soft(after - before, what).toBeLessThan(most)
+    let before = await indexReadsAfterClosing(writer, first)
+    const expectFewReads = async (what: string, maxReads: number, connection: Pick<StoreReader, 'close'>) => {
+      const after = await indexReadsAfterClosing(connection)
+      expect.soft(after - before, what).toBeLessThan(maxReads)
       before = after
     }
     const range = { from: numbered(5_000), to: numbered(5_010) }
     const prefix = { from: bytes('/app/'), to: bytes('/app0') }
     const page = { order: 'asc', limit: 10, after: null } as const
-    const questions: Record<string, [maxReads: number, query: (reader: StoreReader) => Promise<unknown>]> = {
+    const queries: Record<string, [maxReads: number, query: (reader: StoreReader) => Promise<unknown>]> = {
       value: [300, (reader) => reader.valueAt(cluster, 1, numbered(7), 20_000n)],
       history: [300, (reader) => reader.changes(cluster, { key: numbered(7) }, page)],
       range: [300, (reader) => reader.keysAt(cluster, 1, 20_000n, range, { limit: 10, afterKey: null })],
@@ -187,10 +192,10 @@ it.each(['before', 'after'])(
       prefix: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, prefix, { limit: 10, afterKey: null })],
       firstPage: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, everyKey, { limit: 10, afterKey: null })],
     }
-    for (const [name, [most, ask]] of Object.entries(questions)) {
+    for (const [name, [maxReads, query]] of Object.entries(queries)) {
       const reader = await openReader({ databaseUrl })
-      await ask(reader)
-      await expectFewReads(name, most, reader)
+      await query(reader)
+      await expectFewReads(name, maxReads, reader)
     }
     const restarted = await openWriter({ databaseUrl, clock: systemClock })
     await restarted.append({

@@ -3,8 +3,8 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { openPostgres } from '@/lib/store/sql/engine/postgresql/openPostgres'
 import { compareRecord } from '../simulation/support/compareRecord'
-import { beforeWrites, openShelf, runWorld, type Shelf } from '../simulation/support/runWorld'
-import { playSchedule } from '../simulation/support/schedule'
+import { beforeWrites, openSharedDatabase, runWorld, type SharedDatabase } from '../simulation/support/runWorld'
+import { runSchedule } from '../simulation/support/schedule'
 import { byRun } from '../support/longRun'
 import { startPostgres } from '../support/postgresServer'
 import { seededRandom } from '../support/seededRandom'
@@ -14,7 +14,7 @@ import { seededRandom } from '../support/seededRandom'
  * advance during them.
  */
 
-function ask(url: string, sql: string): void {
+function execSql(url: string, sql: string): void {
   const db = openPostgres(url, { busyTimeoutMs: 10_000 })
   try {
     db.exec(sql)
@@ -23,29 +23,29 @@ function ask(url: string, sql: string): void {
   }
 }
 
-const troubles = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
+const etcdFaults = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
 
 /** Injects the database faults in order, each before a write that the seed selects. */
-async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promise<void> {
+async function runWithFaults(shelf: SharedDatabase, seed: number, databaseFaults: (() => void)[]): Promise<void> {
   const random = seededRandom(seed)
   let writesLeft = 2
   const before = () => {
     if (writesLeft-- > 0) return
     writesLeft = 1 + Math.floor(random() * 3)
-    mishaps.shift()?.()
+    databaseFaults.shift()?.()
   }
-  const chosen = Array.from({ length: 8 }, () => troubles[Math.floor(random() * troubles.length)] ?? 'movedLeader')
+  const chosen = Array.from({ length: 8 }, () => etcdFaults[Math.floor(random() * etcdFaults.length)] ?? 'movedLeader')
   const { result, cluster, log } = await runWorld(
     shelf,
     seed,
     { breakWriter: (writer) => beforeWrites(writer, before) },
-    (world) => playSchedule(world, chosen),
+    (world) => runSchedule(world, chosen),
   )
   // A reader fails once after a failover, and discards its caches.
   await shelf.reader
     .clusters()
     .catch((error) => expect(error.message).toBe('the connection switched to a different server'))
-  expect(mishaps).toEqual([])
+  expect(databaseFaults).toEqual([])
   expect(await compareRecord(shelf.reader, cluster, result), `seed ${seed}\n${log.join('\n')}`).toEqual([])
 }
 
@@ -55,22 +55,22 @@ it('records the exact history through lost connections, a database crash and a f
   const standby = await server.standby()
   onTestFinished(() => standby.dispose())
   const both = server.url.replace(`:${server.port}`, `:${server.port},127.0.0.1:${standby.port}`)
-  const shelf = await openShelf(`${both}?target_session_attrs=read-write`)
+  const shelf = await openSharedDatabase(`${both}?target_session_attrs=read-write`)
   onTestFinished(() => shelf.close())
   const ours = "FROM pg_stat_activity WHERE application_name = 'etcdscope' AND pid <> pg_backend_pid()"
-  const cut = () => ask(server.url, `SELECT pg_terminate_backend(pid, 5000) ${ours}`)
+  const cut = () => execSql(server.url, `SELECT pg_terminate_backend(pid, 5000) ${ours}`)
 
-  for (const seed of byRun([1], [1, 2, 3])) await play(shelf, seed, [cut, cut])
-  for (const seed of byRun([4], [4, 5])) await play(shelf, seed, [server.crash])
+  for (const seed of byRun([1], [1, 2, 3])) await runWithFaults(shelf, seed, [cut, cut])
+  for (const seed of byRun([4], [4, 5])) await runWithFaults(shelf, seed, [server.crash])
   const lag = () => {
-    ask(standby.url, 'SELECT pg_sleep(0.5)')
-    ask(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")
-    ask(standby.url, 'SELECT pg_reload_conf(), pg_sleep(0.2)')
+    execSql(standby.url, 'SELECT pg_sleep(0.5)')
+    execSql(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")
+    execSql(standby.url, 'SELECT pg_reload_conf(), pg_sleep(0.2)')
   }
   const failOver = () => {
     void server.kill()
-    ask(standby.url, 'SELECT pg_promote()')
+    execSql(standby.url, 'SELECT pg_promote()')
   }
   await standby.following()
-  await play(shelf, 6, [lag, failOver])
+  await runWithFaults(shelf, 6, [lag, failOver])
 })

@@ -31,8 +31,8 @@ async function setUp() {
 it("does not let a cluster's long transaction delay its own lease and samples, or another cluster", async () => {
   const { writer, sql, slow, other, waiting } = await setUp()
   const blocked: Promise<unknown>[] = []
-  await sql.begin(async (holding) => {
-    await holding`SELECT FROM epoch WHERE cluster_id = ${slow.cluster.id} FOR NO KEY UPDATE`
+  await sql.begin(async (transaction) => {
+    await transaction`SELECT FROM epoch WHERE cluster_id = ${slow.cluster.id} FOR NO KEY UPDATE`
     blocked.push(slow.append())
     await until('the append to wait', async () => (await waiting()) > 0)
     // This write needs every lock, and must not make other writes queue behind it.
@@ -56,8 +56,8 @@ it.for([
   // Without the cancellation, the query would wait for the lock for ten minutes.
   const web = await openServerStores({ databaseUrl: `${databaseUrl}?lock_timeout=600000` })
   onTestFinished(web.close)
-  await sql.begin(async (holding) => {
-    await holding`LOCK TABLE leader_change`
+  await sql.begin(async (transaction) => {
+    await transaction`LOCK TABLE leader_change`
     const client = new AbortController()
     const read = web.cancellable(client.signal, deadlineMs, () => web.reader.leaderChanges(slow.cluster, 0, 1))
     const rejected = expect(read).rejects.toThrow(message)

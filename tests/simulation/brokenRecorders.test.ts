@@ -1,27 +1,27 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { judge } from './support/judgeSeed'
-import { openShelf, runWorld, type Shelf, type WorldPlan } from './support/runWorld'
-import { playSchedule } from './support/schedule'
+import { checkWorld } from './support/judgeSeed'
+import { openSharedDatabase, runWorld, type SharedDatabase, type WorldPlan } from './support/runWorld'
+import { runSchedule } from './support/schedule'
 
-let shelf: Shelf
+let database: SharedDatabase
 beforeAll(async () => {
-  shelf = await openShelf()
+  database = await openSharedDatabase()
 })
-afterAll(() => shelf.close())
+afterAll(() => database.close())
 
-interface Broken {
+interface BrokenRecorder {
   readonly what: string
   readonly seed: number
-  readonly trouble: Parameters<typeof playSchedule>[1][number]
+  readonly fault: Parameters<typeof runSchedule>[1][number]
   readonly found: RegExp
   readonly breakWriter: NonNullable<WorldPlan['breakWriter']>
 }
 
-const table: readonly Broken[] = [
+const table: readonly BrokenRecorder[] = [
   {
     what: 'resumes from the head instead of the last event',
     seed: 1_000_000,
-    trouble: 'recorderRestarted',
+    fault: 'recorderRestarted',
     found: /^epoch 1: event \d+ is recorded as \d+\.0 .*, and was \d+\.0 /,
     breakWriter: (writer, { cluster }) => ({
       ...writer,
@@ -37,7 +37,7 @@ const table: readonly Broken[] = [
   {
     what: 'loses the last change of a transaction',
     seed: 1_000_001,
-    trouble: 'recorderRestarted',
+    fault: 'recorderRestarted',
     found: /^epoch 1: event \d+ is recorded as/,
     breakWriter: (writer) => ({
       ...writer,
@@ -53,7 +53,7 @@ const table: readonly Broken[] = [
   {
     what: 'declares one revision too many as lost',
     seed: 1_000_013,
-    trouble: 'compactedWhileAway',
+    fault: 'compactedWhileAway',
     found: /the gap \d+ to \d+ holds revision \d+, which was watched/,
     breakWriter: (writer) => ({
       ...writer,
@@ -66,7 +66,7 @@ const table: readonly Broken[] = [
   {
     what: 'begins an epoch without a reason',
     seed: 1_000_003,
-    trouble: 'recorderRestarted',
+    fault: 'recorderRestarted',
     found: /^the cluster had 1 incarnations, but the history has the epochs 1 .*, 2 \(a whim\)/,
     breakWriter: (writer) => {
       let isFirst = true
@@ -85,7 +85,7 @@ const table: readonly Broken[] = [
   {
     what: 'marks a responding member as down',
     seed: 1_000_004,
-    trouble: 'slowStore',
+    fault: 'slowStore',
     found: /^m1 is shown as down/,
     breakWriter: (writer) => ({
       ...writer,
@@ -99,10 +99,10 @@ const table: readonly Broken[] = [
   },
 ]
 
-it.each(table)('detects a recorder that $what', async ({ seed, trouble, found, breakWriter }) => {
+it.each(table)('detects a recorder that $what', async ({ seed, fault, found, breakWriter }) => {
   // A single compaction may remove nothing, and any change to the recorder's timing changes what a seed does.
-  const troubles = Array.from({ length: 6 }, () => trouble)
-  const world = await runWorld(shelf, seed, { breakWriter }, (played) => playSchedule(played, troubles))
-  const { faults } = await judge(shelf, world)
-  expect(faults).toContainEqual(expect.stringMatching(found))
+  const injected = Array.from({ length: 6 }, () => fault)
+  const world = await runWorld(database, seed, { breakWriter }, (played) => runSchedule(played, injected))
+  const { violations } = await checkWorld(database, world)
+  expect(violations).toContainEqual(expect.stringMatching(found))
 })

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { byRun } from '../support/longRun'
-import { judgeSeed } from './support/judgeSeed'
-import { openShelf, type Shelf } from './support/runWorld'
+import { checkSeed } from './support/judgeSeed'
+import { openSharedDatabase, type SharedDatabase } from './support/runWorld'
 
-let shelf: Shelf
+let database: SharedDatabase
 beforeAll(async () => {
-  shelf = await openShelf()
+  database = await openSharedDatabase()
 })
-afterAll(() => shelf.close())
+afterAll(() => database.close())
 
 /** `SIMULATION_SEED=17` runs one seed, and `17-40` runs a range. */
 const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('24', '999')]
 const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i)
 
 it.each(seeds)('records exactly what happened (seed %i)', async (seed) => {
-  const { faults, log } = await judgeSeed(shelf, seed)
-  expect(faults, `SIMULATION_SEED=${seed}\n${log.join('\n')}`).toEqual([])
+  const { violations, log } = await checkSeed(database, seed)
+  expect(violations, `SIMULATION_SEED=${seed}\n${log.join('\n')}`).toEqual([])
 })

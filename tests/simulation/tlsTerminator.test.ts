@@ -25,10 +25,10 @@ async function startTlsTerminator(certificates: Certificates, port: number): Pro
   const sockets = new Set<Socket>()
   const [cert, key] = await Promise.all([readFile(certificates.serverCertFile), readFile(certificates.serverKeyFile)])
   const server = createServer({ cert, key, ALPNProtocols: ['h2'] }, (client) => {
-    const behind = connect(port, '127.0.0.1')
-    for (const socket of [client, behind]) sockets.add(socket)
+    const upstream = connect(port, '127.0.0.1')
+    for (const socket of [client, upstream]) sockets.add(socket)
     // If either socket closes, the other does too.
-    pipeline(client, behind, client, () => undefined)
+    pipeline(client, upstream, client, () => undefined)
   })
   stops.push(async () => {
     for (const socket of sockets) socket.destroy()

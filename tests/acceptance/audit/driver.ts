@@ -61,9 +61,11 @@ export class Driver {
       () => this.#delete(),
       () => this.#afterNoOp(),
       () => this.#afterNoOp(),
-      () => this.#together((user, url) => this.#patch(user, url)),
+      () => this.#concurrently((user, url) => this.#patch(user, url)),
       () =>
-        this.#together((user) => this.#write(user, 'POST', `${core}/configmaps`, { metadata: { generateName: 'g-' } })),
+        this.#concurrently((user) =>
+          this.#write(user, 'POST', `${core}/configmaps`, { metadata: { generateName: 'g-' } }),
+        ),
     ]
     for (const end = this.truth.size + count; this.truth.size < end; ) {
       await this.#pick(operations)()
@@ -150,7 +152,7 @@ export class Driver {
     await this.#patch('alice', url)
   }
 
-  async #together(write: (user: User, url: string) => Promise<void>): Promise<void> {
+  async #concurrently(write: (user: User, url: string) => Promise<void>): Promise<void> {
     const url = this.#pick(this.#objects)
     await Promise.all([write('alice', url), write(this.#pick(['bob', 'robot']), url)])
   }

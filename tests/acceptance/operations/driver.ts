@@ -82,7 +82,7 @@ export class Driver {
   }
 
   /** Stores the expected cause of the next election, if the node is the leader. */
-  async aboutTo(cause: string, node: Node): Promise<void> {
+  async expectCause(cause: string, node: Node): Promise<void> {
     const { leader, term } = await this.cluster.stable()
     if (leader === node) this.causes.set(term, cause)
   }

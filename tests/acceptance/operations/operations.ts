@@ -12,7 +12,7 @@ const routine = (name: string, run: Operation['run']): Operation => ({ name, rou
 const fault = (name: string, run: Operation['run']): Operation => ({ name, routine: false, run })
 
 async function stop(driver: Driver, node: Node, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  await driver.aboutTo(signal === 'SIGTERM' ? 'graceful-stop' : 'crash', node)
+  await driver.expectCause(signal === 'SIGTERM' ? 'graceful-stop' : 'crash', node)
   await node.process?.kill(signal)
 }
 
@@ -33,7 +33,7 @@ const restart = (signal: 'SIGTERM' | 'SIGKILL', role: Role) =>
 const freeze = (role: Role) =>
   fault(`freeze ${role}`, async (driver) => {
     const node = await driver.pick(role)
-    await driver.aboutTo('freeze', node)
+    await driver.expectCause('freeze', node)
     await node.process?.kill('SIGSTOP')
     await holdOutage(driver, node)
     await node.process?.kill('SIGCONT')
@@ -45,7 +45,7 @@ const freeze = (role: Role) =>
 const partition = (role: Role) =>
   fault(`partition ${role}`, async (driver) => {
     const node = await driver.pick(role)
-    await driver.aboutTo('partition', node)
+    await driver.expectCause('partition', node)
     driver.cluster.links.isolate({ index: node.index, id: hexId(node) })
     await holdOutage(driver, node)
     driver.cluster.links.isolate(null)
@@ -53,7 +53,7 @@ const partition = (role: Role) =>
 
 export const moveLeader = routine('move-leader', async (driver) => {
   const [leader, target] = [await driver.pick('leader'), await driver.pick('follower')]
-  await driver.aboutTo('planned-move', leader)
+  await driver.expectCause('planned-move', leader)
   await driver.cluster.retry(leader, 'maintenance/transfer-leadership', { targetID: target.id })
 })
 
@@ -131,7 +131,7 @@ export const loseQuorum = fault('quorum loss', async (driver) => {
   const majority = Math.floor(cluster.nodes.length / 2) + 1
   const victims = (driver.random() < 0.5 ? followers : [leader, ...followers]).slice(0, majority)
   const signal = driver.random() < 0.7 ? 'SIGKILL' : 'SIGSTOP'
-  await driver.aboutTo('quorum-lost', leader)
+  await driver.expectCause('quorum-lost', leader)
   await Promise.all(victims.map((node) => node.process?.kill(signal)))
   const fromMs = Date.now()
   const isReported = async () =>

@@ -15,7 +15,7 @@ export function useDemo(): void {
     // etcd 3.5 announces a shutdown, so a crash can be recognized even if the collector polls late.
     product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
     // An import holds the write lock, and a leader change during that time is recorded as not observed.
-    await leaderLoss()
+    await waitForLeaderLoss()
     await addRecordedCluster(product)
     await addAuditedCluster(product)
     browser = await launchBrowser()
@@ -30,7 +30,7 @@ export function useDemo(): void {
  * Waits for the unplanned leader change that the demo causes 25 s after every start. Restarts the demo if a busy
  * machine left the change unclassified.
  */
-async function leaderLoss(): Promise<void> {
+async function waitForLeaderLoss(): Promise<void> {
   for (let from = Date.now(); ; from = Date.now()) {
     const { classification } = await until('the demo to lose its leader', async () => {
       const response = await fetch(`${product.address}/api/v1/clusters/demo/leader-changes?from=${from}`)

@@ -11,16 +11,16 @@ import { browser, product } from './fixture'
 /** The name of a ConfigMap in each cluster that was changed during recording. */
 const changed = { recorded: 'feature-flags', demo: '' }
 
-const askDemo = (path: string) =>
-  fetch(`${product.address}/api/v1/clusters/demo/${path}`).then((answer) => answer.json())
+const getFromDemo = (path: string) =>
+  fetch(`${product.address}/api/v1/clusters/demo/${path}`).then((response) => response.json())
 
 beforeAll(async () => {
   await until(
     'an edited ConfigMap and a workload that is not current',
     async () => {
       const [workloads, edited] = await Promise.all([
-        askDemo('workloads'),
-        askDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
+        getFromDemo('workloads'),
+        getFromDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
       ])
       changed.demo = edited.items?.[0]?.name ?? ''
       const isBad = workloads.healthCounts?.Degraded + workloads.healthCounts?.Progressing > 0
@@ -58,14 +58,14 @@ async function visit() {
   return { page, click, search, done }
 }
 
-const notCurrent = (page: Page, cluster: string) =>
+const notConvergedLink = (page: Page, cluster: string) =>
   page
     .getByRole('row')
     .filter({ hasText: cluster })
     .getByRole('link', { name: /of \d+ not converged/ })
 
 const main = (page: Page) => page.locator('main')
-const shows = (page: Page, words: RegExp | string) => main(page).getByText(words).first().waitFor()
+const shows = (page: Page, text: RegExp | string) => main(page).getByText(text).first().waitFor()
 
 /** The `recorded` cluster is an imported snapshot, so it has no leader, metrics or alerts. */
 const clusters = byRun(['recorded'], ['recorded', 'demo'])
@@ -98,7 +98,7 @@ describe('a user, within three clicks,', () => {
 
   it.each(clusters)('finds the unconverged workloads of %s, and since when', async (cluster) => {
     const { page, click, done } = await visit()
-    await click(notCurrent(page, cluster))
+    await click(notConvergedLink(page, cluster))
     await shows(page, /(Degraded|Progressing) for/)
     await done()
   })
@@ -213,7 +213,7 @@ describe('a user, within three clicks,', () => {
 
   it.each(clusters)('finds the Pods of %s that run with old configuration', async (cluster) => {
     const { page, click, done } = await visit()
-    await click(notCurrent(page, cluster))
+    await click(notConvergedLink(page, cluster))
     await click(page.getByRole('link', { name: 'Old configuration' }))
     await page.waitForURL(/workloads\/configuration/)
     await shows(page, /started with|At start|No Pod/)

@@ -41,17 +41,17 @@ describe('a chart', () => {
   it('shows the data of the current grouping, regardless of earlier ones', async () => {
     const { page, errors } = await openPage('/c/recorded/revisions')
     const names = () => page.getByRole('region', { name: 'Writes over time' }).locator('tbody tr').allInnerTexts()
-    const asked: string[][] = []
+    const rowsPerGrouping: string[][] = []
     for (const by of ['Manager', 'Namespace', 'Operation', 'Key', 'Namespace']) {
       await page.getByRole('radio', { name: by, exact: true }).click()
       await page.getByRole('group', { name: new RegExp(`^Changes per second by ${by}`, 'i') }).waitFor()
       await page.locator('.plot-area > [data-stale="false"] .recharts-area').first().waitFor({ state: 'attached' })
       await page.waitForTimeout(500)
-      asked.push(await names())
+      rowsPerGrouping.push(await names())
     }
-    for (const rows of asked) expect(new Set(rows).size).toBe(rows.length)
+    for (const rows of rowsPerGrouping) expect(new Set(rows).size).toBe(rows.length)
     // The same grouping gives the same rows after other groupings were selected.
-    expect(asked.at(-1)).toEqual(asked[1])
+    expect(rowsPerGrouping.at(-1)).toEqual(rowsPerGrouping[1])
     expect(errors).toEqual([])
   })
 
@@ -136,7 +136,7 @@ describe('a loading page', () => {
     const strip = page.getByRole('region', { name: 'Leader changes' })
     await strip.waitFor()
     expect(await strip.locator('.strip-row', { hasText: 'demo' }).innerText()).not.toContain('none')
-    for (const go of release) go()
+    for (const resolve of release) resolve()
     await page.unroute(/.*/)
   })
 })
@@ -176,10 +176,10 @@ describe('the alert list', () => {
 describe('a cluster that was never reached', () => {
   it('does not claim a complete history, and suggests a fix', async () => {
     const [port] = await freePorts(1)
-    const lonely = await startProduct({ ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` })
+    const unconnected = await startProduct({ ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` })
     try {
       const page = await (await openContext()).newPage()
-      await page.goto(`${lonely.address}/c/default/record`)
+      await page.goto(`${unconnected.address}/c/default/record`)
       await page.getByText('Nothing is stored yet').waitFor()
       expect(await page.locator('main').innerText()).not.toMatch(/Every revision|Complete/)
       await page.getByRole('button', { name: 'Test the connection' }).click()
@@ -187,7 +187,7 @@ describe('a cluster that was never reached', () => {
       await page.getByText('This cluster cannot be recorded yet').waitFor()
       await page.getByText(/--listen-client-urls/).waitFor()
     } finally {
-      await lonely.dispose()
+      await unconnected.dispose()
     }
   })
 })

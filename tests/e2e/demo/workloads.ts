@@ -26,7 +26,7 @@ const list = '/c/recorded/workloads'
 /** The rollout of the broken image and its rollback. The times are from timeline.json in the fixture. */
 const failedRollout = '/c/recorded/workloads/Deployment/shop-prod/api?range=2026-11-22T11:53:00Z..2026-11-22T11:55:30Z'
 /** A range that ends while one node's kubelet is down, which is from 11:56:04 to 11:57:50. */
-const whileNodeAway = 'range=2026-11-22T11:55:30Z..2026-11-22T11:57:20Z'
+const whileNodeDown = 'range=2026-11-22T11:55:30Z..2026-11-22T11:57:20Z'
 
 const rowOf = (page: Page, table: string, text: RegExp) =>
   page.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: text })
@@ -43,7 +43,7 @@ describe('the workload list of the recorded cluster', () => {
   })
 
   it('reports a failed node and the workloads that ran on it', async () => {
-    const { page, errors } = await openPage(`${list}?${whileNodeAway}`)
+    const { page, errors } = await openPage(`${list}?${whileNodeDown}`)
     await page.getByText(/Node ip-10-20-2-21\S* is not ready, which affects .* and 9 more/).waitFor()
     const row = rowOf(page, 'Workloads', /postgres/)
     await row.getByText('Degraded').waitFor()
@@ -154,9 +154,9 @@ describe('a workload of the recorded cluster', () => {
 })
 
 describe.each([
-  { name: 'the list', where: list, words: /8 of 30 workloads/ },
-  { name: 'a workload', where: `${failedRollout}&rollout=4`, words: /^Healthy for .*: 5 of 5 available/ },
-])('$name', ({ where, words }) => {
+  { name: 'the list', where: list, heading: /8 of 30 workloads/ },
+  { name: 'a workload', where: `${failedRollout}&rollout=4`, heading: /^Healthy for .*: 5 of 5 available/ },
+])('$name', ({ where, heading: words }) => {
   it('has no serious axe findings, and fits a phone', async () => {
     const { page } = await openPage(where)
     await page.getByRole('heading', { name: words }).waitFor()

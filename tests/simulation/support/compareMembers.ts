@@ -1,7 +1,7 @@
 import { hexOfId } from '@/lib/core/int64'
 import type { StoreReader } from '@/lib/store'
 import { recordedCluster } from '../../support/recordReading'
-import type { Witness } from './witness'
+import type { GroundTruth } from './witness'
 
 /**
  * Compares the recorded member states and leader changes with the ground truth. A responding member is never down, and
@@ -9,50 +9,51 @@ import type { Witness } from './witness'
  */
 
 /** A poll that started during an outage may end this much later. */
-const lookMs = 4_000
+const maxPollMs = 4_000
 /** An outage of this length must be recorded as down. */
-const plainlyAwayMs = 12_000
+const mustDetectOutageMs = 12_000
 
 export async function compareMembers(
   reader: StoreReader,
   name: string,
-  { absences, elections, lives }: Witness,
+  { outages: absences, elections, incarnations: lives }: GroundTruth,
 ): Promise<string[]> {
   const cluster = await recordedCluster(reader, name)
-  const faults: string[] = []
-  const told = await reader.memberStates(cluster, 0, Number.MAX_SAFE_INTEGER)
-  const down = told.filter(({ state }) => state === 'down')
-  for (const stretch of down) {
+  const violations: string[] = []
+  const recorded = await reader.memberStates(cluster, 0, Number.MAX_SAFE_INTEGER)
+  const down = recorded.filter(({ state }) => state === 'down')
+  for (const interval of down) {
     // Outages with no poll between them count as one.
-    let reachedMs = stretch.fromMs
+    let reachedMs = interval.fromMs
     for (const one of absences) {
-      const goesOn = one.memberId === stretch.memberId && one.fromMs <= reachedMs
-      if (goesOn) reachedMs = Math.max(reachedMs, one.toMs + lookMs)
+      const continues = one.memberId === interval.memberId && one.fromMs <= reachedMs
+      if (continues) reachedMs = Math.max(reachedMs, one.toMs + maxPollMs)
     }
-    if (stretch.toMs > reachedMs || reachedMs === stretch.fromMs)
-      faults.push(`${stretch.name} is shown as down from ${textOf(stretch.fromMs)} to ${textOf(stretch.toMs)}`)
+    if (interval.toMs > reachedMs || reachedMs === interval.fromMs)
+      violations.push(`${interval.name} is shown as down from ${textOf(interval.fromMs)} to ${textOf(interval.toMs)}`)
   }
-  for (const { memberId, fromMs, toMs, isPlain } of absences) {
-    if (!isPlain || toMs - fromMs < plainlyAwayMs) continue
-    const isTold = down.some((one) => one.memberId === memberId && one.fromMs < toMs && one.toMs > fromMs)
-    if (!isTold) faults.push(`${memberId} was down from ${textOf(fromMs)} to ${textOf(toMs)}, but that is not recorded`)
+  for (const { memberId, fromMs, toMs, mustBeDetected: isPlain } of absences) {
+    if (!isPlain || toMs - fromMs < mustDetectOutageMs) continue
+    const isRecorded = down.some((one) => one.memberId === memberId && one.fromMs < toMs && one.toMs > fromMs)
+    if (!isRecorded)
+      violations.push(`${memberId} was down from ${textOf(fromMs)} to ${textOf(toMs)}, but that is not recorded`)
   }
 
   const changes = await reader.leaderChanges(cluster, 0, Number.MAX_SAFE_INTEGER)
   for (const change of changes) {
     const election = elections.find((one) => one.term === change.term && hexOfId(one.leaderId) === change.toMemberId)
     const what = `the change to ${change.toName} in term ${change.term}`
-    if (election === undefined) faults.push(`${what} never happened`)
-    else if (change.atMs < election.atMs) faults.push(`${what} is dated before it happened`)
+    if (election === undefined) violations.push(`${what} never happened`)
+    else if (change.atMs < election.atMs) violations.push(`${what} is dated before it happened`)
     else if (change.planned && !election.wasTransfer)
-      faults.push(`${what} was not a transfer, but is marked as planned`)
+      violations.push(`${what} was not a transfer, but is marked as planned`)
   }
   const newest = elections.at(-1)
-  const leading = told.filter(({ state }) => state === 'leader').sort((a, b) => a.toMs - b.toMs)
+  const leading = recorded.filter(({ state }) => state === 'leader').sort((a, b) => a.toMs - b.toMs)
   if (newest !== undefined && lives.length === 1 && leading.at(-1)?.memberId !== hexOfId(newest.leaderId)) {
-    faults.push(`the newest leader is ${hexOfId(newest.leaderId)}, but ${leading.at(-1)?.memberId} is recorded`)
+    violations.push(`the newest leader is ${hexOfId(newest.leaderId)}, but ${leading.at(-1)?.memberId} is recorded`)
   }
-  return faults
+  return violations
 }
 
 function textOf(ms: number): string {

@@ -1,25 +1,28 @@
 import { compareMembers } from './compareMembers'
 import { compareRecord } from './compareRecord'
-import type { PlayedWorld, Shelf } from './runWorld'
+import type { SharedDatabase, WorldResult } from './runWorld'
 import { runSeed } from './schedule'
-import type { Witness } from './witness'
+import type { GroundTruth } from './witness'
 
-export interface Verdict {
+export interface CheckResult {
   /** One message per violation. Empty if the history matches the ground truth. */
-  readonly faults: readonly string[]
+  readonly violations: readonly string[]
   /** The injected faults and the collector's log, with simulated timestamps. */
   readonly log: readonly string[]
 }
 
 /** Runs a seed's schedule, and compares everything that was recorded with the ground truth. */
-export async function judgeSeed(shelf: Shelf, seed: number): Promise<Verdict> {
-  return await judge(shelf, await runSeed(shelf, seed))
+export async function checkSeed(database: SharedDatabase, seed: number): Promise<CheckResult> {
+  return await checkWorld(database, await runSeed(database, seed))
 }
 
-export async function judge(shelf: Shelf, { result, cluster, log }: PlayedWorld<Witness>): Promise<Verdict> {
-  const faults = [
-    ...(await compareRecord(shelf.reader, cluster, result)),
-    ...(await compareMembers(shelf.reader, cluster, result)),
+export async function checkWorld(
+  database: SharedDatabase,
+  { result, cluster, log }: WorldResult<GroundTruth>,
+): Promise<CheckResult> {
+  const violations = [
+    ...(await compareRecord(database.reader, cluster, result)),
+    ...(await compareMembers(database.reader, cluster, result)),
   ]
-  return { faults, log }
+  return { violations, log }
 }

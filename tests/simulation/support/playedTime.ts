@@ -7,13 +7,13 @@ import { Socket } from 'node:net'
  * Minutes therefore pass in milliseconds, and a slow machine does not affect the result.
  */
 
-export interface PlayedTime {
+export interface VirtualTime {
   /** Advances time until `work` settles. Rejects on a deadlock, or after `limitMs` of virtual time. */
-  play<T>(work: Promise<T>, limitMs: number): Promise<T>
+  run<T>(work: Promise<T>, limitMs: number): Promise<T>
   /** Shifts only the wall clock. Monotonic time is unaffected. */
   shiftWallClock(ms: number): void
   /** Simulates a process stall. Timers that were due in the meantime fire late, all at once. */
-  standStill(ms: number): void
+  stall(ms: number): void
   /** Virtual milliseconds since the start. */
   elapsedMs(): number
   /** Restores the real clock and timers. */
@@ -27,11 +27,11 @@ interface Timer {
   readonly everyMs: number | null
 }
 
-const stillTurns = 3
+const idleTurns = 3
 /** If a paused reader leaves bytes unread, it takes more event loop turns to conclude that the process is idle. */
-const patientTurns = 40
+const idleTurnsWithUnreadBytes = 40
 
-export function playTime(options: { readonly startMs: number; readonly random: () => number }): PlayedTime {
+export function installVirtualTime(options: { readonly startMs: number; readonly random: () => number }): VirtualTime {
   const real = {
     setTimeout: globalThis.setTimeout,
     clearTimeout: globalThis.clearTimeout,
@@ -52,10 +52,10 @@ export function playTime(options: { readonly startMs: number; readonly random: (
   const sockets = new Set<Socket>()
   let closedBytes = 0
 
-  const schedule = (run: () => void, ms: number, everyMs: number | null): PlayedTimer => {
+  const schedule = (run: () => void, ms: number, everyMs: number | null): VirtualTimer => {
     const timer = { atMs: elapsed + Math.max(everyMs === null ? 0 : 1, ms || 0), order: order++, run, everyMs }
     timers.add(timer)
-    return new PlayedTimer(timer, timers, () => elapsed + ms)
+    return new VirtualTimer(timer, timers, () => elapsed + ms)
   }
   const nowMs = () => Math.floor(wallMs + elapsed)
 
@@ -64,8 +64,8 @@ export function playTime(options: { readonly startMs: number; readonly random: (
       schedule(() => run(...args), ms, null),
     setInterval: (run: (...args: unknown[]) => void, ms = 0, ...args: unknown[]) =>
       schedule(() => run(...args), ms, Math.max(1, ms)),
-    clearTimeout: (timer: unknown) => timer instanceof PlayedTimer && timer.close(),
-    clearInterval: (timer: unknown) => timer instanceof PlayedTimer && timer.close(),
+    clearTimeout: (timer: unknown) => timer instanceof VirtualTimer && timer.close(),
+    clearInterval: (timer: unknown) => timer instanceof VirtualTimer && timer.close(),
     setImmediate(run: (...args: unknown[]) => void, ...args: unknown[]) {
       immediates++
       const handle = real.setImmediate(() => {
@@ -95,10 +95,10 @@ export function playTime(options: { readonly startMs: number; readonly random: (
     schedule(() => abort.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), ms, null)
     return abort.signal
   }
-  const idle = new WeakMap<Socket, PlayedTimer>()
-  Socket.prototype.setTimeout = function setTimeoutOf(this: Socket, ms: number, heard?: () => void) {
+  const idle = new WeakMap<Socket, VirtualTimer>()
+  Socket.prototype.setTimeout = function setTimeoutOf(this: Socket, ms: number, onTimeout?: () => void) {
     idle.get(this)?.close()
-    if (heard !== undefined) this.once('timeout', heard)
+    if (onTimeout !== undefined) this.once('timeout', onTimeout)
     if (ms > 0) {
       const seen = trafficOf(this)
       idle.set(
@@ -130,9 +130,9 @@ export function playTime(options: { readonly startMs: number; readonly random: (
   const channels = ['net.client.socket', 'net.server.socket']
   for (const channel of channels) subscribe(channel, opened)
 
-  async function stillness(): Promise<void> {
+  async function waitUntilIdle(): Promise<void> {
     let last = -1
-    for (let still = 0; ; ) {
+    for (let idleCount = 0; ; ) {
       await new Promise((resolve) => real.setImmediate(resolve))
       let traffic = closedBytes + sockets.size
       let sent = 0
@@ -142,14 +142,14 @@ export function playTime(options: { readonly startMs: number; readonly random: (
         received += socket.bytesRead
       }
       traffic += sent + received
-      still = traffic === last && immediates === 0 ? still + 1 : 0
+      idleCount = traffic === last && immediates === 0 ? idleCount + 1 : 0
       last = traffic
-      if (still >= (sent === received ? stillTurns : patientTurns)) return
+      if (idleCount >= (sent === received ? idleTurns : idleTurnsWithUnreadBytes)) return
     }
   }
 
   return {
-    async play(work, limitMs) {
+    async run(work, limitMs) {
       let settled = false
       const settle = () => {
         settled = true
@@ -157,7 +157,7 @@ export function playTime(options: { readonly startMs: number; readonly random: (
       work.then(settle, settle)
       const endMs = elapsed + limitMs
       for (;;) {
-        await stillness()
+        await waitUntilIdle()
         if (settled) return await work
         const next = timers.next()
         if (next === null) throw new Error('Nothing is left that could happen, and the work is not done.')
@@ -172,7 +172,7 @@ export function playTime(options: { readonly startMs: number; readonly random: (
     shiftWallClock(ms) {
       wallMs += ms
     },
-    standStill(ms) {
+    stall(ms) {
       elapsed += ms
     },
     elapsedMs: () => elapsed,
@@ -209,9 +209,9 @@ class Timers {
   }
 
   remove(timer: Timer): boolean {
-    const place = this.#sorted.indexOf(timer)
-    if (place !== -1) this.#sorted.splice(place, 1)
-    return place !== -1
+    const index = this.#sorted.indexOf(timer)
+    if (index !== -1) this.#sorted.splice(index, 1)
+    return index !== -1
   }
 
   next(): Timer | null {
@@ -228,15 +228,15 @@ class Timers {
 }
 
 /** The return value of `setTimeout`, with the methods that Node's libraries call. */
-class PlayedTimer {
+class VirtualTimer {
   readonly #timer: Timer
   readonly #timers: Timers
-  readonly #againMs: () => number
+  readonly #nextDueMs: () => number
 
-  constructor(timer: Timer, timers: Timers, againMs: () => number) {
+  constructor(timer: Timer, timers: Timers, nextDueMs: () => number) {
     this.#timer = timer
     this.#timers = timers
-    this.#againMs = againMs
+    this.#nextDueMs = nextDueMs
   }
 
   close(): this {
@@ -246,7 +246,7 @@ class PlayedTimer {
 
   refresh(): this {
     this.#timers.remove(this.#timer)
-    this.#timer.atMs = this.#againMs()
+    this.#timer.atMs = this.#nextDueMs()
     this.#timers.add(this.#timer)
     return this
   }

@@ -9,19 +9,19 @@ import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
 import { openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { seededRandom } from '../../support/seededRandom'
-import { Hostility } from './hostility'
-import { type PlayedTime, playTime } from './playedTime'
+import { FaultInjector } from './hostility'
+import { installVirtualTime, type VirtualTime } from './playedTime'
 
 /** One simulation: a simulated etcd and the production collector, running in virtual time. */
 
 export interface World {
   readonly etcd: SimulatedEtcd
-  readonly time: PlayedTime
+  readonly time: VirtualTime
   readonly random: () => number
   /** Keyed by member name. */
-  readonly hostility: ReadonlyMap<string, Hostility>
+  readonly faultInjectors: ReadonlyMap<string, FaultInjector>
   readonly recorder: Recorder
-  readonly store: StoreTrouble
+  readonly store: StoreFaults
   /** Adds a line to the log that is shown if the seed fails. */
   note(line: string): void
 }
@@ -46,7 +46,7 @@ export interface WorldPlan {
   readonly breakWriter?: (writer: StoreWriter, etcd: SimulatedEtcd) => StoreWriter
 }
 
-export interface PlayedWorld<T> {
+export interface WorldResult<T> {
   readonly result: T
   /** The cluster's name in the store. */
   readonly cluster: string
@@ -54,14 +54,14 @@ export interface PlayedWorld<T> {
 }
 
 /** A database that many simulations share, one cluster each, because opening one takes longer than a simulation. */
-export interface Shelf {
+export interface SharedDatabase {
   readonly writer: StoreWriter
   readonly reader: StoreReader
   close(): Promise<void>
 }
 
 /** The store faults that a schedule can inject. */
-export interface StoreTrouble {
+export interface StoreFaults {
   /** Every write of changes fails, as on a full disk. */
   isFull: boolean
   slowMs: number
@@ -76,7 +76,7 @@ const recordedWithinMs = 60_000
 /** Uses a memory file system if there is one, because these tests do not cover fsync. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 
-export async function openShelf(server?: string): Promise<Shelf> {
+export async function openSharedDatabase(server?: string): Promise<SharedDatabase> {
   const folder = mkdtempSync(path.join(scratch, 'etcdscope-worlds-'))
   const databaseUrl = server ?? `file:${path.join(folder, 'record.db')}`
   const writer = await openWriter({ databaseUrl, clock: systemClock })
@@ -93,15 +93,15 @@ export async function openShelf(server?: string): Promise<Shelf> {
 }
 
 export async function runWorld<T>(
-  shelf: Shelf,
+  database: SharedDatabase,
   seed: number,
   plan: WorldPlan,
-  play: (world: World) => Promise<T>,
-): Promise<PlayedWorld<T>> {
+  scenario: (world: World) => Promise<T>,
+): Promise<WorldResult<T>> {
   const cluster = `seed-${seed}`
   const log: string[] = []
   const random = seededRandom(seed)
-  const time = playTime({ startMs, random })
+  const time = installVirtualTime({ startMs, random })
   let last = ''
   const note = (message: string) => {
     // Consecutive duplicates are dropped.
@@ -109,35 +109,41 @@ export async function runWorld<T>(
     last = message
   }
   const inWorld = async () => {
-    const hostility = new Map(memberNames.map((name) => [name, new Hostility(random, plan.isProxy ?? false)]))
+    const faultInjectors = new Map(memberNames.map((name) => [name, new FaultInjector(random, plan.isProxy ?? false)]))
     const etcd = await startSimulatedEtcd({
       names: memberNames,
       clock: systemClock,
       random,
       version: plan.version ?? '3.5.21',
       ...(plan.fragmentBytes === undefined ? {} : { fragmentBytes: plan.fragmentBytes }),
-      faultsOf: (name) => hostility.get(name) ?? new Hostility(random, false),
+      faultsOf: (name) => faultInjectors.get(name) ?? new FaultInjector(random, false),
     })
-    if (plan.user !== undefined) askForUsers(etcd)
+    if (plan.user !== undefined) enableAuth(etcd)
     const store = { isFull: false, slowMs: 0 }
-    const whole = troubled(shelf.writer, store)
-    const recorder = createRecorder(shelf.writer, plan.breakWriter?.(whole, etcd) ?? whole, cluster, note, {
-      ...clusterSettings(etcd.endpoints.filter((_, i) => plan.configured?.includes(memberNames[i] ?? '') ?? true)),
-      statusIntervalMs: 1_000,
-      metricsIntervalMs: 10_000,
-      auth: plan.user === undefined ? null : { user: plan.user, password: 'secret' },
-      ...plan.settings,
-    })
+    const faultyWriter = withStoreFaults(database.writer, store)
+    const recorder = createRecorder(
+      database.writer,
+      plan.breakWriter?.(faultyWriter, etcd) ?? faultyWriter,
+      cluster,
+      note,
+      {
+        ...clusterSettings(etcd.endpoints.filter((_, i) => plan.configured?.includes(memberNames[i] ?? '') ?? true)),
+        statusIntervalMs: 1_000,
+        metricsIntervalMs: 10_000,
+        auth: plan.user === undefined ? null : { user: plan.user, password: 'secret' },
+        ...plan.settings,
+      },
+    )
     recorder.start()
     try {
-      return await play({ etcd, time, random, hostility, recorder, store, note })
+      return await scenario({ etcd, time, random, faultInjectors, recorder, store, note })
     } finally {
       await recorder.stop()
       await etcd.close()
     }
   }
   try {
-    return { result: await time.play(inWorld(), limitMs), cluster, log }
+    return { result: await time.run(inWorld(), limitMs), cluster, log }
   } catch (error) {
     throw new Error(`seed ${seed}: ${error instanceof Error ? error.stack : error}\n${log.join('\n')}`)
   } finally {
@@ -183,17 +189,17 @@ function createRecorder(
 }
 
 /** Simulates a slow or full disk. Only history writes are affected, so that the status can still report the problem. */
-function troubled(writer: StoreWriter, trouble: StoreTrouble): StoreWriter {
-  const suffer = async () => {
-    if (trouble.slowMs > 0) await systemClock.sleep(trouble.slowMs)
-    if (trouble.isFull) throw new ScopeError('STORE_UNWRITABLE', 'The disk of the record is full.')
+function withStoreFaults(writer: StoreWriter, faults: StoreFaults): StoreWriter {
+  const injectFaults = async () => {
+    if (faults.slowMs > 0) await systemClock.sleep(faults.slowMs)
+    if (faults.isFull) throw new ScopeError('STORE_UNWRITABLE', 'The disk of the record is full.')
   }
-  return beforeWrites(writer, suffer)
+  return beforeWrites(writer, injectFaults)
 }
 
 /** Uses a proxy and not a copy, because the writer is recreated in place after a failover. */
 export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | void): StoreWriter {
-  const own: Pick<StoreWriter, 'append' | 'appendResync'> = {
+  const overrides: Pick<StoreWriter, 'append' | 'appendResync'> = {
     async append(batch) {
       await before()
       return await writer.append(batch)
@@ -203,11 +209,11 @@ export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | 
       return await writer.appendResync(batch)
     },
   }
-  return new Proxy(writer, { get: (_, name) => Reflect.get(own, name) ?? Reflect.get(writer, name) })
+  return new Proxy(writer, { get: (_, name) => Reflect.get(overrides, name) ?? Reflect.get(writer, name) })
 }
 
 /** Enables authentication with root and a user who can only read all keys, as the README recommends. */
-function askForUsers({ auth }: SimulatedEtcd): void {
+function enableAuth({ auth }: SimulatedEtcd): void {
   const everything = new Uint8Array(1)
   auth.roles.set('reads', [{ type: 0, key: new Uint8Array(0), rangeEnd: everything }])
   auth.users.set('root', { password: 'secret', roles: new Set(['root']) })

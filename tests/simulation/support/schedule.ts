@@ -1,15 +1,15 @@
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
 import { bytesOf, seededRandom } from '../../support/seededRandom'
-import { memberNames, type PlayedWorld, runWorld, type Shelf, type World, type WorldPlan } from './runWorld'
-import { Witness } from './witness'
+import { memberNames, runWorld, type SharedDatabase, type World, type WorldPlan, type WorldResult } from './runWorld'
+import { GroundTruth } from './witness'
 
 /** A fault that a schedule can inject. The cluster has recovered when its promise resolves. */
-type Trouble = (world: World, witness: Witness) => Promise<void>
+type Fault = (world: World, truth: GroundTruth) => Promise<void>
 
 export interface Schedule {
   readonly plan: WorldPlan
-  readonly troubles: readonly (keyof typeof troubles)[]
+  readonly faults: readonly (keyof typeof faults)[]
 }
 
 const someMember = ({ etcd, random }: World): Member => {
@@ -19,35 +19,35 @@ const someMember = ({ etcd, random }: World): Member => {
   return member
 }
 
-const someTimeMs = ({ random }: World, mostMs: number) => random() * mostMs
+const someTimeMs = ({ random }: World, maxMs: number) => random() * maxMs
 
-const troubles = {
+const faults = {
   async cutConnections(world) {
     for (let n = 0; n < 3; n++) {
       world.etcd.resetConnections(someMember(world))
       await writeFor(world, someTimeMs(world, 1_000))
     }
   },
-  async lateAnswers(world, witness) {
+  async lateAnswers(world, truth) {
     const member = someMember(world)
-    const hostility = world.hostility.get(member.config.name)
-    if (hostility === undefined) return
-    hostility.lateMs = someTimeMs(world, 4_000)
-    world.note(`${member.config.name} responds up to ${hostility.lateMs.toFixed()} ms late`)
+    const injector = world.faultInjectors.get(member.config.name)
+    if (injector === undefined) return
+    injector.lateMs = someTimeMs(world, 4_000)
+    world.note(`${member.config.name} responds up to ${injector.lateMs.toFixed()} ms late`)
     // A response that is later than this may be missed. An earlier one must not be.
-    const back = hostility.lateMs > 750 ? witness.down(member) : () => undefined
+    const endOutage = injector.lateMs > 750 ? truth.down(member) : () => undefined
     await writeFor(world, someTimeMs(world, 10_000))
-    hostility.lateMs = 0
-    back()
+    injector.lateMs = 0
+    endOutage()
   },
-  async refusedCalls(world, witness) {
+  async refusedCalls(world, truth) {
     // If Status requires root, a read-only user sees a member only through reads, so a rejected read looks like an
     // outage.
-    const back = world.etcd.cluster.members.map((member) => witness.down(member))
-    for (const member of world.hostility.values()) member.refusedShare = 0.5
+    const endOutage = world.etcd.cluster.members.map((member) => truth.down(member))
+    for (const member of world.faultInjectors.values()) member.rejectedShare = 0.5
     await writeFor(world, someTimeMs(world, 5_000))
-    for (const member of world.hostility.values()) member.refusedShare = 0
-    for (const done of back) done()
+    for (const member of world.faultInjectors.values()) member.rejectedShare = 0
+    for (const done of endOutage) done()
   },
   /** etcd allows this if the delete is open-ended. */
   async deletedAndPutAgain(world) {
@@ -63,13 +63,13 @@ const troubles = {
       })
     }
   },
-  async memberAway(world, witness) {
+  async memberAway(world, truth) {
     const member = someMember(world)
-    const back = witness.down(member, true)
+    const endOutage = truth.down(member, true)
     world.etcd.stop(member, world.random() < 0.5 ? 'asked' : 'killed')
     await writeFor(world, 1_000 + someTimeMs(world, 15_000))
     world.etcd.start(member)
-    back()
+    endOutage()
   },
   async memberCutOff(world) {
     const { cluster } = world.etcd
@@ -78,26 +78,26 @@ const troubles = {
     await writeFor(world, someTimeMs(world, 12_000))
     cluster.reconnect(member)
   },
-  async laggingMember(world, witness) {
+  async laggingMember(world, truth) {
     const member = someMember(world)
-    const certain = witness.timesInDoubt()
+    const endDoubt = truth.timesInDoubt()
     member.setLag(someTimeMs(world, 20_000))
     await writeFor(world, someTimeMs(world, 15_000))
     member.setLag(0)
-    certain()
+    endDoubt()
   },
   async movedLeader(world) {
     world.etcd.cluster.moveLeader(someMember(world))
     await writeFor(world, someTimeMs(world, 4_000))
   },
-  async compaction(world, witness) {
-    compact(world, witness)
+  async compaction(world, truth) {
+    compact(world, truth)
     await writeFor(world, someTimeMs(world, 2_000))
   },
-  async compactedWhileAway(world, witness) {
-    await away(world, witness, async () => {
+  async compactedWhileAway(world, truth) {
+    await whileUnreachable(world, truth, async () => {
       await writeFor(world, someTimeMs(world, 10_000))
-      compact(world, witness)
+      compact(world, truth)
       if (world.random() < 0.5) await writeFor(world, someTimeMs(world, 3_000))
     })
   },
@@ -136,10 +136,10 @@ const troubles = {
     await writeFor(world, someTimeMs(world, 6_000))
   },
   async repeatedEvents(world) {
-    for (const member of world.hostility.values()) member.repeatedShare = 0.5
+    for (const member of world.faultInjectors.values()) member.repeatedShare = 0.5
     world.etcd.resetConnections(someMember(world))
     await writeFor(world, someTimeMs(world, 8_000))
-    for (const member of world.hostility.values()) member.repeatedShare = 0
+    for (const member of world.faultInjectors.values()) member.repeatedShare = 0
   },
   /** The backlog is large enough for the watch to catch up with concurrent watchers. */
   async farBehind(world) {
@@ -149,65 +149,65 @@ const troubles = {
     await writeFor(world, 2_000)
   },
   async pausedObserver(world) {
-    const member = world.hostility.get(someMember(world).config.name)
+    const member = world.faultInjectors.get(someMember(world).config.name)
     // This ensures that requests are in flight when the process stalls.
     if (member !== undefined) member.lateMs = 300
     for (let n = 0; n < 4; n++) {
       await writeFor(world, someTimeMs(world, 1_500))
-      world.time.standStill(someTimeMs(world, 6_000))
+      world.time.stall(someTimeMs(world, 6_000))
     }
     if (member !== undefined) member.lateMs = 0
   },
-  async wrongClock(world, witness) {
+  async wrongClock(world, truth) {
     const ms = (world.random() < 0.5 ? 1 : -1) * 10_000
-    const right = witness.timesInDoubt()
+    const endDoubt = truth.timesInDoubt()
     world.time.shiftWallClock(ms)
     await writeFor(world, someTimeMs(world, 10_000))
     world.time.shiftWallClock(-ms)
-    right()
+    endDoubt()
     await writeFor(world, 3_000)
   },
-  async restoredAsAnother(world, witness) {
-    await restore(world, witness, `token-${witness.lives.length}`)
+  async restoredAsAnother(world, truth) {
+    await restore(world, truth, `token-${truth.incarnations.length}`)
   },
-  async restoredAsItself(world, witness) {
-    await restore(world, witness, 'etcd-cluster')
+  async restoredAsItself(world, truth) {
+    await restore(world, truth, 'etcd-cluster')
   },
-} satisfies Record<string, Trouble>
+} satisfies Record<string, Fault>
 
 /** Makes all members unreachable for the recorder, while the cluster keeps running. */
-async function away({ etcd }: World, witness: Witness, meanwhile: () => Promise<void>): Promise<void> {
-  const back = etcd.cluster.members.map((member) => witness.down(member))
+async function whileUnreachable({ etcd }: World, truth: GroundTruth, meanwhile: () => Promise<void>): Promise<void> {
+  const endOutage = etcd.cluster.members.map((member) => truth.down(member))
   for (const member of etcd.cluster.members) etcd.setReachable(member, false)
   await meanwhile()
   for (const member of etcd.cluster.members) etcd.setReachable(member, true)
-  for (const done of back) done()
+  for (const done of endOutage) done()
 }
 
 /** Restores a backup, with the recorder connected or not. The new head may pass the recorded revision. */
-async function restore(world: World, witness: Witness, token: string): Promise<void> {
+async function restore(world: World, truth: GroundTruth, token: string): Promise<void> {
   const { etcd, recorder, random } = world
   const leader = etcd.cluster.leader
   if (leader === null) return
   const backup = leader.state.keyspace.clone()
   await writeFor(world, 1_000 + someTimeMs(world, 4_000))
-  await recorder.recorded(witness.head, witness.lives.length)
+  await recorder.recorded(truth.head, truth.incarnations.length)
   const begin = () => {
     etcd.restore(backup, token)
-    witness.begin(backup)
+    truth.begin(backup)
   }
   if (random() < 0.4) begin()
   else {
-    await away(world, witness, async () => {
+    await whileUnreachable(world, truth, async () => {
       begin()
       await writeFor(world, someTimeMs(world, 8_000))
     })
   }
   await write(world)
-  await recorder.recorded(witness.head, witness.lives.length)
+  await recorder.recorded(truth.head, truth.incarnations.length)
 }
 
-function compact({ etcd, random }: World, witness: Witness): void {
+function compact({ etcd, random }: World, truth: GroundTruth): void {
   const { leader } = etcd.cluster
   if (leader === null) return
   const { keyspace } = leader.state
@@ -220,7 +220,7 @@ function compact({ etcd, random }: World, witness: Witness): void {
   })
   // If a restore or stop interrupts the proposal, nothing is compacted, so no gap is allowed.
   compacted.then(
-    () => witness.life.compactions.push(revision),
+    () => truth.incarnation.compactions.push(revision),
     () => undefined,
   )
 }
@@ -270,32 +270,32 @@ function scheduleOf(random: () => number): Schedule {
     ...(random() < 0.3 ? { fragmentBytes: 150 } : {}),
     ...(user === null ? {} : { user }),
   }
-  const names = Object.keys(troubles) as (keyof typeof troubles)[]
+  const names = Object.keys(faults) as (keyof typeof faults)[]
   const count = 1 + Math.floor(random() * 3)
-  return { plan, troubles: Array.from({ length: count }, () => names[Math.floor(random() * names.length)] ?? 'leases') }
+  return { plan, faults: Array.from({ length: count }, () => names[Math.floor(random() * names.length)] ?? 'leases') }
 }
 
-export async function runSeed(shelf: Shelf, seed: number): Promise<PlayedWorld<Witness>> {
+export async function runSeed(database: SharedDatabase, seed: number): Promise<WorldResult<GroundTruth>> {
   const schedule = scheduleOf(seededRandom(seed))
-  return await runWorld(shelf, seed, schedule.plan, (world) => {
+  return await runWorld(database, seed, schedule.plan, (world) => {
     world.note(`— ${JSON.stringify(schedule.plan)}`)
-    return playSchedule(world, schedule.troubles)
+    return runSchedule(world, schedule.faults)
   })
 }
 
-export async function playSchedule(world: World, chosen: Schedule['troubles']): Promise<Witness> {
-  const witness = new Witness(world.etcd)
+export async function runSchedule(world: World, chosen: Schedule['faults']): Promise<GroundTruth> {
+  const truth = new GroundTruth(world.etcd)
   const { leases } = world.etcd.cluster
   await writeFor(world, someTimeMs(world, 2_000))
   for (const name of chosen) {
     world.note(`— ${name}`)
-    await troubles[name](world, witness)
-    world.note(`— ${name} is over, at revision ${witness.head}`)
+    await faults[name](world, truth)
+    world.note(`— ${name} is over, at revision ${truth.head}`)
   }
   await writeFor(world, 500)
   await write(world)
   while (leases.count > 0) await systemClock.sleep(1_000)
-  await world.recorder.recorded(witness.head, witness.lives.length)
+  await world.recorder.recorded(truth.head, truth.incarnations.length)
   await systemClock.sleep(3_000)
-  return witness
+  return truth
 }

@@ -3,7 +3,7 @@ import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/si
 import type { WitnessEvent } from '../../support/etcdOracle'
 
 /** The ground truth of one incarnation of the cluster, including compacted events. A restore starts a new one. */
-export interface Life {
+export interface Incarnation {
   readonly clusterId: string
   /** After a restore, it includes the events in the backup, with their original revisions. */
   readonly events: WitnessEvent[]
@@ -13,17 +13,17 @@ export interface Life {
 }
 
 /** A wall-clock interval in which a member did not respond to the recorder in time. */
-interface Absence {
+interface Outage {
   readonly memberId: string
   readonly fromMs: number
   toMs: number
   /** Only this member was down, so the recorder must detect it. */
-  readonly isPlain: boolean
+  readonly mustBeDetected: boolean
 }
 
-export class Witness {
-  readonly lives: Life[] = []
-  readonly absences: Absence[] = []
+export class GroundTruth {
+  readonly incarnations: Incarnation[] = []
+  readonly outages: Outage[] = []
   readonly #etcd: SimulatedEtcd
   #seen = 0n
   #areTimesInDoubt = false
@@ -34,10 +34,10 @@ export class Witness {
     for (const member of etcd.cluster.members) this.#listen(member)
   }
 
-  get life(): Life {
-    const life = this.lives.at(-1)
-    if (life === undefined) throw new Error('the witness has not begun')
-    return life
+  get incarnation(): Incarnation {
+    const incarnation = this.incarnations.at(-1)
+    if (incarnation === undefined) throw new Error('the witness has not begun')
+    return incarnation
   }
 
   /** The newest revision of the current incarnation. */
@@ -51,12 +51,12 @@ export class Witness {
   }
 
   /** Starts an outage of the member. The returned function ends it. */
-  down(member: Member, isPlain = false): () => void {
+  down(member: Member, mustBeDetected = false): () => void {
     const memberId = hexOfId(member.id)
-    const absence = { memberId, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY, isPlain }
-    this.absences.push(absence)
+    const outage = { memberId, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY, mustBeDetected }
+    this.outages.push(outage)
     return () => {
-      absence.toMs = Date.now()
+      outage.toMs = Date.now()
     }
   }
 
@@ -64,7 +64,7 @@ export class Witness {
   timesInDoubt(): () => void {
     this.#areTimesInDoubt = true
     // The latest writes may also be observed with the wrong clock.
-    const { times } = this.life
+    const { times } = this.incarnation
     for (const [revision, atMs] of times) if (Date.now() - atMs < 1_000) times.delete(revision)
     return () => {
       this.#areTimesInDoubt = false
@@ -73,9 +73,9 @@ export class Witness {
 
   /** Starts a new incarnation, from `backup` after a restore. */
   begin(backup: Keyspace | null): void {
-    const before = this.lives.at(-1)
+    const before = this.incarnations.at(-1)
     this.#seen = backup?.revision ?? 1n
-    this.lives.push({
+    this.incarnations.push({
       clusterId: hexOfId(this.#etcd.cluster.id),
       events: before?.events.filter(({ revision }) => revision <= this.#seen) ?? [],
       times: new Map(),
@@ -84,22 +84,22 @@ export class Witness {
   }
 
   #listen(member: Member): void {
-    const tell = member.onCommit
+    const previousListener = member.onCommit
     member.onCommit = (commit) => {
       if (commit.revision > this.#seen) {
         this.#seen = commit.revision
-        this.life.events.push(...eventsOf(commit))
-        if (!this.#areTimesInDoubt) this.life.times.set(commit.revision, Date.now())
+        this.incarnation.events.push(...eventsOf(commit))
+        if (!this.#areTimesInDoubt) this.incarnation.times.set(commit.revision, Date.now())
       }
-      tell(commit)
+      previousListener(commit)
     }
   }
 }
 
 /** If a transaction deletes a key and puts it again, only the put counts, because the delete was never visible. */
 function eventsOf({ revision, events }: Commit): WitnessEvent[] {
-  const lasting = new Map(events.map((event) => [Buffer.from(event.key).toString('base64'), event]))
-  const changes = events.filter((event) => lasting.get(Buffer.from(event.key).toString('base64')) === event)
+  const lastByKey = new Map(events.map((event) => [Buffer.from(event.key).toString('base64'), event]))
+  const changes = events.filter((event) => lastByKey.get(Buffer.from(event.key).toString('base64')) === event)
   return changes.map(({ type, key, value, createRevision, version, leaseId }, ordinal) => {
     const text = { key: Buffer.from(key).toString('base64'), value: Buffer.from(value).toString('base64') }
     return { revision, ordinal, type, ...text, createRevision, version, leaseId }

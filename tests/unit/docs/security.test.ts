@@ -30,12 +30,14 @@ describe('docs/reference/security.md', () => {
   })
 
   it('documents the enforced limits', () => {
-    const told = rowsOf('Limits').join('\n').replaceAll(',', '')
-    const inWords = Object.entries(limits).map(([name, limit]) => {
+    const documented = rowsOf('Limits').join('\n').replaceAll(',', '')
+    const formatted = Object.entries(limits).map(([name, limit]) => {
       if (name.endsWith('Bytes')) return `${limit / 1024} KiB`
       return name.endsWith('Ms') ? `${limit / 1000} s` : String(limit)
     })
     // The keep-alive timeout rejects no request, so it is not documented.
-    expect(inWords.filter((words) => !told.includes(words))).toEqual([`${limits.keepAliveTimeoutMs / 1000} s`])
+    expect(formatted.filter((limitText) => !documented.includes(limitText))).toEqual([
+      `${limits.keepAliveTimeoutMs / 1000} s`,
+    ])
   })
 })
