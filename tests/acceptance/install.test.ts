@@ -19,7 +19,7 @@ import { buildImage, runImage } from '../support/containerImage'
 import { startEtcd } from '../support/etcdServer'
 import { freePorts } from '../support/freePorts'
 import { isLongRun } from '../support/longRun'
-import { type Newcomer, newcomerOf } from '../support/newcomer'
+import { createUnprivilegedUser, type UnprivilegedUser } from '../support/newcomer'
 import { processTable } from '../support/processTable'
 import { liveCluster, type StartedProgram, type StartOptions, startProgram } from '../support/startedProgram'
 import { until } from '../support/until'
@@ -35,12 +35,12 @@ const installAndBuildMs = 20 * 60_000
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-packed-'))
 const clone = path.join(folder, 'etcdscope')
 const started: StartedProgram[] = []
-let newcomer: Newcomer
+let newcomer: UnprivilegedUser
 
 beforeAll(() => {
   if (isLongRun) execFileSync('git', ['clone', '--quiet', projectDir, clone])
   mkdirSync(path.join(folder, 'empty'))
-  newcomer = newcomerOf(folder)
+  newcomer = createUnprivilegedUser(folder)
 })
 
 afterAll(() => {
@@ -50,7 +50,7 @@ afterAll(() => {
 
 async function start(
   command: readonly string[],
-  options: Omit<StartOptions, 'newcomer'> & { newcomer?: Newcomer },
+  options: Omit<StartOptions, 'newcomer'> & { newcomer?: UnprivilegedUser },
 ): Promise<StartedProgram> {
   const program = await startProgram(command, { newcomer, ...options })
   started.push(program)

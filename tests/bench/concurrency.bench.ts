@@ -4,13 +4,13 @@ import postgres from 'postgres'
 import { median } from '../../lib/core/median'
 import { startPostgres } from '../support/postgresServer'
 import { startProduct } from '../support/product'
-import { startDistantServer } from '../support/tcpProxy'
+import { startLatencyProxy } from '../support/tcpProxy'
 import { report, residentMiB } from './measure'
 import { writeHistory } from './writeHistory'
 
 const [rounds, roundMs] = [5, 3_000]
 const server = await startPostgres('fsync=off')
-const latencyProxy = await startDistantServer(server.port, 4)
+const latencyProxy = await startLatencyProxy(server.port, 4)
 await writeHistory({ databaseUrl: server.url, cluster: 'long', changes: 5_000 })
 const product = await startProduct({
   DATABASE_URL: server.url.replace(String(server.port), String(latencyProxy.port)),

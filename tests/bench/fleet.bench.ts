@@ -75,7 +75,7 @@ const faults = {
     const victim = oneOf(fleet.collectors)
     if (victim !== undefined) await fleet.end(victim)
     await wait(random() * 4_000)
-    fleet.collect()
+    fleet.startCollector()
   },
   async 'collectors paused'() {
     const victim = oneOf(fleet.collectors)
@@ -100,7 +100,7 @@ const faults = {
 }
 
 try {
-  while (fleet.collectors.size < 3) fleet.collect()
+  while (fleet.collectors.size < 3) fleet.startCollector()
   const endMs = Date.now() + durationMs
   while (Date.now() < endMs) {
     await wait(2_000 + random() * 8_000)
@@ -111,11 +111,12 @@ try {
   }
   isRunning = false
   await Promise.all([...loads, polling])
-  await fleet.reached(60_000)
+  await fleet.waitForHeads(60_000)
   const compared = await fleet.compare()
-  const events = compared.reduce((sum, { told }) => sum + told.length, 0)
+  const events = compared.reduce((sum, { witnessed: told }) => sum + told.length, 0)
   const wrong = compared.filter(
-    ({ told, recorded }) => JSON.stringify(told, bigintReplacer) !== JSON.stringify(recorded, bigintReplacer),
+    ({ witnessed: told, recorded }) =>
+      JSON.stringify(told, bigintReplacer) !== JSON.stringify(recorded, bigintReplacer),
   )
   let broken = 0
   for (const { name } of compared) {

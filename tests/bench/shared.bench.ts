@@ -9,7 +9,7 @@ import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { startFleet } from '../support/fleet'
 import { type Product, startProduct } from '../support/product'
-import { startDistantServer } from '../support/tcpProxy'
+import { startLatencyProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { cpuSeconds, processesUnder, quantile, report, residentMiB } from './measure'
@@ -37,7 +37,7 @@ const results: boolean[] = []
 try {
   await twoOverOne('on this machine', fleet.databaseUrl)
   const address = new URL(fleet.databaseUrl)
-  const latencyProxy = await startDistantServer(Number(address.port), roundTripMs)
+  const latencyProxy = await startLatencyProxy(Number(address.port), roundTripMs)
   address.port = String(latencyProxy.port)
   await twoOverOne(`with ${roundTripMs} ms database round trips`, address.href)
   latencyProxy.stop()
@@ -64,7 +64,7 @@ async function recordedPerSecond(collectors: number, databaseUrl: string): Promi
   await Promise.all([...fleet.collectors].map((collector) => fleet.end(collector)))
   const before = await stored()
   for (const endpoint of endpoints) await runLoad(endpoint, 'count', puts, clients, 1024)
-  for (let i = 0; i < collectors; i++) fleet.collect(databaseUrl)
+  for (let i = 0; i < collectors; i++) fleet.startCollector(databaseUrl)
   const recorded = async () => (await stored()).map((revision, at) => revision - (before[at] ?? 0))
   // This skips startup and the division of the clusters.
   await until('each cluster to be recorded', async () => Math.min(...(await recorded())) >= puts / 10, 120_000)
@@ -73,7 +73,7 @@ async function recordedPerSecond(collectors: number, databaseUrl: string): Promi
   const [to, tookMs] = [await recorded(), performance.now() - fromMs]
   const rate = ((sumOf(to) - sumOf(from)) / tookMs) * 1000
   const cores = (busyMs() - busyFromMs) / tookMs
-  await fleet.reached(300_000)
+  await fleet.waitForHeads(300_000)
   return { rate, cores }
 }
 

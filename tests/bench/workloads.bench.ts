@@ -14,7 +14,7 @@ import { workloads } from '../../lib/query/workloads/list'
 import { workloadSummary } from '../../lib/query/workloads/summary'
 import type { ChangeInput } from '../../lib/store'
 import { seededRandom } from '../support/seededRandom'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../support/workloadRecord'
 import { quantile, report } from './measure'
 
 const dayMs = 86_400_000
@@ -95,7 +95,7 @@ async function timesOf(count: number, query: () => Promise<unknown>): Promise<nu
   return times
 }
 
-const scopeOf = (record: WorkloadRecord) => ({ reader: record.reader, nowMs: Date.now(), version: 'bench' })
+const scopeOf = (record: WorkloadDatabase) => ({ reader: record.reader, nowMs: Date.now(), version: 'bench' })
 const met: boolean[] = []
 const changes = recordedChanges()
 
@@ -137,7 +137,7 @@ met.push(
   ),
 )
 
-const recorded = await openWorkloadRecord()
+const recorded = await openWorkloadDatabase()
 await recorded.append(changes)
 const start = process.cpuUsage()
 const sizeBefore = await recorded.reader.sizeBytes()
@@ -158,7 +158,7 @@ met.push(
 )
 await recorded.close()
 
-const record = await openWorkloadRecord()
+const record = await openWorkloadDatabase()
 const random = seededRandom(5_000)
 const startMs = Date.now() - 30 * dayMs
 const total = workloadCount * versionsEach + longVersions

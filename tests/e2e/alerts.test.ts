@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { seriousFindings } from '../support/axe'
 import { launchBrowser, watchErrors } from '../support/browser'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { sidewaysOverflow } from '../support/narrowPage'
+import { horizontalOverflow } from '../support/narrowPage'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
@@ -74,7 +74,7 @@ describe.each(screens)('the page $path', ({ path, readyText: words }) => {
     await page.locator('main').getByText(words).first().waitFor()
     expect(errors).toEqual([])
     expect(await seriousFindings(page)).toEqual([])
-    expect(await sidewaysOverflow(page)).toBeLessThanOrEqual(0)
+    expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
     await page.close()
   })
 })

@@ -11,7 +11,7 @@ import { launchBrowser, watchErrors } from '../support/browser'
 import { startEtcd } from '../support/etcdServer'
 import { freePorts } from '../support/freePorts'
 import { startHttpReceiver } from '../support/httpReceiver'
-import { sidewaysOverflow } from '../support/narrowPage'
+import { horizontalOverflow } from '../support/narrowPage'
 import { startProduct } from '../support/product'
 import { startPrometheusProgram } from '../support/prometheusPrograms'
 import { until } from '../support/until'
@@ -89,7 +89,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   await page.getByText('Current health: 3 of 3 members healthy').waitFor()
   await page.getByRole('button', { name: 'Acknowledge' }).waitFor()
   expect(await seriousFindings(page)).toEqual([])
-  expect(await sidewaysOverflow(page)).toBeLessThanOrEqual(0)
+  expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
 
   // A database alert shows growth and maintenance commands instead of leader changes.
   await etcd.etcdctl('put', '/reports/1', 'x')

@@ -149,9 +149,9 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
   await api(`alerts/${alert?.id}/acknowledge`, { by: 'ana', note: 'on it' })
   await until('both incident services to be acknowledged', () => acknowledged().length === 2)
 
-  receiver.answers.push(...Array.from({ length: 6 }, () => ({ status: 503 })))
+  receiver.responses.push(...Array.from({ length: 6 }, () => ({ status: 503 })))
   await second?.kill('SIGKILL')
-  await until('the receiver to refuse', () => receiver.answers.length < 6, 60_000)
+  await until('the receiver to refuse', () => receiver.responses.length < 6, 60_000)
   await product.stop()
   await product.start()
   await waitForNotifications(2)

@@ -50,7 +50,7 @@ async function startRecording(
 async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)
   server.model.write(paths.pods, 'ADDED', pod('new'))
-  server.tellThrough(server.model.head)
+  server.publishThrough(server.model.head)
   await recording.recorded(server.model.head)
   expect(recording.view.view()).toMatchObject({
     clusterId: clusterUid.replaceAll('-', '').slice(0, 16),

@@ -64,12 +64,12 @@ describe.each([
     model.serve(databases)
     model.write(paths.databases, 'ADDED', database('orders', 1))
     model.write(paths.databases, 'MODIFIED', database('orders', 2))
-    server.tellThrough(model.head)
+    server.publishThrough(model.head)
     await until('the new kind to be watched', () => server.openWatches.includes(paths.databases))
     const listedAt = model.head
     model.write(paths.databases, 'MODIFIED', database('orders', 3))
     model.write(paths.databases, 'ADDED', database('users', 1))
-    server.tellThrough(model.head)
+    server.publishThrough(model.head)
     server.bookmark()
     await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
     const { cluster, rows } = await readVerifiedHistory(recording)
@@ -91,10 +91,10 @@ it('leaves no gap for a new kind without objects, and records the creation of it
   const [server, recording] = await startRecording(model)
   model.write(paths.definitions, 'ADDED', definition())
   model.serve(databases)
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   await until('the new kind to be watched', () => server.openWatches.includes(paths.databases))
   model.write(paths.databases, 'ADDED', database('orders', 1))
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   server.bookmark()
   await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
   const { cluster, rows } = await readVerifiedHistory(recording)
@@ -114,7 +114,7 @@ it('records a gap and deletions for a kind that was removed while the collector 
   model.write(paths.databases, 'DELETED', database('orders', 1))
   model.kinds.delete(paths.databases)
   model.write(paths.pods, 'ADDED', pod('new'))
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   recording.start()
   await until('the watches to be open', () => server.openWatches.length === model.kinds.size)
   server.bookmark()
@@ -138,7 +138,7 @@ it('continues to record a kind whose API version changes, without deleting its o
   server.cut()
   await until('the new version to be watched', () => server.openWatches.includes(moved))
   model.write(moved, 'MODIFIED', { ...database('orders', 2), apiVersion: 'db.acme.example/v2' })
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   await recording.recorded(model.head)
   const { cluster, rows } = await readVerifiedHistory(recording)
   expect(rows.filter(({ resource }) => resource?.startsWith('databases')).map(formatRow)).toEqual([
@@ -164,7 +164,7 @@ it('reports resources that are forbidden or stored in another etcd, and records 
     'Not recorded: secrets (not permitted), readings.metrics.acme.example (stored in a different etcd)',
   )
   model.write(paths.pods, 'ADDED', pod('new'))
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   await recording.recorded(model.head)
   expect((await readVerifiedHistory(recording)).rows.map(formatRow)).toContain(
     `${model.head} create /registry/pods/shop/new`,
@@ -185,7 +185,7 @@ describe('a cluster that does not continue the recorded history', () => {
     for (let i = 0; i < pods; i++) other.write(paths.pods, 'ADDED', pod(`q${i}`))
     model.changes.splice(0, model.changes.length, ...other.changes)
     model.head = other.head
-    server.tellThrough(other.head)
+    server.publishThrough(other.head)
     recording.start()
     await until('a second epoch', async () => {
       const cluster = await recording.reader.cluster(testClusterName)
@@ -221,7 +221,7 @@ it('keeps Secret data out of the database and the log', async () => {
   model.write(paths.secrets, 'ADDED', secret('watched', `${canary}-3`, applied))
   model.write(paths.secrets, 'MODIFIED', secret('listed', `${canary}-4`, applied))
   model.write(paths.secrets, 'DELETED', secret('watched', `${canary}-3`, applied))
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   await recording.recorded(model.head)
   const { rows } = await readVerifiedHistory(recording)
   const secrets = rows.filter(({ resource }) => resource === 'secrets')

@@ -13,7 +13,7 @@ import { type FakeApiserver, startApiserver } from '../support/apiserver'
 import type { ApiserverModel, ServedChange } from '../support/apiserverModel'
 import { testClusterName } from '../support/collectorHarness'
 import { byRun } from '../support/longRun'
-import { everythingTold, prefixOfPath, recordedModel } from '../support/recordedApiserver'
+import { prefixOfPath, recordedModel, waitForAllResources } from '../support/recordedApiserver'
 import { type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
 import { readRecordedStreams } from '../support/recordedStreams'
 import { allChanges, recordedCluster } from '../support/recordReading'
@@ -105,13 +105,13 @@ describe('replaying the captured streams', () => {
     // With the production timeout, a stream that lags on a busy machine is not treated as stalled.
     const { server, recording } = await startRecording(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
-    await everythingTold(server, recording, 300n)
+    await waitForAllResources(server, recording, 300n)
     // The objects' timestamps are days old, so the events are delivered as backfill after a restart.
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
-    server.tellThrough(model.head)
+    server.publishThrough(model.head)
     recording.start()
-    await everythingTold(server, recording, model.head)
+    await waitForAllResources(server, recording, model.head)
     const cluster = await expectEqualsModel(recording, model)
     expect(cluster.gaps.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])).toEqual([[1n, 300n]])
     expect(cluster.source).toBe('apiserver')
@@ -206,19 +206,19 @@ describe('an unreliable API server connection', () => {
         () => server.endWatches(),
         () => server.bookmark(),
         () => server.bookmark(),
-        () => server.cutInLine(pick()),
+        () => server.cutMidEvent(pick()),
         () => server.stall(pick(), true),
         () => paths.map((path) => server.stall(path, false)),
         () => server.refuse({ status: 500, times: 3, match: ({ watch }) => watch }),
         () => server.refuse({ status: 429, times: 2, headers: { 'retry-after': '0.05' }, match: ({ watch }) => watch }),
         () => {
-          server.forget(server.told(), random() < 0.5 ? 'status' : 'event')
+          server.expireBelow(server.publishedRevision(), random() < 0.5 ? 'status' : 'event')
           server.cut()
         },
       ]
-      while (server.told() < model.head) {
-        const next = server.told() + BigInt(1 + Math.floor(random() * 120))
-        server.tellThrough(next < model.head ? next : model.head)
+      while (server.publishedRevision() < model.head) {
+        const next = server.publishedRevision() + BigInt(1 + Math.floor(random() * 120))
+        server.publishThrough(next < model.head ? next : model.head)
         const fault = faults[Math.floor(random() * faults.length)]
         try {
           fault?.()
@@ -249,8 +249,8 @@ describe('an unreliable API server connection', () => {
     const requestsBefore = server.requests.length
     // Simulates a new watch cache, which has no earlier events.
     model.head += 3n
-    server.tellThrough(model.head)
-    server.forget(model.head, 'status')
+    server.publishThrough(model.head)
+    server.expireBelow(model.head, 'status')
     server.cut()
     await until('all to be listed again', () => {
       const lists = server.requests
@@ -259,7 +259,7 @@ describe('an unreliable API server connection', () => {
       return lists.length >= model.kinds.size && server.openWatches.length === model.kinds.size
     })
     model.write(paths.pods, 'ADDED', pod('new'))
-    server.tellThrough(model.head)
+    server.publishThrough(model.head)
     await recording.recorded(model.head)
     expect(await gapsOf()).toBe(before)
   })
@@ -275,15 +275,15 @@ describe('an unreliable API server connection', () => {
     model.serve({ path: leases, kind: 'Lease', namespaced: true })
     model.write(leases, 'ADDED', lease)
     const { server, recording } = await startRecording(model, model.head)
-    await everythingTold(server, recording, model.head)
+    await waitForAllResources(server, recording, model.head)
     server.stall(leases, true)
     model.write(leases, 'MODIFIED', lease)
     const last = model.write(leases, 'MODIFIED', lease).revision
-    server.tellThrough(last)
-    server.forget(last, 'status')
+    server.publishThrough(last)
+    server.expireBelow(last, 'status')
     server.cut()
     server.stall(leases, false)
-    await everythingTold(server, recording, last)
+    await waitForAllResources(server, recording, last)
     const [, gap, ...more] = (await expectEqualsModel(recording, model)).gaps
     expect(gap).toMatchObject({ fromRevision: last - 1n, toRevision: last, keyPrefixes: [prefixOfPath(leases)] })
     expect(more).toEqual([])
@@ -297,11 +297,11 @@ describe('an unreliable API server connection', () => {
     model.write(paths.pods, 'DELETED', pod('unheard'))
     model.write(paths.pods, 'ADDED', pod('found'))
     model.write(paths.configmaps, 'ADDED', { ...pod('heard'), kind: 'ConfigMap' })
-    server.tellThrough(model.head)
+    server.publishThrough(model.head)
     server.bookmark()
     await recording.recorded(model.head)
     const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
-    server.forget(model.head, 'status')
+    server.expireBelow(model.head, 'status')
     server.stall(paths.pods, false)
     server.cut()
     await until('the pods to be listed', async () => (await cursors()).get('pods') === model.head)
@@ -315,15 +315,15 @@ describe('an unreliable API server connection', () => {
     const model = recordedModel(streams)
     const { server, recording } = await startRecording(model, 300n)
     server.stall('/api/v1/pods', true)
-    server.tellThrough(900n)
+    server.publishThrough(900n)
     // The other resources advance the cursor, so the stalled stream later delivers events below it.
     await recording.recorded(850n)
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
     server.stall('/api/v1/pods', false)
-    server.tellThrough(1_200n)
+    server.publishThrough(1_200n)
     recording.start()
-    await everythingTold(server, recording, 1_200n)
+    await waitForAllResources(server, recording, 1_200n)
     model.changes.splice(model.changes.findIndex(({ revision }) => revision > 1_200n))
     model.head = 1_200n
     const cluster = await expectEqualsModel(recording, model)

@@ -14,7 +14,7 @@ import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type FakeApiserver, startApiserver } from '../support/apiserver'
 import type { ApiserverModel } from '../support/apiserverModel'
 import { testClusterName } from '../support/collectorHarness'
-import { everythingTold, prefixOfPath, recordedModel } from '../support/recordedApiserver'
+import { prefixOfPath, recordedModel, waitForAllResources } from '../support/recordedApiserver'
 import { liveKeysAt, type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
 import { readRecordedStreams } from '../support/recordedStreams'
 import { recordedCluster } from '../support/recordReading'
@@ -109,21 +109,21 @@ beforeAll(async () => {
   recording = await createApiRecording(server.url, { limits: { holdMs: apiLimits.holdMs, frontiersEveryMs: 200 } })
   recording.start()
   await recording.recorded(firstRevision)
-  await everythingTold(server, recording, firstRevision)
+  await waitForAllResources(server, recording, firstRevision)
   await recording.stop()
   const owner = await acquireOwnership(recording.writer, recording.cluster)
   // The events arrive as backfill. The Pods of the broken release arrive after all events that refer to them.
   server.stall('/api/v1/pods', true)
-  server.tellThrough(3_300n)
+  server.publishThrough(3_300n)
   recording.start()
   await recording.recorded(3_200n)
   await derive(recording.cluster, owner)
   await recording.stop()
   await until('the watches to be closed', () => server.openWatches.length === 0)
   server.stall('/api/v1/pods', false)
-  server.tellThrough(model.head)
+  server.publishThrough(model.head)
   recording.start()
-  await everythingTold(server, recording, model.head)
+  await waitForAllResources(server, recording, model.head)
   await recording.stop()
   await derive(recording.cluster, owner)
   const [gap] = (await recordedCluster(recording.reader, testClusterName)).gaps

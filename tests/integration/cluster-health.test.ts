@@ -14,7 +14,7 @@ import { members } from '@/lib/query/members/members'
 import { cluster } from '@/lib/query/service/clusters'
 import { maintenanceProcedures } from '@/lib/words/maintenance'
 import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
 import { type StartEtcdOptions, startEtcd } from '../support/etcdServer'
@@ -39,7 +39,7 @@ async function startMonitoredCluster(options: StartEtcdOptions) {
   return {
     etcd,
     memberList,
-    status: () => runHere(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
+    status: () => runCli(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
     shell: (command: string) => promisify(exec)(command, { cwd: etcd.folder, env: { PATH, NODE_ENV: 'test' } }),
     when: (what: string, test: (now: Cluster) => boolean) =>
       until(what, () => cluster(scope(), input).then((now) => (test(now) ? now : null)), 40_000),

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
@@ -34,7 +34,7 @@ beforeAll(async () => {
   await etcd.etcdctl('put', 'app/\u001b[31mred', '\u001b]0;renamed\u0007')
   await waitForRevision(4)
   await until('the workloads to be derived', async () => {
-    const { out } = await runHere(['workloads', '--json'], sources.record)
+    const { out } = await runCli(['workloads', '--json'], sources.record)
     return JSON.parse(out).derivedThrough === '4'
   })
 })
@@ -45,7 +45,7 @@ afterAll(async () => {
 
 async function waitForRevision(revision: number) {
   await until(`revision ${revision} to be recorded`, async () => {
-    const { out } = await runHere(['status', '--json'], sources.record)
+    const { out } = await runCli(['status', '--json'], sources.record)
     return out !== '' && JSON.parse(out)[0]?.cluster.storedRevision === String(revision)
   })
 }
@@ -73,7 +73,7 @@ it.each([
   'get app/none',
   'get app/config --at 99',
 ])('prints the same output for %s over HTTP and from the database, without terminal escapes', async (line) => {
-  const [http, record] = [await runHere(line.split(' '), sources.http), await runHere(line.split(' '), sources.record)]
+  const [http, record] = [await runCli(line.split(' '), sources.http), await runCli(line.split(' '), sources.record)]
   expect(http).toEqual(record)
   expect(`${http.out}${http.err}`).not.toBe('')
   expect(http.out).not.toContain('\u001b')
@@ -128,24 +128,24 @@ it('creates a consistent backup during writes, which can be verified and restore
   expect(stdout).toMatch(/ changes, checked\n$/)
   expect(stderr).toContain('channels.key')
   const copy = { env: { DATABASE_URL: `file:${file}` } }
-  expect((await runHere(['verify'], copy)).code).toBe(0)
+  expect((await runCli(['verify'], copy)).code).toBe(0)
   const history = ['history', 'app/config', '--json']
-  expect(await runHere(history, copy)).toEqual(await runHere(history, sources.record))
-  expect((await runHere(['backup', file], sources.record)).code).toBe(2)
+  expect(await runCli(history, copy)).toEqual(await runCli(history, sources.record))
+  expect((await runCli(['backup', file], sources.record)).code).toBe(2)
 
   const restored = { env: { DATABASE_URL: `file:${path.join(path.dirname(file), 'restored/etcdscope.db')}` } }
-  expect(await runHere(['restore', file], restored)).toMatchObject({
+  expect(await runCli(['restore', file], restored)).toMatchObject({
     code: 0,
     out: expect.stringMatching(/ changes restored\n$/),
   })
-  expect(await runHere(history, restored)).toEqual(await runHere(history, copy))
+  expect(await runCli(history, restored)).toEqual(await runCli(history, copy))
   // The key files in the backup's directory are restored too.
   const folder = path.join(path.dirname(file), 'restored')
   expect(existsSync(path.join(folder, 'channels.key'))).toBe(true)
   expect(statSync(folder).mode & 0o077).toBe(0)
-  expect(await runHere(['restore', file], restored)).toMatchObject({ code: 1, out: '' })
+  expect(await runCli(['restore', file], restored)).toMatchObject({ code: 1, out: '' })
   writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
-  expect((await runHere(['restore', `${file}.gz`], restored)).err).toMatch(
+  expect((await runCli(['restore', `${file}.gz`], restored)).err).toMatch(
     /compressed\. Decompress it with gunzip first\.$/m,
   )
 })

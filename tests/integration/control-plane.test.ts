@@ -14,7 +14,7 @@ import { encryption } from '../../lib/query/values/encryption'
 import type { StoreReader } from '../../lib/store'
 import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
@@ -187,7 +187,7 @@ async function waitForHead(): Promise<string> {
 }
 
 async function exported(...args: string[]): Promise<string> {
-  const { code, out, err } = await runHere(['export', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
+  const { code, out, err } = await runCli(['export', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
   expect(err).toBe('')
   expect(code).toBe(0)
   return out

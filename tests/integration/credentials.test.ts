@@ -6,7 +6,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { startEtcd } from '../support/etcdServer'
 import { startHttpReceiver } from '../support/httpReceiver'
 import { canary, hasCanary, planted } from '../support/plantedCredentials'
@@ -42,7 +42,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
   onTestFinished(product.dispose)
   const env = { ETCDSCOPE_CONFIG: file, DATABASE_URL: product.databaseUrl, PATH: process.env.PATH ?? '' }
   const run = async (line: string) => {
-    const { code, out, err } = await runHere(line.split(' '), { env })
+    const { code, out, err } = await runCli(line.split(' '), { env })
     expect(code, err).toBe(0)
     return out
   }

@@ -11,7 +11,7 @@ import { EtcdMember } from '../support/etcdMember'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, type StartEtcdOptions, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
-import { asWitnessed, firstDifference, type Watching, watching } from '../support/etcdWatching'
+import { asWitnessed, firstDifference, startWatch, type WatchSession } from '../support/etcdWatching'
 import { freePorts } from '../support/freePorts'
 import { startGrpcProxy } from '../support/grpcProxy'
 import { writeSeededLoad } from '../support/seededLoad'
@@ -31,13 +31,13 @@ async function start(options: StartEtcdOptions): Promise<EtcdCluster> {
   return cluster
 }
 
-function watch(options: Parameters<typeof watching>[0]): Watching {
-  const session = watching(options)
+function watch(options: Parameters<typeof startWatch>[0]): WatchSession {
+  const session = startWatch(options)
   cleanups.push(() => session.stop())
   return session
 }
 
-async function expectComplete(session: Watching, cluster: EtcdCluster, version: EtcdVersion, after = 0n) {
+async function expectComplete(session: WatchSession, cluster: EtcdCluster, version: EtcdVersion, after = 0n) {
   const head = await headRevision(cluster)
   await session.through(head)
   const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, after + 1n, head)
@@ -45,7 +45,7 @@ async function expectComplete(session: Watching, cluster: EtcdCluster, version: 
   expect(firstDifference(received, witnessed)).toBeNull()
 }
 
-const connectionErrors = (session: Watching) =>
+const connectionErrors = (session: WatchSession) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
 describeNewestEtcd('through etcd grpc-proxy %s', (version) => {

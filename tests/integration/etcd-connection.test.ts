@@ -18,7 +18,7 @@ import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { headRevision } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
-import { watching } from '../support/etcdWatching'
+import { startWatch } from '../support/etcdWatching'
 import { freePorts } from '../support/freePorts'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
@@ -210,7 +210,7 @@ describe('TLS', () => {
     expect((await open(settings).status()).version).toBe(cluster.version)
     expect((await scrapeMetrics(cluster.endpoints[0] ?? '', tls)).length).toBeGreaterThan(50)
     await cluster.etcdctl('put', 'tls/key', '1')
-    const watch = watching({ settings })
+    const watch = startWatch({ settings })
     await watch.through(await headRevision(cluster))
     await watch.stop()
     expect(watch.events).toHaveLength(1)
@@ -259,7 +259,7 @@ describe('TLS', () => {
       expect(message).toMatch(pattern)
       expect(code).toBe('TLS')
     }
-    const watch = watching({ settings })
+    const watch = startWatch({ settings })
     expect(await watch.end()).toMatchObject({ code: 'TLS', message: expect.stringMatching(pattern) })
   })
 
@@ -313,7 +313,7 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
     for (let i = 0; i < 30; i++) await cluster.etcdctl('put', 'login/key', String(i))
     const head = await headRevision(cluster)
     let waited = false
-    const watch = watching({
+    const watch = startWatch({
       settings: clusterSettings(cluster.endpoints, { auth }),
       limits: { segmentRevisions: 5n, staggerAboveRevisions: 10n, maxWatchers: 2, firstWatchers: 2, queueEvents: 5 },
       consume: async (item) => {
@@ -349,7 +349,7 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
       /^User reader lacks permission to read all keys on .* run: etcdctl role grant-permission ROLE read '' --from-key$/,
     ],
   ])('ends the watch for %s with an error that omits the password', async (_, credentials, code, pattern) => {
-    const watch = watching({ settings: clusterSettings(cluster.endpoints, credentials ? { auth: credentials } : {}) })
+    const watch = startWatch({ settings: clusterSettings(cluster.endpoints, credentials ? { auth: credentials } : {}) })
     const error = await watch.end()
     expect(error).toMatchObject({ code, message: expect.stringMatching(pattern) })
     if (credentials) expect(String(error)).not.toContain(credentials.password === 'x' ? ' x ' : credentials.password)
@@ -390,7 +390,7 @@ describeNewestEtcd('permissions and users on etcd %s', (version) => {
     expect(await findCompactRevision(open(settings))).toBe(compacted)
     for await (const page of readKeyspace(open(settings), { revision: compacted }))
       expect(page.revision).toBe(compacted)
-    const watch = watching({ settings, after: compacted })
+    const watch = startWatch({ settings, after: compacted })
     await watch.through(compacted + 1n)
     await watch.stop()
     expect(logins).toBe(1)
@@ -401,7 +401,7 @@ describeNewestEtcd('permissions and users on etcd %s', (version) => {
     const settings = clusterSettings([proxy.endpoint], { auth })
     const connection = open(settings)
     const after = await headRevision(cluster)
-    const watch = watching({ settings, after })
+    const watch = startWatch({ settings, after })
     try {
       for (const change of ['disable', 'enable', 'disable', 'enable']) {
         await cluster.etcdctl('auth', change)

@@ -8,13 +8,13 @@ import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
-import { asWitnessed, firstDifference, type Watching, watching } from '../support/etcdWatching'
+import { asWitnessed, firstDifference, startWatch, type WatchSession } from '../support/etcdWatching'
 import { writeSeededLoad } from '../support/seededLoad'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
 let cluster: EtcdCluster | null = null
-let watch: Watching | null = null
+let watch: WatchSession | null = null
 const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
   await watch?.stop()
@@ -24,7 +24,7 @@ afterEach(async () => {
   cluster = null
 })
 
-const isOpen = (w: Watching) => w.items.some((item) => item.kind === 'connection' && item.state === 'open')
+const isOpen = (w: WatchSession) => w.items.some((item) => item.kind === 'connection' && item.state === 'open')
 const putOne = (c: EtcdCluster, n: number) => c.etcdctl('put', 'failover/key', String(n))
 
 describe('member failure', () => {
@@ -35,7 +35,7 @@ describe('member failure', () => {
       // The session prefers the first endpoint, so the leader is listed first.
       const leader = await leaderOf(cluster)
       const endpoints = [leader.endpoint, ...members.filter((m) => m !== leader).map((m) => m.endpoint)]
-      watch = watching({ settings: clusterSettings(endpoints) })
+      watch = startWatch({ settings: clusterSettings(endpoints) })
       await until('the watch to be open', () => watch && isOpen(watch))
       await writeSeededLoad(cluster.endpoints, { seed: 31, operations: 200, leases: false })
       await leader.kill('SIGKILL')
@@ -64,7 +64,7 @@ describe('member failure', () => {
     cleanups.push(async () => connection.close())
     await expect(connection.status()).resolves.toMatchObject({ version: expect.stringMatching(/^3\.5/) })
     await putOne(cluster, 1)
-    watch = watching({ settings: clusterSettings([stranded?.endpoint ?? '', ...others.map((m) => m.endpoint)]) })
+    watch = startWatch({ settings: clusterSettings([stranded?.endpoint ?? '', ...others.map((m) => m.endpoint)]) })
     await watch.through(await headRevision(cluster), 30_000)
     const lost = watch.items.find((item) => item.kind === 'connection' && item.state === 'lost')
     expect(lost).toMatchObject({ endpoint: stranded?.endpoint, error: { code: 'UNREACHABLE' } })
@@ -80,7 +80,7 @@ describe('a restored or replaced cluster', () => {
       await cluster.etcdctl('snapshot', 'save', file)
       for (let i = 0; i < 5; i++) await putOne(cluster, i)
       const head = await headRevision(cluster)
-      watch = watching({ settings: clusterSettings(cluster.endpoints) })
+      watch = startWatch({ settings: clusterSettings(cluster.endpoints) })
       await watch.through(head)
       await cluster.restoreSnapshot(file)
       expect(await watch.end()).toBeNull()
@@ -96,7 +96,7 @@ describe('a restored or replaced cluster', () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
     const checkedRevisions: bigint[] = []
-    watch = watching({
+    watch = startWatch({
       settings: clusterSettings(cluster.endpoints),
       continues: async (connection, header) => {
         expect((await linearizableRead(connection)).clusterId).toBe(header.clusterId)
@@ -116,7 +116,7 @@ describe('a restored or replaced cluster', () => {
   it('treats a different cluster ID as a different cluster, regardless of its revision', async () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
-    watch = watching({ settings: clusterSettings(cluster.endpoints), clusterId: 'abc123' })
+    watch = startWatch({ settings: clusterSettings(cluster.endpoints), clusterId: 'abc123' })
     expect(await watch.end()).toBeNull()
     expect(watch.events).toEqual([])
     expect(watch.items.at(-1)).toMatchObject({ kind: 'restored', reason: expect.stringMatching(/from abc123 to/) })
@@ -132,7 +132,7 @@ describe('an endpoint that conflicts with the recorded history', () => {
     const connection = connectMember(cluster.endpoints[0] ?? '', clusterSettings(cluster.endpoints))
     const { clusterId, revision } = await linearizableRead(connection)
     connection.close()
-    watch = watching({ settings: clusterSettings([...other.endpoints, ...cluster.endpoints]), clusterId })
+    watch = startWatch({ settings: clusterSettings([...other.endpoints, ...cluster.endpoints]), clusterId })
     await watch.through(revision)
     expect(watch.items.filter((item) => item.kind === 'restored')).toEqual([])
     expect(watch.items.find((item) => item.kind === 'connection' && item.state === 'lost')).toMatchObject({
@@ -170,7 +170,7 @@ describe('a slow consumer', () => {
     const released = new Promise<void>((resolve) => {
       release = resolve
     })
-    watch = watching({
+    watch = startWatch({
       settings: clusterSettings([proxy.endpoint]),
       limits: { queueBytes: 2_000_000, reorderBytes: 4_000_000 },
       consume: (item) => (item.kind === 'events' ? released : Promise.resolve()),

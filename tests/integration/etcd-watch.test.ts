@@ -8,7 +8,7 @@ import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, type WitnessEvent, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
-import { asWitnessed, firstDifference, watching } from '../support/etcdWatching'
+import { asWitnessed, firstDifference, startWatch } from '../support/etcdWatching'
 import { writeSeededLoad } from '../support/seededLoad'
 import { seededRandom } from '../support/seededRandom'
 import { startTcpProxy } from '../support/tcpProxy'
@@ -58,7 +58,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     ['a small reorder buffer', { ...smallSegments, reorderBytes: 200_000 }],
     ['one watcher', { ...smallSegments, maxWatchers: 1, firstWatchers: 1 }],
   ])('backfills exactly the events that etcdctl receives, with %s', async (_, limits) => {
-    const watch = watching({ settings: clusterSettings(cluster.endpoints), limits })
+    const watch = startWatch({ settings: clusterSettings(cluster.endpoints), limits })
     await watch.through(head)
     await watch.stop()
     expect(firstDifference(asWitnessed(watch.events).slice(0, witnessed.length), witnessed)).toBeNull()
@@ -70,7 +70,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     const random = seededRandom(seed)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     try {
-      const watch = watching({
+      const watch = startWatch({
         settings: clusterSettings([proxy.endpoint]),
         limits: smallSegments,
         consume: async (item) => {
@@ -103,7 +103,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   it('neither loses nor repeats live events across disconnects, and marks them as live', async () => {
     const from = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
-    const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from, limits: smallSegments })
+    const watch = startWatch({ settings: clusterSettings([proxy.endpoint]), after: from, limits: smallSegments })
     try {
       await until('the watch to be open', () => isOpen(watch.items))
       let cutting = true
@@ -145,7 +145,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     const [silent, good] = [await startTcpProxy(port), await startTcpProxy(port)]
     const from = await headRevision(cluster)
     let others: bigint | null = from
-    const watch = watching({
+    const watch = startWatch({
       settings: clusterSettings([silent.endpoint, good.endpoint]),
       after: from,
       headRevision: () => others,
@@ -171,7 +171,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   it('ends with the compaction revision if etcd compacts while it is disconnected', async () => {
     const from = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
-    const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from })
+    const watch = startWatch({ settings: clusterSettings([proxy.endpoint]), after: from })
     try {
       await until('the watch to be open', () => isOpen(watch.items))
       await cluster.etcdctl('put', 'compaction/seen', '1')

@@ -19,7 +19,7 @@ beforeAll(async () => {
   fleet = await startFleet(['one'])
   sql = postgres(fleet.databaseUrl, { max: 2, onnotice: () => undefined })
   client = new Etcd3({ hosts: [...(fleet.clusters.get('one')?.endpoints ?? [])] })
-  await fleet.reached(30_000)
+  await fleet.waitForHeads(30_000)
 })
 afterAll(async () => {
   client?.close()
@@ -41,13 +41,13 @@ it('applies backpressure to etcd instead of buffering when the database is slow'
   }
   await sql`DROP TRIGGER slowly ON change`
   expect(peakMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
-  await fleet.reached(60_000)
+  await fleet.waitForHeads(60_000)
 })
 
 it("keeps the current owner when another collector's clock is an hour ahead", async () => {
   const before = await token()
   const stderr: string[] = []
-  fleet.collect(undefined, 3_600_000).stderr?.on('data', (text) => stderr.push(String(text)))
+  fleet.startCollector(undefined, 3_600_000).stderr?.on('data', (text) => stderr.push(String(text)))
   await until('the second to stand by', () => stderr.join('').includes('standing by'), 30_000)
   expect(await token()).toBe(before)
 })
@@ -68,11 +68,11 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   })
   await until('the other to take over', async () => (await token()) !== before, 30_000)
   const taken = await token()
-  await fleet.reached(20_000)
+  await fleet.waitForHeads(20_000)
   first?.kill('SIGCONT')
   await client.put('after').value('the pause')
   await until('the first to stand by', () => stderr.join('').includes('standing by'), 30_000)
-  await fleet.reached(20_000)
+  await fleet.waitForHeads(20_000)
   expect(await token()).toBe(taken)
   const cluster = await recordedCluster(fleet.reader, 'one')
   expect(cluster.gaps).toEqual([])

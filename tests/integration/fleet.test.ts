@@ -40,7 +40,7 @@ describe('collectors that share one PostgreSQL database', () => {
   afterAll(async () => fleet?.dispose())
 
   it('divides the clusters, and reassigns them when a lease expires', async () => {
-    const { clusters, collectors, collect, end, reached } = fleet
+    const { clusters, collectors, startCollector: collect, end, waitForHeads: reached } = fleet
     const [first] = collectors
     if (first === undefined) throw new Error('no collector runs')
     await reached(30_000)
@@ -61,7 +61,7 @@ describe('collectors that share one PostgreSQL database', () => {
   })
 
   it(`neither loses nor duplicates changes through ${faultCount} faults, including a database crash`, async () => {
-    const { clusters, collectors, collect, end, reached, reader, server } = fleet
+    const { clusters, collectors, startCollector: collect, end, waitForHeads: reached, reader, server } = fleet
     const random = seededRandom(seed)
     let writing = true
     const loads = [...clusters.values()].map(async ({ endpoints }, at) => {
@@ -89,7 +89,7 @@ describe('collectors that share one PostgreSQL database', () => {
     writing = false
     await Promise.all(loads)
     await reached(60_000)
-    for (const { name, told, recorded } of await fleet.compare()) {
+    for (const { name, witnessed: told, recorded } of await fleet.compare()) {
       const cluster = await recordedCluster(reader, name)
       expect(cluster.gaps).toEqual([])
       expect(recorded).toEqual(told)

@@ -7,7 +7,7 @@ import { describeEachEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
-import { watching } from '../support/etcdWatching'
+import { startWatch } from '../support/etcdWatching'
 import { watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
@@ -35,7 +35,7 @@ describeEachEtcd('shutdown of an etcd %s member', (version) => {
   it('is not delayed by the watch, which continues on another member', async () => {
     const { cluster, leader, stopLeader } = await watchedCluster(version)
     const others = cluster.endpoints.filter((endpoint) => endpoint !== leader.endpoint)
-    const watch = watching({ settings: clusterSettings([leader.endpoint, ...others]) })
+    const watch = startWatch({ settings: clusterSettings([leader.endpoint, ...others]) })
     onTestFinished(() => watch.stop())
     await cluster.etcdctl('put', 'before', '1')
     await watch.through(2n)

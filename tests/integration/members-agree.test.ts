@@ -3,13 +3,13 @@
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { type Watching, watchMembers } from '../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
 /** The members are restored from different snapshots, so they share a Raft log but have different data. */
 
 let cluster: EtcdCluster
-let watching: Watching
+let watching: MemberWatching
 
 beforeAll(async () => {
   cluster = await startEtcd({ version: '3.5', members: 3, args: ['--experimental-corrupt-check-time', '2s'] })

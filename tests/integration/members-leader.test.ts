@@ -3,13 +3,13 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { type Watching, watchMembers } from '../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
 /** Tests how leader changes of a real three-member cluster are recorded. */
 
 let cluster: EtcdCluster
-let watching: Watching
+let watching: MemberWatching
 
 afterEach(async () => {
   await watching?.watch.stop()
@@ -23,7 +23,7 @@ const processOf = (name: string) => {
   return found
 }
 const statesOf = (name: string) =>
-  watching.writer.looks.map((poll) => poll.states.find((s) => s.name === name)?.state ?? 'none')
+  watching.writer.polls.map((poll) => poll.states.find((s) => s.name === name)?.state ?? 'none')
 
 describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
   beforeEach(async () => {

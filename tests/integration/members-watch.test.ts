@@ -3,13 +3,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { member as memberContract } from '../../lib/contract'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { type Watching, watchMembers } from '../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
 /** Tests what member polling reports for a real three-member cluster. */
 
 let cluster: EtcdCluster
-let watching: Watching
+let watching: MemberWatching
 
 beforeAll(async () => {
   cluster = await startEtcd({ version: '3.4', members: 3 })

@@ -147,7 +147,7 @@ describe('the API server', () => {
     recording.start()
     await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)
     server.model.write(paths.pods, 'ADDED', pod('new'))
-    server.tellThrough(server.model.head)
+    server.publishThrough(server.model.head)
     await recording.recorded(server.model.head)
     expect(requestsFor(server.url).length).toBeGreaterThanOrEqual(server.model.kinds.size)
   })

@@ -9,8 +9,8 @@ import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
-import { watching } from '../support/etcdWatching'
-import { startDistantServer } from '../support/tcpProxy'
+import { startWatch } from '../support/etcdWatching'
+import { startLatencyProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
 /** Starts an etcd with the given number of thousands of keys under `many/`. */
@@ -31,7 +31,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
   it('delivers one deletion of 100,000 keys without reconnecting', async () => {
     const { etcd, head, settings } = await startFilledEtcd(version, 100, 0)
     // The watch starts behind the head, so that it is opened with fragmentation.
-    const watch = watching({ settings, after: head - 40n })
+    const watch = startWatch({ settings, after: head - 40n })
     onTestFinished(watch.stop)
     await watch.through(head)
     await etcd.etcdctl('del', 'many/', '--prefix')
@@ -42,7 +42,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
 
   it('backfills large transactions in unfragmented batches, with each event once', async () => {
     const { head, settings } = await startFilledEtcd(version, 40, 200)
-    const watch = watching({ settings })
+    const watch = startWatch({ settings })
     onTestFinished(watch.stop)
     await watch.through(head)
     expect(watch.events).toHaveLength(40_000)
@@ -53,7 +53,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
 
   it('falls back to fragments for a response that is too large', async () => {
     const { head, settings } = await startFilledEtcd(version, 20, 3_500)
-    const watch = watching({ settings })
+    const watch = startWatch({ settings })
     onTestFinished(watch.stop)
     await watch.through(head)
     expect(watch.events).toHaveLength(20_000)
@@ -64,7 +64,7 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
 it('throttles the initial keyspace read while etcd is slow, reports its progress, and completes', async () => {
   const { etcd, head } = await startFilledEtcd('3.5', 30, 2_000)
   await etcd.etcdctl('compact', String(head))
-  const proxy = await startDistantServer(Number(new URL(etcd.endpoints[0] ?? '').port), 0)
+  const proxy = await startLatencyProxy(Number(new URL(etcd.endpoints[0] ?? '').port), 0)
   const harness = await createCollectorHarness({ endpoints: [`http://127.0.0.1:${proxy.port}`] })
   onTestFinished(() => proxy.stop())
   onTestFinished(harness.dispose)

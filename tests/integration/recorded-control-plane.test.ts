@@ -5,10 +5,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
 import { byRun } from '../support/longRun'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../support/workloadRecord'
 
 /**
  * Restores the final state of the captured cluster behind a real API server, and dry-runs the exports of earlier
@@ -18,9 +18,9 @@ import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../sup
 const fixture = path.join(import.meta.dirname, '../fixtures/kubernetes/snapshot.db.gz')
 describe('an API server with the captured cluster', () => {
   let plane: ControlPlane
-  let record: WorkloadRecord
+  let record: WorkloadDatabase
   beforeAll(async () => {
-    record = await openWorkloadRecord()
+    record = await openWorkloadDatabase()
     await record.append(recordedChanges())
     const snapshot = path.join(path.dirname(record.databaseUrl.slice('file:'.length)), 'snapshot.db')
     await writeFile(snapshot, gunzipSync(await readFile(fixture)))
@@ -32,7 +32,7 @@ describe('an API server with the captured cluster', () => {
   })
 
   it.each(byRun(['4500'], ['1500', '4500', '12000']))('accepts the export of revision %s', async (at) => {
-    const { out: file } = await runHere(['export', '/registry/', '--at', at], {
+    const { out: file } = await runCli(['export', '/registry/', '--at', at], {
       env: { DATABASE_URL: record.databaseUrl },
     })
     const documents = file.split('\n---\n').slice(1)

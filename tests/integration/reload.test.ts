@@ -5,7 +5,7 @@ import { mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { launchBrowser } from '../support/browser'
-import { runHere } from '../support/commandLine'
+import { runCli } from '../support/commandLine'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { startHttpReceiver } from '../support/httpReceiver'
 import { isLongRun } from '../support/longRun'
@@ -179,7 +179,7 @@ it('keeps the history of a removed cluster, resolves its alerts and reports no e
   alerts = {}
   await reload(yamlOf([cluster('steady')]))
   await until('the alert of the removed rule to end', async () => (await firing()).length === 0)
-  expect(await runHere(['status', '--check'], { env: { DATABASE_URL: product.databaseUrl } })).toMatchObject({
+  expect(await runCli(['status', '--check'], { env: { DATABASE_URL: product.databaseUrl } })).toMatchObject({
     code: 0,
   })
 })

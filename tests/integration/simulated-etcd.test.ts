@@ -6,7 +6,7 @@ import { systemClock } from '../../lib/core/clock'
 import { startSimulatedEtcd } from '../../lib/simulation'
 import { startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
-import { asWitnessed, watching } from '../support/etcdWatching'
+import { asWitnessed, startWatch } from '../support/etcdWatching'
 import { bytesOf, seededRandom } from '../support/seededRandom'
 
 /** Sends the same calls to the simulated etcd and a real one, and compares the responses. */
@@ -118,7 +118,7 @@ it('returns the same responses and watch events as a real etcd', async () => {
   const real = await startEtcd({ version: '3.5' })
   const simulated = await startSimulatedEtcd({ names: ['m1'], clock: systemClock, random: seededRandom(1) })
   const clients = [real, simulated].map(({ endpoints }) => new Etcd3({ hosts: [...endpoints] }))
-  const watches = [real, simulated].map(({ endpoints }) => watching({ settings: clusterSettings(endpoints) }))
+  const watches = [real, simulated].map(({ endpoints }) => startWatch({ settings: clusterSettings(endpoints) }))
   try {
     const [one, other] = clients
     if (one === undefined || other === undefined) return

@@ -19,7 +19,7 @@ export interface RunningAlerts {
     kind: AlertTransitionRow['kind'],
     fromMs: number,
     deadlineMs?: number,
-    of?: (alert: AlertTransitionRow['alert']) => boolean,
+    matchesAlert?: (alert: AlertTransitionRow['alert']) => boolean,
   ): Promise<AlertTransitionRow>
   stop(): Promise<void>
 }
@@ -49,11 +49,11 @@ export async function startAlerts(
   return {
     log,
     steps,
-    step: (rule, kind, fromMs, deadlineMs = 20_000, of = () => true) => {
-      const isIt = (one: AlertTransitionRow) =>
-        one.alert.rule === rule && one.kind === kind && one.atMs >= fromMs && of(one.alert)
+    step: (rule, kind, fromMs, deadlineMs = 20_000, matchesAlert = () => true) => {
+      const matches = (one: AlertTransitionRow) =>
+        one.alert.rule === rule && one.kind === kind && one.atMs >= fromMs && matchesAlert(one.alert)
       const what = `${rule} to be ${kind} (${log.slice(-2).join('; ')})`
-      return until(what, async () => (await steps()).find(isIt), deadlineMs)
+      return until(what, async () => (await steps()).find(matches), deadlineMs)
     },
     async stop() {
       abort.abort()
@@ -65,11 +65,11 @@ export async function startAlerts(
 }
 
 /** Creates a rule that by default fires immediately for any value above zero. */
-export function testRule(name: string, given: Record<string, unknown>): AlertRuleInput {
+export function testRule(name: string, overrides: Record<string, unknown>): AlertRuleInput {
   return alertRuleInput.parse({
     name,
     comparison: '>',
     thresholds: [{ severity: 'info', value: 0 }],
-    ...given,
+    ...overrides,
   })
 }

@@ -28,17 +28,17 @@ export interface FakeApiserver {
   readonly url: string
   readonly model: ApiserverModel
   /** Makes the model's changes up to `revision` visible, and sends them to the open watches. */
-  tellThrough(revision: bigint): void
-  told(): bigint
+  publishThrough(revision: bigint): void
+  publishedRevision(): bigint
   bookmark(): void
   /** Sends half of the next event on each open watch of the path, and then drops its connection. */
-  cutInLine(path: string): void
+  cutMidEvent(path: string): void
   /** Drops every connection. */
   cut(): void
   /** Ends each watch normally, as the API server does at its timeout. */
   endWatches(): void
   /** Rejects watches that start below the revision, with HTTP 410 or with an error event in the stream. */
-  forget(below: bigint, how: 'status' | 'event'): void
+  expireBelow(below: bigint, how: 'status' | 'event'): void
   /** Pauses or resumes the delivery of events on the watches of the path. */
   stall(path: string, on: boolean): void
   refuse(refusal: Refusal): void
@@ -68,7 +68,7 @@ export async function startApiserver(
   const watches = new Set<OpenWatch>()
   const stalled = new Set<string>()
   const requests: string[] = []
-  const answers = { aggregated: true }
+  const discoveryMode = { aggregated: true }
 
   function handle(request: IncomingMessage, response: ServerResponse): void {
     const url = new URL(request.url ?? '/', 'http://apiserver')
@@ -83,8 +83,8 @@ export async function startApiserver(
     if (request.method !== 'GET') return void status(response, 405)
     const kind = model.kinds.get(url.pathname)
     if (kind !== undefined) return void (watch ? openWatch(kind, url, response) : list(kind, url, response))
-    const wantsAll = answers.aggregated && (request.headers.accept ?? '').includes('APIGroupDiscoveryList')
-    const found = discovery(url.pathname, model, wantsAll) ?? single(url.pathname, model, through)
+    const isAggregated = discoveryMode.aggregated && (request.headers.accept ?? '').includes('APIGroupDiscoveryList')
+    const found = discovery(url.pathname, model, isAggregated) ?? single(url.pathname, model, through)
     return void (found === null ? status(response, 404) : json(response, found))
   }
 
@@ -138,13 +138,13 @@ export async function startApiserver(
       return [...watches].map(({ kind }) => kind.path)
     },
     get aggregated() {
-      return answers.aggregated
+      return discoveryMode.aggregated
     },
     set aggregated(on) {
-      answers.aggregated = on
+      discoveryMode.aggregated = on
     },
-    told: () => through,
-    tellThrough(revision) {
+    publishedRevision: () => through,
+    publishThrough(revision) {
       through = revision
       for (const watch of watches) flush(watch)
     },
@@ -153,7 +153,7 @@ export async function startApiserver(
         if (!watch.stalled) watch.response.write(bookmarkOf(watch.kind.kind, watch.sent))
       }
     },
-    cutInLine(path) {
+    cutMidEvent(path) {
       for (const watch of [...watches].filter(({ kind }) => kind.path === path)) {
         const [next] = model.between(path, watch.sent, model.head)
         if (next === undefined) throw new Error(`nothing follows on ${path}`)
@@ -171,7 +171,7 @@ export async function startApiserver(
       for (const watch of [...watches]) watch.response.end()
       watches.clear()
     },
-    forget(below, how) {
+    expireBelow(below, how) {
       oldest = { below, how }
     },
     stall(path, on) {
@@ -223,7 +223,7 @@ function single(path: string, model: ApiserverModel, through: bigint): object | 
   return found === undefined ? null : JSON.parse(found.text)
 }
 
-function discovery(path: string, model: ApiserverModel, wantsAll: boolean): object | null {
+function discovery(path: string, model: ApiserverModel, isAggregated: boolean): object | null {
   const kinds = [...model.kinds.values()]
   const groupOf = ({ path: own }: ServedKind) => (own.startsWith('/api/') ? '' : (own.split('/')[2] ?? ''))
   const versionOf = ({ path: own }: ServedKind) => own.split('/')[own.startsWith('/api/') ? 2 : 3] ?? ''
@@ -241,7 +241,7 @@ function discovery(path: string, model: ApiserverModel, wantsAll: boolean): obje
     return { kind: 'APIResourceList', groupVersion: path.split('/').slice(2).join('/'), resources }
   }
   const groups = [...new Set(kinds.map(groupOf))].filter((group) => (group === '') === (path === '/api'))
-  if (wantsAll) {
+  if (isAggregated) {
     const items = groups.map((group) => {
       const own = kinds.filter((kind) => groupOf(kind) === group)
       const versions = [...new Set(own.map(versionOf))].map((version) => ({

@@ -51,10 +51,10 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
   let reader: StoreReader | null = null
 
   const stop = async () => {
-    const was = running
+    const previous = running
     running = null
-    await was?.collector.stop()
-    await was?.close()
+    await previous?.collector.stop()
+    await previous?.close()
   }
   const openedReader = async (): Promise<StoreReader> => {
     const opened = reader ?? (await openReader({ databaseUrl }))

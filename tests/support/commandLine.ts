@@ -1,14 +1,14 @@
 import { runCommandLine } from '../../lib/cli/runLine'
 import { painter } from '../../lib/cli/terminal/terminal'
 
-export interface Said {
+export interface CliResult {
   readonly code: number
   readonly out: string
   /** The output on standard error. */
   readonly err: string
 }
 
-interface Surroundings {
+interface CliOptions {
   readonly env?: Record<string, string>
   /** The terminal width. If it is omitted, the output is formatted for a pipe. */
   readonly columns?: number
@@ -18,8 +18,8 @@ interface Surroundings {
 }
 
 /** Runs an `etcdscope` command in this process. */
-export async function runHere(args: readonly string[], around: Surroundings = {}): Promise<Said> {
-  const { env = {}, columns = null, colours = false, abort = new AbortController(), onWrite } = around
+export async function runCli(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
+  const { env = {}, columns = null, colours = false, abort = new AbortController(), onWrite } = options
   let out = ''
   let err = ''
   const terminal = {

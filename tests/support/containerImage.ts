@@ -52,7 +52,7 @@ export async function buildImage(
     else if (instruction === 'ARG') {
       const [name = '', fallback = ''] = text.split('=')
       stage.env[name] = buildArguments[name] ?? fallback
-    } else follow(stage, instruction, text)
+    } else applyInstruction(stage, instruction, text)
   }
   if (stage === null) throw new Error(`${dockerfile} builds nothing`)
   return stage
@@ -69,7 +69,7 @@ function instructionsOf(text: string): [string, string][] {
   })
 }
 
-function follow(stage: Stage, instruction: string, text: string): void {
+function applyInstruction(stage: Stage, instruction: string, text: string): void {
   switch (instruction) {
     case 'WORKDIR':
       stage.folder = path.resolve(stage.folder, text)
@@ -98,14 +98,14 @@ function follow(stage: Stage, instruction: string, text: string): void {
 }
 
 /** The host directories that are mounted into the base image that has a shell. */
-const programs = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc', '/dev', '/proc']
+const hostDirectories = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc', '/dev', '/proc']
 
 async function baseOf(name: string, root: string): Promise<Stage> {
   const stage: Stage = { root, folder: '/', user: [0, 0], env: {}, entrypoint: [], command: [], health: [] }
   for (const folder of ['tmp', 'proc', 'dev']) mkdirSync(path.join(root, folder), { recursive: true })
   chmodSync(path.join(root, 'tmp'), 0o1777)
   if (name.startsWith('node:')) {
-    for (const folder of [...programs, '/root']) mkdirSync(path.join(root, folder), { recursive: true })
+    for (const folder of [...hostDirectories, '/root']) mkdirSync(path.join(root, folder), { recursive: true })
     // The build needs this machine's registry settings. They do not end up in the final image.
     const npmrc = path.join(process.env.HOME ?? '/root', '.npmrc')
     if (existsSync(npmrc)) cpSync(npmrc, path.join(root, 'root/.npmrc'))
@@ -117,9 +117,9 @@ async function baseOf(name: string, root: string): Promise<Stage> {
   cpSync(realpathSync(process.execPath), node)
   const { stdout } = await run('ldd', [process.execPath])
   for (const [library] of stdout.matchAll(/\/\S+/g)) {
-    const place = path.join(root, library)
-    mkdirSync(path.dirname(place), { recursive: true })
-    cpSync(realpathSync(library), place)
+    const destination = path.join(root, library)
+    mkdirSync(path.dirname(destination), { recursive: true })
+    cpSync(realpathSync(library), destination)
   }
   mkdirSync(path.join(root, 'etc'))
   writeFileSync(path.join(root, 'etc/passwd'), 'nonroot:x:65532:65532:nonroot:/home/nonroot:/sbin/nologin\n')
@@ -128,7 +128,7 @@ async function baseOf(name: string, root: string): Promise<Stage> {
 }
 
 async function runStep(stage: Stage, command: string): Promise<void> {
-  const mounts = programs.map((folder) => `mount --rbind ${folder} ${stage.root}${folder}`)
+  const mounts = hostDirectories.map((folder) => `mount --rbind ${folder} ${stage.root}${folder}`)
   const within = `unshare --root=${stage.root} --wd=${stage.folder} sh -c "$0"`
   const env = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/root', NODE_ENV: 'development' as const, ...stage.env }
   await run('unshare', ['--mount', 'sh', '-ec', [...mounts, within].join('\n'), command], { env, maxBuffer: 1 << 24 })
@@ -149,11 +149,11 @@ function copy(
   const root = from === undefined ? context : stages.get(from)?.root
   if (root === undefined) throw new Error(`there is no stage ${from}`)
   const found = onlyMatch(path.join(root, source))
-  const place = path.join(stage.root, path.resolve(stage.folder, target))
+  const destination = path.join(stage.root, path.resolve(stage.folder, target))
   const filter = from === undefined ? (file: string) => isInContext(path.relative(context, file), ignore) : undefined
-  cpSync(found, place, { recursive: true, verbatimSymlinks: true, filter })
+  cpSync(found, destination, { recursive: true, verbatimSymlinks: true, filter })
   const [uid, gid] = (options.get('--chown') ?? '').split(':').map(Number)
-  if (uid !== undefined && gid !== undefined && uid > 0) chownSync(place, uid, gid)
+  if (uid !== undefined && gid !== undefined && uid > 0) chownSync(destination, uid, gid)
 }
 
 /** Applies the ignore file. The last pattern that matches the path or one of its parents wins. */

@@ -16,13 +16,13 @@ export interface ControlPlane {
   /** Returns kubectl's output, or rejects with its errors. `input` is written to its standard input. */
   kubectl(args: readonly string[], input?: string): Promise<string>
   /** Like `kubectl`, but does not reject on failure. `create` continues with the rest of a list after an error. */
-  tryKubectl(args: readonly string[], input?: string): Promise<KubectlAnswer>
+  tryKubectl(args: readonly string[], input?: string): Promise<KubectlResult>
   /** Restarts the API server with these additional flags. */
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
   stop(): Promise<void>
 }
 
-export interface KubectlAnswer {
+export interface KubectlResult {
   readonly code: number | null
   readonly out: string
   readonly err: string
@@ -70,9 +70,9 @@ export async function startControlPlane(
   }
   const end = async (child: ChildProcess | null, signal: NodeJS.Signals = 'SIGKILL') => {
     if (child === null || !running.has(child)) return
-    const gone = new Promise((resolve) => child.once('exit', resolve))
+    const exited = new Promise((resolve) => child.once('exit', resolve))
     child.kill(signal)
-    await gone
+    await exited
   }
   const killAll = () => {
     for (const child of running) child.kill('SIGKILL')
@@ -80,8 +80,8 @@ export async function startControlPlane(
   process.on('exit', killAll)
 
   let apiserver: ChildProcess | null = null
-  const startApiserver = async (further: readonly string[]) => {
-    const own = [
+  const startApiserver = async (extraFlags: readonly string[]) => {
+    const baseFlags = [
       `--etcd-servers=${etcd.endpoints.join(',')}`,
       `--etcd-cafile=${certificates.caFile}`,
       `--secure-port=${port}`,
@@ -96,7 +96,7 @@ export async function startControlPlane(
       `--token-auth-file=${file('tokens.csv')}`,
       '--authorization-mode=RBAC',
     ]
-    const child = start(binaries.apiserver, [...own, ...further], 'apiserver')
+    const child = start(binaries.apiserver, [...baseFlags, ...extraFlags], 'apiserver')
     apiserver = child
     await until(
       'the apiserver to be ready',
@@ -108,7 +108,7 @@ export async function startControlPlane(
     )
   }
   const tryKubectl = (args: readonly string[], input = '') =>
-    new Promise<KubectlAnswer>((resolve, reject) => {
+    new Promise<KubectlResult>((resolve, reject) => {
       const child = spawn(binaries.kubectl, ['--kubeconfig', kubeconfig, ...args], { stdio: 'pipe' })
       let out = ''
       let err = ''
@@ -132,9 +132,9 @@ export async function startControlPlane(
       if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${err}`)
       return out
     },
-    async restartApiserver(further = [], signal = 'SIGKILL') {
+    async restartApiserver(extraFlags = [], signal = 'SIGKILL') {
       await end(apiserver, signal)
-      await startApiserver(further)
+      await startApiserver(extraFlags)
     },
     async stop() {
       await Promise.all([...running].map((child) => end(child)))

@@ -21,13 +21,13 @@ export function createDemoWorld(
   let atMs = Date.UTC(2026, 0, 15, 12, 0, 0)
   const nowMs = () => atMs
   const queue: WriteQueue = {
-    put(key, value, leaseId, told) {
+    put(key, value, leaseId, onDone) {
       writes.push({ key, value: Buffer.from(value), leaseId, atMs })
-      told?.({ revision: String(writes.length), tookMs: 1 })
+      onDone?.({ revision: String(writes.length), tookMs: 1 })
     },
-    remove(key, told) {
+    remove(key, onDone) {
       writes.push({ key, value: null, leaseId: undefined, atMs })
-      told?.({ revision: String(writes.length), tookMs: 1 })
+      onDone?.({ revision: String(writes.length), tookMs: 1 })
     },
   }
   const random = createRandom(seed)

@@ -22,11 +22,11 @@ export interface Certificates {
 /** Creates a CA, a server certificate for 127.0.0.1 and `etcd.test`, and a client certificate with `CN=root`. */
 export async function makeCertificates(folder: string): Promise<Certificates> {
   const file = (name: string) => path.join(folder, name)
-  await authority(file('ca'), 'test CA')
-  await authority(file('other-ca'), 'another CA')
+  await createCa(file('ca'), 'test CA')
+  await createCa(file('other-ca'), 'another CA')
   // etcd's gateway connects to etcd with the server certificate, so it must also be valid for clients.
-  await signed(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth')
-  await signed(file('client'), file('ca'), 'root', 'clientAuth')
+  await issueCertificate(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth')
+  await issueCertificate(file('client'), file('ca'), 'root', 'clientAuth')
   return {
     caFile: file('ca.crt'),
     serverCertFile: file('server.crt'),
@@ -43,7 +43,7 @@ export async function makeCertificates(folder: string): Promise<Certificates> {
 
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 
-async function authority(base: string, name: string): Promise<void> {
+async function createCa(base: string, name: string): Promise<void> {
   await run('openssl', [
     'req',
     '-x509',
@@ -59,7 +59,7 @@ async function authority(base: string, name: string): Promise<void> {
   ])
 }
 
-async function signed(base: string, caBase: string, name: string, usage: string): Promise<void> {
+async function issueCertificate(base: string, caBase: string, name: string, usage: string): Promise<void> {
   await run('openssl', ['req', ...newKey, '-keyout', `${base}.key`, '-out', `${base}.csr`, '-subj', `/CN=${name}`])
   await writeFile(`${base}.ext`, `subjectAltName=IP:127.0.0.1,DNS:etcd.test\nextendedKeyUsage=${usage}\n`)
   await run('openssl', [

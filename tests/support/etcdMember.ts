@@ -75,12 +75,12 @@ export class EtcdMember {
     closeSync(log)
     this.#child = child
     process.on('exit', this.#killAtExit)
-    const gone = () => {
+    const onExit = () => {
       process.off('exit', this.#killAtExit)
       if (this.#child === child) this.#child = null
     }
-    child.once('exit', gone)
-    child.once('error', gone)
+    child.once('exit', onExit)
+    child.once('error', onExit)
   }
 
   async waitHealthy(): Promise<void> {
@@ -95,7 +95,7 @@ export class EtcdMember {
       )
     } catch (error) {
       const log = await readFile(this.logFile, 'utf8').catch(() => '')
-      throw new Error(`${sentence(error)}\n${log.split('\n').slice(-8).join('\n')}`)
+      throw new Error(`${messageOf(error)}\n${log.split('\n').slice(-8).join('\n')}`)
     }
   }
 
@@ -104,9 +104,9 @@ export class EtcdMember {
     const child = this.#child
     if (!child) return
     const ends = signal === 'SIGKILL' || signal === 'SIGTERM' || signal === 'SIGINT'
-    const gone = ends ? new Promise((resolve) => child.once('exit', resolve)) : null
+    const exited = ends ? new Promise((resolve) => child.once('exit', resolve)) : null
     child.kill(signal)
-    await gone
+    await exited
   }
 
   stop(): Promise<void> {
@@ -123,17 +123,21 @@ export class EtcdMember {
     const tls = certificates && { ca: certificates.ca, cert: certificates.clientCert, key: certificates.clientKey }
     const request = tls && !httpUrl ? httpsRequest : httpRequest
     return new Promise((resolve) => {
-      const ask = request(`${httpUrl ?? endpoint}/health`, { ...tls, timeout: 1000, agent: false }, (answer) => {
-        answer.resume()
-        answer.once('end', () => resolve(answer.statusCode === 200))
-      })
-      ask.once('timeout', () => ask.destroy())
-      ask.once('error', () => resolve(false))
-      ask.end()
+      const healthRequest = request(
+        `${httpUrl ?? endpoint}/health`,
+        { ...tls, timeout: 1000, agent: false },
+        (response) => {
+          response.resume()
+          response.once('end', () => resolve(response.statusCode === 200))
+        },
+      )
+      healthRequest.once('timeout', () => healthRequest.destroy())
+      healthRequest.once('error', () => resolve(false))
+      healthRequest.end()
     })
   }
 }
 
-function sentence(error: unknown): string {
+function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -31,8 +31,8 @@ interface WatchLine {
 
 /** Returns the head revision from a linearizable read. */
 export async function headRevision(cluster: EtcdCluster): Promise<bigint> {
-  const answer = await cluster.etcdctl('get', 'no-such-key', '-w', 'json')
-  const parsed = JSON.parse(answer) as { header: { revision: number } }
+  const output = await cluster.etcdctl('get', 'no-such-key', '-w', 'json')
+  const parsed = JSON.parse(output) as { header: { revision: number } }
   return BigInt(parsed.header.revision)
 }
 
@@ -85,7 +85,7 @@ export async function witnessEvents(
 
 /** Returns the keyspace at a revision from etcdctl, as a map from base64 key to [base64 value, mod_revision]. */
 export async function witnessState(cluster: EtcdCluster, revision: bigint): Promise<Map<string, [string, bigint]>> {
-  const answer = await cluster.etcdctl('get', '', '--prefix', `--rev=${revision}`, '-w', 'json')
-  const parsed = JSON.parse(answer) as { kvs?: { key: string; value?: string; mod_revision: number }[] }
+  const output = await cluster.etcdctl('get', '', '--prefix', `--rev=${revision}`, '-w', 'json')
+  const parsed = JSON.parse(output) as { kvs?: { key: string; value?: string; mod_revision: number }[] }
   return new Map((parsed.kvs ?? []).map((kv) => [kv.key, [kv.value ?? '', BigInt(kv.mod_revision)]]))
 }

@@ -59,18 +59,18 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
   const scheme = certificates ? 'https' : 'http'
   const peerPorts = ports.filter((_, i) => i % 2 === 1)
   const links = options.peerLinks ? await startPeerLinks(peerPorts) : null
-  const places = peerPorts.map((peerPort, i) => ({
+  const addresses = peerPorts.map((peerPort, i) => ({
     name: `m${i + 1}`,
     endpoint: `${scheme}://127.0.0.1:${ports[i * 2]}`,
     peerUrl: `http://127.0.0.1:${peerPort}`,
     peerUrlForOthers: links?.urls[i] ?? `http://127.0.0.1:${peerPort}`,
   }))
-  const initialCluster = places.map((place) => `${place.name}=${place.peerUrlForOthers}`).join(',')
+  const initialCluster = addresses.map((address) => `${address.name}=${address.peerUrlForOthers}`).join(',')
   const tlsArgs = certificates ? serverTlsArgs(certificates, options.tls === 'mutual') : []
-  const members = places.map(
-    (place) =>
+  const members = addresses.map(
+    (address) =>
       new EtcdMember({
-        ...place,
+        ...address,
         binary: binaries.etcd,
         folder,
         certificates,
@@ -78,11 +78,13 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
         args: ['--initial-cluster', initialCluster, ...tlsArgs, ...(options.args ?? [])],
       }),
   )
-  const endpoints = places.map((place) => place.endpoint)
+  const endpoints = addresses.map((address) => address.endpoint)
   let authFlags: readonly string[] = []
   const etcdctl = async (...args: readonly string[]) => {
-    const everywhere = args.some((arg) => arg.startsWith('--endpoints')) ? [] : [`--endpoints=${endpoints.join(',')}`]
-    const flags = [...everywhere, ...clientTlsFlags(certificates), ...authFlags]
+    const defaultEndpoints = args.some((arg) => arg.startsWith('--endpoints'))
+      ? []
+      : [`--endpoints=${endpoints.join(',')}`]
+    const flags = [...defaultEndpoints, ...clientTlsFlags(certificates), ...authFlags]
     const { stdout } = await run(binaries.etcdctl, [...flags, ...args], { env: ctlEnv(), maxBuffer: 1 << 28 })
     return stdout
   }

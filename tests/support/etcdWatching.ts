@@ -11,7 +11,7 @@ import type { WitnessEvent } from './etcdOracle'
 import { until } from './until'
 
 /** A watch session that collects all items and events. */
-export interface Watching {
+export interface WatchSession {
   readonly items: readonly WatchItem[]
   readonly events: readonly KeyEvent[]
   /** Null while the session is running. */
@@ -23,7 +23,7 @@ export interface Watching {
   stop(): Promise<void>
 }
 
-export interface WatchingOptions {
+export interface WatchSessionOptions {
   readonly settings: ClusterSettings
   readonly after?: bigint
   readonly clusterId?: string | null
@@ -34,7 +34,7 @@ export interface WatchingOptions {
   readonly consume?: (item: WatchItem) => Promise<void>
 }
 
-export function watching(options: WatchingOptions): Watching {
+export function startWatch(options: WatchSessionOptions): WatchSession {
   const { settings, after = 0n, clusterId = null, limits, headRevision, continues, consume } = options
   const abort = new AbortController()
   const items: WatchItem[] = []
@@ -118,7 +118,7 @@ export function asWitnessed(events: readonly KeyEvent[]): WitnessEvent[] {
 }
 
 /** Describes the first difference in one line, or returns null. A plain comparison would print megabytes. */
-export function firstDifference(told: readonly WitnessEvent[], witnessed: readonly WitnessEvent[]): string | null {
+export function firstDifference(received: readonly WitnessEvent[], witnessed: readonly WitnessEvent[]): string | null {
   const print = (event: WitnessEvent | undefined) =>
     event
       ? `${event.revision}.${event.ordinal} ${event.type} ${event.key} v${event.version} ${event.value.length}`
@@ -135,9 +135,9 @@ export function firstDifference(told: readonly WitnessEvent[], witnessed: readon
       event.version,
       event.leaseId,
     ].join()
-  for (let i = 0; i < Math.max(told.length, witnessed.length); i++) {
-    if (text(told[i]) !== text(witnessed[i]))
-      return `event ${i}: received ${print(told[i])}, witnessed ${print(witnessed[i])}`
+  for (let i = 0; i < Math.max(received.length, witnessed.length); i++) {
+    if (text(received[i]) !== text(witnessed[i]))
+      return `event ${i}: received ${print(received[i])}, witnessed ${print(witnessed[i])}`
   }
   return null
 }

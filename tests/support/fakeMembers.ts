@@ -12,7 +12,7 @@ import { FakeClock } from './fakeReaderClock'
 export class FakeMembers implements MemberTransport {
   readonly clock = new FakeClock()
   /** The Status response of each endpoint. An endpoint without an entry refuses connections. */
-  readonly answers = new Map<string, MemberStatus | Error | 'hangs'>()
+  readonly statuses = new Map<string, MemberStatus | Error | 'hangs'>()
   readonly delaysMs = new Map<string, number>()
   /** The `/metrics` response of each endpoint. */
   readonly metrics = new Map<string, readonly ScrapedFamily[] | Error>()
@@ -20,9 +20,9 @@ export class FakeMembers implements MemberTransport {
   unprivileged = false
   list: ListedMember[] = []
   /** Endpoints that reject MemberList, as learners do. */
-  listless: ReadonlySet<string> = new Set()
+  rejectsMemberList: ReadonlySet<string> = new Set()
   /** The error that linearizable reads throw, or null if they succeed. */
-  read: Error | null = null
+  readError: Error | null = null
   /** The durations of the next linearizable reads. */
   readDelaysMs: number[] = []
   /** A log of all calls with their endpoints. */
@@ -38,9 +38,9 @@ export class FakeMembers implements MemberTransport {
   }
 
   connect(endpoint: string) {
-    const answer = async (verb: string, deadlineMs: number): Promise<MemberStatus> => {
+    const respond = async (verb: string, deadlineMs: number): Promise<MemberStatus> => {
       this.calls.push(`${verb} ${endpoint}`)
-      const given = this.answers.get(endpoint) ?? new ScopeError('UNREACHABLE', `${endpoint} refused the connection`)
+      const given = this.statuses.get(endpoint) ?? new ScopeError('UNREACHABLE', `${endpoint} refused the connection`)
       const delayMs = given === 'hangs' ? Number.POSITIVE_INFINITY : (this.delaysMs.get(endpoint) ?? 0)
       if (delayMs > 0) await this.clock.sleep(Math.min(delayMs, deadlineMs))
       if (given === 'hangs' || delayMs > deadlineMs) {
@@ -51,14 +51,14 @@ export class FakeMembers implements MemberTransport {
     }
     return {
       status: async (deadlineMs: number) => {
-        const status = await answer('Status', deadlineMs)
+        const status = await respond('Status', deadlineMs)
         if (this.unprivileged) throw new ScopeError('PERMISSION_DENIED', 'User u may not call Status')
         return status
       },
-      header: (deadlineMs: number) => answer('Range', deadlineMs),
+      header: (deadlineMs: number) => respond('Range', deadlineMs),
       memberList: async () => {
         this.calls.push(`MemberList ${endpoint}`)
-        if (this.listless.has(endpoint)) throw new ScopeError('UNSUPPORTED', `${endpoint} is a learner`)
+        if (this.rejectsMemberList.has(endpoint)) throw new ScopeError('UNSUPPORTED', `${endpoint} is a learner`)
         return this.list
       },
       hashKv: () => Promise.reject(new Error('not asked in this test')),
@@ -66,7 +66,7 @@ export class FakeMembers implements MemberTransport {
         this.calls.push(`read ${endpoint}`)
         const delayMs = this.readDelaysMs.shift()
         if (delayMs !== undefined) await this.clock.sleep(delayMs)
-        if (this.read !== null) throw this.read
+        if (this.readError !== null) throw this.readError
       },
       close: () => undefined,
     }
@@ -138,8 +138,8 @@ export function metricsOf(memberId: string, values: Readonly<Record<string, numb
 
 /** Creates three members with separate addresses. The leader is `a`. */
 export function threeMembers(): FakeMembers {
-  const world = new FakeMembers()
-  world.list = ['c', 'a', 'b'].map((id) => listedAs(id))
-  for (const id of ['a', 'b', 'c']) world.answers.set(urlOf(id), statusOf(id, 'a'))
-  return world
+  const members = new FakeMembers()
+  members.list = ['c', 'a', 'b'].map((id) => listedAs(id))
+  for (const id of ['a', 'b', 'c']) members.statuses.set(urlOf(id), statusOf(id, 'a'))
+  return members
 }

@@ -7,14 +7,15 @@ import type { OperatorWriter } from '../../lib/store/operator'
 
 /** An operator for tests that only read. Every method rejects. */
 export function fakeOperator(): OperatorWriter {
-  return refusing as OperatorWriter
+  return rejectingStore as OperatorWriter
 }
 
 /** Every property is a function that rejects, which satisfies the type of each method. */
-const refusing = new Proxy(
+const rejectingStore = new Proxy(
   {},
   {
-    get: (_target, verb) => () => (verb === 'as' ? refusing : Promise.reject(new Error(`${String(verb)} was called`))),
+    get: (_target, method) => () =>
+      method === 'as' ? rejectingStore : Promise.reject(new Error(`${String(method)} was called`)),
   },
 ) as OperatorWriter & AccessStore
 
@@ -34,8 +35,8 @@ export function accessSettings(overrides: Partial<AccessSettings> = {}): AccessS
 
 /** Access control without sign-in, as on loopback. */
 export const openToAll: Access = createAccess({
-  store: refusing,
-  operator: refusing,
+  store: rejectingStore,
+  operator: rejectingStore,
   clock: systemClock,
   settings: accessSettings(),
   log: () => {},

@@ -103,9 +103,9 @@ export function changeRow(key: string, revision: number, overrides: Partial<Valu
 const noCost = { changes: 0, bytes: 0, oldestMs: null, freed: { changes: 0, bytes: 0 } }
 
 export function fakeReader(record: FakeRecord, clock: Clock = systemClock): StoreReader {
-  const read = async <T>(answer: () => T): Promise<T> => {
+  const read = async <T>(getResult: () => T): Promise<T> => {
     if (record.broken) throw record.broken
-    return answer()
+    return getResult()
   }
   return {
     engine: 'sqlite',

@@ -3,7 +3,7 @@ import type { LeaderChangeInput, MemberStateInput, SampleInput } from '../../lib
 /** An in-memory version of the writer methods that member polling uses. */
 export interface FakeWriter {
   readonly changes: LeaderChangeInput[]
-  readonly looks: { states: readonly MemberStateInput[]; atMs: number; pausedAfterMs: number }[]
+  readonly polls: { states: readonly MemberStateInput[]; atMs: number; pausedAfterMs: number }[]
   readonly samples: { atMs: number; samples: readonly SampleInput[] }[]
   newest: { term: bigint; memberId: string; lastSeenMs: number } | null
   /** If set, every write throws this error. */
@@ -22,13 +22,13 @@ export interface FakeWriter {
 export function createFakeWriter(): FakeWriter {
   const writer: FakeWriter = {
     changes: [],
-    looks: [],
+    polls: [],
     samples: [],
     newest: null,
     refuse: null,
     async observeMembers(_, states, atMs, pausedAfterMs) {
       if (writer.refuse) throw writer.refuse
-      writer.looks.push({ states, atMs, pausedAfterMs })
+      writer.polls.push({ states, atMs, pausedAfterMs })
     },
     async recordLeaderChange(_, change) {
       if (writer.refuse) throw writer.refuse

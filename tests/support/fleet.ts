@@ -17,17 +17,17 @@ export interface Fleet {
   /** The running collectors, oldest first. */
   readonly collectors: ReadonlySet<ChildProcess>
   /** Starts a collector. `through` overrides the database URL, and `aheadMs` sets its clock ahead. */
-  collect(through?: string, aheadMs?: number): ChildProcess
+  startCollector(through?: string, aheadMs?: number): ChildProcess
   /** Kills a collector with SIGKILL. */
   end(collector: ChildProcess): Promise<void>
   /** Waits until each cluster is recorded up to its current head. */
-  reached(withinMs: number): Promise<void>
+  waitForHeads(withinMs: number): Promise<void>
   /** Returns each cluster's events from etcd and from the database. They are equal if none was lost or duplicated. */
   compare(): Promise<readonly Comparison[]>
   dispose(): Promise<void>
 }
 
-type Comparison = { readonly name: string; readonly told: WitnessEvent[]; readonly recorded: WitnessEvent[] }
+type Comparison = { readonly name: string; readonly witnessed: WitnessEvent[]; readonly recorded: WitnessEvent[] }
 
 /** Starts the fleet with one collector, which creates the tables. */
 export async function startFleet(names: readonly string[]): Promise<Fleet> {
@@ -51,9 +51,9 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
     return child
   }
   const end = async (child: ChildProcess) => {
-    const gone = new Promise((resolve) => child.once('exit', resolve))
+    const exited = new Promise((resolve) => child.once('exit', resolve))
     child.kill('SIGKILL')
-    await gone
+    await exited
   }
   collect()
   const reader = await openReader({ databaseUrl, waitMs: 30_000 })
@@ -65,9 +65,9 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
     reader,
     clusters,
     collectors,
-    collect,
+    startCollector: collect,
     end,
-    async reached(withinMs) {
+    async waitForHeads(withinMs) {
       for (const [name, etcd] of clusters) {
         const head = await headRevision(etcd)
         await until(
@@ -84,7 +84,7 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
         const cluster = await recordedCluster(reader, name)
         const head = await headRevision(etcd)
         const recorded = (await recordedEvents(reader, cluster, 1)).filter((event) => event.revision <= head)
-        found.push({ name, recorded, told: await witnessEvents(etcd, etcdctl, 1n, head) })
+        found.push({ name, recorded, witnessed: await witnessEvents(etcd, etcdctl, 1n, head) })
       }
       return found
     },

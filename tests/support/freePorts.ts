@@ -4,15 +4,15 @@ import { createServer } from 'node:net'
  * Test files run in parallel, so each worker has its own port range below the ephemeral ports. No other test can take a
  * port between its allocation and its use, or while the member that owns it is down.
  */
-const spanPorts = 2_500
-const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * spanPorts
-let next = Math.floor(Math.random() * spanPorts)
+const portsPerWorker = 2_500
+const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * portsPerWorker
+let next = Math.floor(Math.random() * portsPerWorker)
 
 /** Returns unused loopback ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {
-    const port = firstPort + (next++ % spanPorts)
+    const port = firstPort + (next++ % portsPerWorker)
     if (await isFree(port)) ports.push(port)
   }
   return ports

@@ -20,12 +20,12 @@ export async function startGrpcProxy(binary: string, cluster: EtcdCluster): Prom
   const child = spawn(binary, flags, { stdio: 'ignore' })
   const killAtExit = () => child.kill('SIGKILL')
   process.on('exit', killAtExit)
-  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()))
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const endpoint = `http://127.0.0.1:${port}`
   const stop = async () => {
     process.off('exit', killAtExit)
     child.kill('SIGKILL')
-    await gone
+    await exited
   }
   const connection = connectMember(endpoint, clusterSettings([endpoint]))
   try {

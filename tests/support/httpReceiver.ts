@@ -8,7 +8,7 @@ export interface HttpReceiver {
   readonly url: string
   readonly requests: ReceivedRequest[]
   /** The next responses. When the list is empty, the server responds with 200 and `ok`. */
-  readonly answers: { status?: number; headers?: Record<string, string>; body?: string; hang?: boolean }[]
+  readonly responses: { status?: number; headers?: Record<string, string>; body?: string; hang?: boolean }[]
 }
 
 export interface ReceivedRequest {
@@ -23,18 +23,18 @@ export interface ReceivedRequest {
 /** Starts the receiver, with TLS if a certificate is given. */
 export async function startHttpReceiver(certificate?: { cert: Buffer; key: Buffer }): Promise<HttpReceiver> {
   const requests: ReceivedRequest[] = []
-  const answers: HttpReceiver['answers'] = []
+  const responses: HttpReceiver['responses'] = []
   const listener: RequestListener = (request, response) => {
     const chunks: Buffer[] = []
     request.on('data', (chunk: Buffer) => chunks.push(chunk))
     request.on('end', () => {
       const body = Buffer.concat(chunks).toString('utf8')
-      const answer = answers.shift() ?? {}
-      const status = answer.hang === true ? null : (answer.status ?? 200)
+      const scripted = responses.shift() ?? {}
+      const status = scripted.hang === true ? null : (scripted.status ?? 200)
       requests.push({ method: request.method ?? '', path: request.url ?? '', headers: request.headers, body, status })
       if (status === null) return
-      response.writeHead(status ?? 200, answer.headers)
-      response.end(answer.body ?? 'ok')
+      response.writeHead(status ?? 200, scripted.headers)
+      response.end(scripted.body ?? 'ok')
     })
   }
   const server = certificate === undefined ? createServer(listener) : createSecureServer(certificate, listener)
@@ -47,5 +47,5 @@ export async function startHttpReceiver(certificate?: { cert: Buffer; key: Buffe
       }),
   )
   const { port } = server.address() as AddressInfo
-  return { url: `${certificate === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, requests, answers }
+  return { url: `${certificate === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, requests, responses }
 }

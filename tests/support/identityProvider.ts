@@ -70,7 +70,7 @@ export async function startIdentityProvider(callback: string, shape: ProviderSha
 
   async function signIn(authorizationUrl: string, name: string): Promise<URL> {
     const cookies = new Map<string, string>()
-    const go = async (url: URL, body?: Record<string, string>): Promise<URL> => {
+    const followRedirect = async (url: URL, body?: Record<string, string>): Promise<URL> => {
       const response = await fetch(url, {
         redirect: 'manual',
         headers: { cookie: [...cookies].map(([key, value]) => `${key}=${value}`).join('; ') },
@@ -84,10 +84,10 @@ export async function startIdentityProvider(callback: string, shape: ProviderSha
       if (location === null) throw new Error(`${url.pathname} returned ${response.status}: ${await response.text()}`)
       return new URL(location, url)
     }
-    let at = await go(new URL(authorizationUrl))
+    let at = await followRedirect(new URL(authorizationUrl))
     for (const prompt of ['login', 'consent']) {
       if (!at.pathname.startsWith('/interaction/')) break
-      at = await go(await go(at, { prompt, login: name, password: 'any' }))
+      at = await followRedirect(await followRedirect(at, { prompt, login: name, password: 'any' }))
     }
     return at
   }

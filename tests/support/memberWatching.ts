@@ -7,7 +7,7 @@ import { createFakeWriter, type FakeWriter } from './fakeWriter'
 import { until } from './until'
 
 /** Member polling on a real cluster, with an in-memory writer. */
-export interface Watching {
+export interface MemberWatching {
   readonly watch: MemberWatch
   readonly writer: FakeWriter
   readonly views: MembersView[]
@@ -22,7 +22,7 @@ export function watchMembers(
   cluster: EtcdCluster,
   overrides: Partial<ClusterSettings> = {},
   writer: FakeWriter = createFakeWriter(),
-): Watching {
+): MemberWatching {
   const views: MembersView[] = []
   const logs: string[] = []
   const settings: ClusterSettings = {

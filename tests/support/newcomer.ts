@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import path from 'node:path'
 
 /** A user who has Node and git, but no etcd or package manager. The user is not root, even if the tests run as root. */
-export interface Newcomer {
+export interface UnprivilegedUser {
   /** The user options for `spawn`. */
   readonly identity: { readonly uid?: number; readonly gid?: number }
   readonly env: { readonly PATH: string; readonly HOME: string }
@@ -12,19 +12,19 @@ export interface Newcomer {
 
 /** Debian's `nobody`. */
 const nobody = { uid: 65_534, gid: 65_534 }
-const missing = ['apt-get', 'etcd', 'etcdctl']
+const hiddenPrograms = ['apt-get', 'etcd', 'etcdctl']
 
 /** Creates the user's home and PATH in `folder`, and makes the user the owner of the folder. */
-export function newcomerOf(folder: string): Newcomer {
+export function createUnprivilegedUser(folder: string): UnprivilegedUser {
   const bin = path.join(folder, 'bin')
   const home = path.join(folder, 'home')
   mkdirSync(bin)
   mkdirSync(home)
-  const taken = new Set(missing)
-  for (const place of (process.env.PATH ?? '').split(path.delimiter).filter((one) => existsSync(one))) {
-    for (const name of readdirSync(place)) {
+  const taken = new Set(hiddenPrograms)
+  for (const directory of (process.env.PATH ?? '').split(path.delimiter).filter((one) => existsSync(one))) {
+    for (const name of readdirSync(directory)) {
       // As in a PATH lookup, the first match wins.
-      if (!taken.has(name)) symlinkSync(path.join(place, name), path.join(bin, name))
+      if (!taken.has(name)) symlinkSync(path.join(directory, name), path.join(bin, name))
       taken.add(name)
     }
   }

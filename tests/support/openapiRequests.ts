@@ -1,7 +1,7 @@
 import { openapiDocument } from '../../lib/contract/openapi'
 
 /** A request that is generated only from the OpenAPI document. Most parts are valid, and a few are malformed. */
-export interface MadeRequest {
+export interface GeneratedRequest {
   /** The endpoint's name in the contract. */
   readonly operation: string
   /** The last path segment before any `{id}`, such as `silences`. */
@@ -43,7 +43,7 @@ const document = openapiDocument('test') as {
 }
 
 /** Malformed or hostile strings. */
-const bentTexts = [
+const malformedTexts = [
   '',
   ' ',
   '\0',
@@ -72,15 +72,27 @@ const bentTexts = [
   'é'.repeat(600),
   'x'.repeat(9_000),
 ]
-const bentValues: readonly unknown[] = [null, true, -1, 0.5, 1e300, 2 ** 53, [], {}, [[[[]]]], ['', null], ...bentTexts]
+const malformedValues: readonly unknown[] = [
+  null,
+  true,
+  -1,
+  0.5,
+  1e300,
+  2 ** 53,
+  [],
+  {},
+  [[[[]]]],
+  ['', null],
+  ...malformedTexts,
+]
 
 const plainTexts = ['a', 'app', 'prod', 'shop', '1', '5', '100', 'now', '-1h', '-5m', '10m', 'all']
 
 /** The share of malformed values. A request has several values, so about one request in ten is invalid. */
-const bentShare = 0.02
+const malformedShare = 0.02
 
 export interface RequestMaker {
-  next(): MadeRequest
+  next(): GeneratedRequest
 }
 
 /**
@@ -95,25 +107,25 @@ export function createRequestMaker(
     const collection = path.split('/{id}')[0]?.split('/').at(-1) ?? ''
     return Object.entries(methods).map(([method, operation]) => ({ collection, method, operation }))
   })
-  const one = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T
+  const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T
   const chance = (share: number) => random() < share
 
   function makeValue(schema: Schema, name: string, depth: number): unknown {
-    if (chance(bentShare)) return one(bentValues)
+    if (chance(malformedShare)) return pick(malformedValues)
     if (schema.const !== undefined) return schema.const
     const values = known[name] ?? []
-    if (values.length > 0 && chance(0.9)) return one(values)
+    if (values.length > 0 && chance(0.9)) return pick(values)
     if (schema.$ref !== undefined) {
       return makeValue(document.components.schemas[schema.$ref.split('/').at(-1) ?? ''] ?? {}, name, depth)
     }
-    if (schema.enum !== undefined) return one(schema.enum)
+    if (schema.enum !== undefined) return pick(schema.enum)
     const choices = schema.anyOf ?? schema.oneOf
-    if (choices !== undefined) return makeValue(one(choices), name, depth)
+    if (choices !== undefined) return makeValue(pick(choices), name, depth)
     if (schema.allOf !== undefined) {
       return Object.assign({}, ...schema.allOf.map((part) => makeValue(part, name, depth)))
     }
     if (schema.default !== undefined && chance(0.5)) return schema.default
-    switch (typeof schema.type === 'string' ? schema.type : one(schema.type ?? ['string'])) {
+    switch (typeof schema.type === 'string' ? schema.type : pick(schema.type ?? ['string'])) {
       case 'object':
         return makeObject(schema, depth)
       case 'array': {
@@ -122,15 +134,15 @@ export function createRequestMaker(
       }
       case 'integer':
       case 'number': {
-        const [least, most] = [schema.minimum ?? 0, Math.min(schema.maximum ?? 1_000, 1e9)]
-        return chance(0.2) ? one([least, most]) : Math.floor(least + random() * (most - least))
+        const [min, max] = [schema.minimum ?? 0, Math.min(schema.maximum ?? 1_000, 1e9)]
+        return chance(0.2) ? pick([min, max]) : Math.floor(min + random() * (max - min))
       }
       case 'boolean':
         return chance(0.5)
       case 'null':
         return null
       default:
-        return one(plainTexts)
+        return pick(plainTexts)
     }
   }
 
@@ -141,22 +153,22 @@ export function createRequestMaker(
       if (isGiven) made[name] = makeValue(property, name, depth + 1)
     }
     if (typeof additionalProperties === 'object' && chance(0.5)) {
-      made[one(plainTexts)] = makeValue(additionalProperties, '', depth + 1)
+      made[pick(plainTexts)] = makeValue(additionalProperties, '', depth + 1)
     }
-    if (chance(0.02)) made[one(bentTexts)] = one(bentValues)
+    if (chance(0.02)) made[pick(malformedTexts)] = pick(malformedValues)
     return made
   }
 
   return {
     next() {
-      const { collection, method, operation } = one(operations)
+      const { collection, method, operation } = pick(operations)
       const params: Record<string, string> = {}
       const query = new URLSearchParams()
-      for (const { name, in: place, required, schema } of operation.parameters) {
-        if (place === 'path') params[name] = String(makeValue(schema, name === 'id' ? `${collection}.id` : name, 0))
+      for (const { name, in: location, required, schema } of operation.parameters) {
+        if (location === 'path') params[name] = String(makeValue(schema, name === 'id' ? `${collection}.id` : name, 0))
         else if (required ? !chance(0.05) : chance(0.35)) query.append(name, textOf(makeValue(schema, name, 0)))
       }
-      if (chance(0.03)) query.append(one([...query.keys(), ...bentTexts]), one(bentTexts))
+      if (chance(0.03)) query.append(pick([...query.keys(), ...malformedTexts]), pick(malformedTexts))
       const schema = operation.requestBody?.content['application/json'].schema
       const body = schema === undefined ? undefined : JSON.stringify(makeValue(schema, '', 0))
       return {

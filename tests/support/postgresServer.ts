@@ -34,24 +34,24 @@ export interface PostgresServer {
 /** Starts a server with the given settings, such as `fsync=off`. */
 export const startPostgres = (...settings: string[]): Promise<PostgresServer> => startServer(null, settings)
 
-async function startServer(follows: PostgresServer | null, settings: readonly string[] = []): Promise<PostgresServer> {
+async function startServer(primary: PostgresServer | null, settings: readonly string[] = []): Promise<PostgresServer> {
   const programs = path.dirname(realpathSync(program('postgres')))
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-postgresql-'))
   const data = path.join(folder, 'data')
   const [port = 0] = await freePorts(1)
   const url = `postgresql://postgres@127.0.0.1:${port}/postgres`
   // PostgreSQL refuses to run as root.
-  const other = process.getuid?.() === 0 ? await nobody() : null
-  if (other !== null) await chown(folder, other.uid, other.gid)
+  const runAs = process.getuid?.() === 0 ? await nobody() : null
+  if (runAs !== null) await chown(folder, runAs.uid, runAs.gid)
   await chmod(folder, 0o700)
   const options = {
     cwd: folder,
     env: { ...process.env, LC_ALL: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8' },
-    ...other,
+    ...runAs,
   }
-  const copy = ['-D', data, '-h', '127.0.0.1', '-p', String(follows?.port), '-U', 'postgres', '-R', '-c', 'fast']
+  const copy = ['-D', data, '-h', '127.0.0.1', '-p', String(primary?.port), '-U', 'postgres', '-R', '-c', 'fast']
   const fresh = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync']
-  await (follows === null
+  await (primary === null
     ? run(path.join(programs, 'initdb'), fresh, options)
     : run(path.join(programs, 'pg_basebackup'), copy, options))
 
@@ -60,9 +60,9 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
     const running = child
     child = null
     if (running === null || running.exitCode !== null) return
-    const gone = new Promise((resolve) => running.once('exit', resolve))
+    const exited = new Promise((resolve) => running.once('exit', resolve))
     running.kill(signal)
-    await gone
+    await exited
   }
   const killAtExit = () => child?.kill('SIGQUIT')
   process.on('exit', killAtExit)
@@ -98,8 +98,8 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
       const [worker] = childrenOf(child?.pid)
       if (worker === undefined) throw new Error('PostgreSQL is not running.')
       process.kill(worker.pid, 'SIGKILL')
-      for (let looks = 0; starts() === before; looks++) {
-        if (looks > 600) throw new Error('PostgreSQL did not restart.')
+      for (let attempts = 0; starts() === before; attempts++) {
+        if (attempts > 600) throw new Error('PostgreSQL did not restart.')
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
       }
     },
@@ -122,7 +122,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
       closeSync(log)
       await until('PostgreSQL to respond', async () => {
         if (started.exitCode !== null) throw new Error(`PostgreSQL ended:\n${await readFile(logFile, 'utf8')}`)
-        return answers(url)
+        return acceptsQueries(url)
       })
     },
     async dispose() {
@@ -135,7 +135,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
   return server
 }
 
-async function answers(url: string): Promise<boolean> {
+async function acceptsQueries(url: string): Promise<boolean> {
   const sql = postgres(url, { max: 1, connect_timeout: 2, onnotice: () => undefined })
   try {
     await sql`SELECT 1`

@@ -70,12 +70,12 @@ export async function startProduct(
     if (scheme === 'http:') await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok)
   }
   const stop = async () => {
-    const was = child
+    const running = child
     child = null
-    if (was === null || was.exitCode !== null || was.signalCode !== null) return was?.exitCode ?? null
-    const gone = new Promise<number | null>((resolve) => was.once('exit', resolve))
-    was.kill('SIGINT')
-    return gone
+    if (running === null || running.exitCode !== null || running.signalCode !== null) return running?.exitCode ?? null
+    const exited = new Promise<number | null>((resolve) => running.once('exit', resolve))
+    running.kill('SIGINT')
+    return exited
   }
   const product: Product = {
     get address() {

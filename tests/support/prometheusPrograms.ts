@@ -31,20 +31,20 @@ export async function startPrometheusProgram(
   const args = [`--config.file=${configFile}`, `--web.listen-address=127.0.0.1:${port}`, ...own, ...flags]
   const child = spawn(program(name), args, { stdio: ['ignore', log, log] })
   closeSync(log)
-  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()))
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const killAtExit = () => child.kill('SIGKILL')
   process.on('exit', killAtExit)
   const stop = async () => {
     process.off('exit', killAtExit)
     child.kill('SIGTERM')
-    await gone
+    await exited
   }
   try {
     await until(`${name} to be ready`, async () => {
       if (child.exitCode !== null) throw new Error(`${name} ended:\n${await readFile(logFile, 'utf8')}`)
-      const answer = await fetch(`${url}/-/ready`).catch(() => null)
+      const response = await fetch(`${url}/-/ready`).catch(() => null)
       // With basic auth, a 401 also shows that the server is up.
-      return answer?.ok === true || answer?.status === 401
+      return response?.ok === true || response?.status === 401
     })
   } catch (error) {
     await stop()

@@ -58,31 +58,33 @@ export async function startPrometheus(options: {
     { stdio: 'ignore' },
   )
   process.on('exit', () => child.kill('SIGKILL'))
-  const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()))
-  const ask = async (what: string) => (await fetch(`http://127.0.0.1:${port}${what}`)).json()
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
+  const getJson = async (route: string) => (await fetch(`http://127.0.0.1:${port}${route}`)).json()
   const server: PrometheusServer = {
     version: /version (\S+)/.exec((await run(binary, ['--version'])).stdout)?.[1] ?? 'unknown',
     async firing(rule) {
-      const answer = (await ask('/api/v1/alerts')) as {
+      const response = (await getJson('/api/v1/alerts')) as {
         data: { alerts: { labels: Record<string, string>; state: string }[] }
       }
-      return answer.data.alerts
+      return response.data.alerts
         .filter(({ labels, state }) => labels.alertname === rule && state === 'firing')
         .map(({ labels }) => labels.instance ?? '')
     },
     async query(promql, atMs) {
-      const { data } = await ask(`/api/v1/query?${new URLSearchParams({ query: promql, time: String(atMs / 1000) })}`)
+      const { data } = await getJson(
+        `/api/v1/query?${new URLSearchParams({ query: promql, time: String(atMs / 1000) })}`,
+      )
       return new Map(data.result.map(({ metric, value }) => [metric.instance, Number(value[1])]))
     },
     async stop() {
       child.kill('SIGTERM')
-      await gone
+      await exited
       await rm(folder, { recursive: true, force: true })
     },
   }
   await until('Prometheus to be ready', async () => {
-    const answer = await fetch(`http://127.0.0.1:${port}/-/ready`).catch(() => null)
-    return answer?.ok === true
+    const response = await fetch(`http://127.0.0.1:${port}/-/ready`).catch(() => null)
+    return response?.ok === true
   })
   return server
 }

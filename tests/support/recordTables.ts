@@ -2,7 +2,7 @@ import type { Cell } from '../../lib/store/sql/engine/database'
 import { databasePath, openForWriting } from '../../lib/store/sql/engine/openDatabase'
 
 /** Direct SQL access to a database, for tests that inspect or alter what the store wrote. */
-export interface RecordTables {
+export interface DatabaseTables {
   /** Returns the first column of the first row. */
   cell(sql: string, ...values: unknown[]): Cell | undefined
   column(sql: string): (Cell | undefined)[]
@@ -15,16 +15,16 @@ export interface RecordTables {
 }
 
 /** PostgreSQL versions of the SQLite functions that tests use to alter rows. */
-const tamperers = `
+const sqliteFunctions = `
   CREATE OR REPLACE FUNCTION zeroblob(BIGINT) RETURNS BYTEA LANGUAGE sql
     AS 'SELECT decode(repeat(''00'', $1::INTEGER), ''hex'')';
   CREATE OR REPLACE FUNCTION json_set(TEXT, TEXT, BIGINT) RETURNS TEXT LANGUAGE sql
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
 /** Opens a path or a DATABASE_URL. The caller must close the result. */
-export function openTables(pathOrUrl: string): RecordTables {
+export function openTables(pathOrUrl: string): DatabaseTables {
   const db = openForWriting(databasePath(pathOrUrl))
-  if (db.engine === 'postgresql') db.exec(tamperers)
+  if (db.engine === 'postgresql') db.exec(sqliteFunctions)
   return {
     cell: (sql, ...values) => db.prepare(sql).get(...values)?.[0],
     column: (sql) =>

@@ -36,7 +36,7 @@ export function recordedModel(streams: ReadonlyMap<string, readonly string[]>): 
  * Waits until every resource is recorded through `revision`. It sends a bookmark once all watches are open, which
  * confirms that no delayed event is outstanding.
  */
-export async function everythingTold(server: FakeApiserver, { writer, cluster }: ApiRecording, revision: bigint) {
+export async function waitForAllResources(server: FakeApiserver, { writer, cluster }: ApiRecording, revision: bigint) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size, 30_000)
   server.bookmark()
   await until(

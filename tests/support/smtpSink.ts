@@ -24,8 +24,8 @@ export async function startSmtpSink(certificate?: { cert: Buffer; key: Buffer },
     let login: string | null = null
     let data: string | null = null
     let rest = ''
-    const say = (line: string) => void socket.write(`${line}\r\n`)
-    const answer = (line: string) => {
+    const reply = (line: string) => void socket.write(`${line}\r\n`)
+    const handleLine = (line: string) => {
       if (data !== null) {
         if (line !== '.') {
           data += `${line}\n`
@@ -34,42 +34,42 @@ export async function startSmtpSink(certificate?: { cert: Buffer; key: Buffer },
         mails.push({ ...mail, data, login, encrypted })
         data = null
         mail = { from: '', to: [] }
-        return say(refusals.get('DATA') ?? '250 taken')
+        return reply(refusals.get('DATA') ?? '250 taken')
       }
-      const [word = ''] = line.toUpperCase().split(' ')
-      const refusal = refusals.get(word) ?? refusals.get(line)
-      if (refusal !== undefined && word !== 'DATA') return say(refusal)
-      if (word === 'EHLO') {
+      const [command = ''] = line.toUpperCase().split(' ')
+      const refusal = refusals.get(command) ?? refusals.get(line)
+      if (refusal !== undefined && command !== 'DATA') return reply(refusal)
+      if (command === 'EHLO') {
         greetings.push(line.slice('EHLO '.length))
         const tls = certificate !== undefined && !encrypted ? ['250-STARTTLS'] : []
-        return say(['250-sink', ...tls, '250 AUTH PLAIN'].join('\r\n'))
+        return reply(['250-sink', ...tls, '250 AUTH PLAIN'].join('\r\n'))
       }
-      if (word === 'STARTTLS' && certificate !== undefined) {
-        say('220 go on')
+      if (command === 'STARTTLS' && certificate !== undefined) {
+        reply('220 go on')
         socket.removeAllListeners('data')
         const secure = new TLSSocket(socket, { isServer: true, secureContext: createSecureContext(certificate) })
         secure.on('error', () => undefined)
         return serve(secure, true)
       }
-      if (word === 'AUTH') {
+      if (command === 'AUTH') {
         login = Buffer.from(line.split(' ')[2] ?? '', 'base64')
           .toString('utf8')
           .replaceAll('\0', ':')
-        return say('235 welcome')
+        return reply('235 welcome')
       }
-      if (word === 'MAIL') mail.from = line.slice('MAIL FROM:'.length)
-      if (word === 'RCPT') mail.to.push(line.slice('RCPT TO:'.length))
-      if (word === 'DATA') {
+      if (command === 'MAIL') mail.from = line.slice('MAIL FROM:'.length)
+      if (command === 'RCPT') mail.to.push(line.slice('RCPT TO:'.length))
+      if (command === 'DATA') {
         data = ''
-        return say('354 go on')
+        return reply('354 go on')
       }
-      if (word === 'QUIT') return void socket.end('221 bye\r\n')
-      say('250 ok')
+      if (command === 'QUIT') return void socket.end('221 bye\r\n')
+      reply('250 ok')
     }
     socket.on('data', (chunk: Buffer) => {
       const lines = (rest + chunk.toString('utf8')).split('\r\n')
       rest = lines.pop() ?? ''
-      for (const line of lines) answer(line)
+      for (const line of lines) handleLine(line)
     })
   }
 

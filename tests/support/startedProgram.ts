@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import type { Newcomer } from './newcomer'
+import type { UnprivilegedUser } from './newcomer'
 import { until } from './until'
 
 /** An etcdscope instance that was started with an arbitrary command, as from a terminal. */
@@ -17,7 +17,7 @@ export interface StartedProgram {
 }
 
 export interface StartOptions {
-  readonly newcomer: Newcomer
+  readonly newcomer: UnprivilegedUser
   readonly cwd: string
   readonly env?: Readonly<Record<string, string>>
   readonly withinMs?: number
@@ -92,8 +92,8 @@ export function liveCluster(address: string, name: string): Promise<Cluster> {
   return until(
     `${name} to be live with a leader`,
     async () => {
-      const answer = await fetch(`${address}/api/v1/clusters`)
-      const { items } = (await answer.json()) as { items: Cluster[] }
+      const response = await fetch(`${address}/api/v1/clusters`)
+      const { items } = (await response.json()) as { items: Cluster[] }
       return items.find((item) => item.name === name && item.state === 'live' && item.leader !== null)
     },
     60_000,

@@ -28,7 +28,7 @@ interface Pair {
 }
 
 /** Returns a stream that delays each chunk and preserves their order. */
-function later(delayMs: () => number): Transform {
+function delayStream(delayMs: () => number): Transform {
   const waiting: Buffer[] = []
   return new Transform({
     highWaterMark: 64 * 1024 * 1024,
@@ -41,7 +41,7 @@ function later(delayMs: () => number): Transform {
 }
 
 /** Starts a proxy that adds this round-trip time to the server's responses. */
-export async function startDistantServer(
+export async function startLatencyProxy(
   port: number,
   roundTripMs: number,
 ): Promise<{ port: number; move(roundTripMs: number): void; stop(): void }> {
@@ -53,8 +53,8 @@ export async function startDistantServer(
       server.destroy()
     }
     for (const socket of [client, server]) socket.setNoDelay(true).on('error', end).on('close', end)
-    client.pipe(later(() => oneWayMs)).pipe(server)
-    server.pipe(later(() => oneWayMs)).pipe(client)
+    client.pipe(delayStream(() => oneWayMs)).pipe(server)
+    server.pipe(delayStream(() => oneWayMs)).pipe(client)
   })
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve))
   return {
@@ -100,15 +100,15 @@ export async function startTcpProxy(
       cutAt = null
       reset(pair)
     })
-    if (stalled) hold(pair)
+    if (stalled) pause(pair)
   })
-  const hold = ({ client, server }: Pair) => {
+  const pause = ({ client, server }: Pair) => {
     client.unpipe(server)
     server.unpipe(client)
     client.pause()
     server.pause()
   }
-  const release = ({ client, server }: Pair) => {
+  const resume = ({ client, server }: Pair) => {
     client.pipe(server)
     server.pipe(client)
   }
@@ -133,7 +133,7 @@ export async function startTcpProxy(
     },
     stall: (on) => {
       stalled = on
-      for (const pair of pairs) on ? hold(pair) : release(pair)
+      for (const pair of pairs) on ? pause(pair) : resume(pair)
     },
     refuse: (on) => {
       refusing = on

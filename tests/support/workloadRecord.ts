@@ -18,7 +18,7 @@ import { createDatabase } from './postgresServer'
 import { type RecordedEvent, readRecordedHistory, readRecordedTimeline } from './recordedHistory'
 
 /** A temporary database to which a test appends Kubernetes changes, and from which it derives workloads. */
-export interface WorkloadRecord {
+export interface WorkloadDatabase {
   readonly writer: StoreWriter
   readonly reader: StoreReader
   readonly cluster: ClusterRef
@@ -29,7 +29,7 @@ export interface WorkloadRecord {
   close(): Promise<void>
 }
 
-export async function openWorkloadRecord(): Promise<WorkloadRecord> {
+export async function openWorkloadDatabase(): Promise<WorkloadDatabase> {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-workloads-'))
   const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
   const databaseUrl =

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { seriousFindings } from '../../support/axe'
 import { watchErrors } from '../../support/browser'
-import { sidewaysOverflow } from '../../support/narrowPage'
+import { horizontalOverflow } from '../../support/narrowPage'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 
@@ -161,7 +161,7 @@ describe.each([
     const { page } = await openPage(where)
     await page.getByRole('heading', { name: words }).waitFor()
     expect(await seriousFindings(page)).toEqual([])
-    expect(await sidewaysOverflow(page)).toBeLessThanOrEqual(0)
+    expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
     await page.close()
   })
 })

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
-import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
 import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/madeObjects'
 
 /** A workload state may only depend on changes up to the evaluation time. */
 
-let record: WorkloadRecord
+let record: WorkloadDatabase
 beforeAll(async () => {
-  record = await openWorkloadRecord()
+  record = await openWorkloadDatabase()
   const version = (generation: number, more: object) =>
     deployment('web', { generation, observed: generation, replicas: 2, ready: 2, ...more })
   await record.append([
@@ -48,7 +48,7 @@ it.each<[number, number | null, boolean, boolean]>([
 })
 
 it('counts an unready node in live mode even if a fast clock dated the change later', async () => {
-  const ahead = await openWorkloadRecord()
+  const ahead = await openWorkloadDatabase()
   onTestFinished(() => ahead.close())
   await ahead.append([
     change(1, 'nodes', node('node-1', true), 'node-1', { op: 'create' }),
@@ -64,7 +64,7 @@ it('counts an unready node in live mode even if a fast clock dated the change la
 })
 
 it('explains rejected StatefulSet pods with the message of an Event', async () => {
-  const rejected = await openWorkloadRecord()
+  const rejected = await openWorkloadDatabase()
   onTestFinished(() => rejected.close())
   const objectOf = (kind: string, name: string, parts: object): TestObject =>
     ({ apiVersion: 'v1', kind, metadata: { name, namespace: 'shop', uid: `uid-${name}` }, ...parts }) as TestObject

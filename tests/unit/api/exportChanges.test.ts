@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serving'
 import { openAuditStore } from '@/lib/store'
 import { configMapRequest } from '../../support/auditEvents'
-import { runHere } from '../../support/commandLine'
+import { runCli } from '../../support/commandLine'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
 import { callRoute } from './routes'
@@ -107,7 +107,7 @@ it('rejects a preset together with a resource', async () => {
 })
 
 it('is available from the CLI, which also shows users in its tables', async () => {
-  const run = async (...args: string[]) => (await runHere(args, { env: { DATABASE_URL: databaseUrl } })).out
+  const run = async (...args: string[]) => (await runCli(args, { env: { DATABASE_URL: databaseUrl } })).out
   const [, ...rest] = (await run('export-changes', '--all', '--format', 'ndjson')).trimEnd().split('\n')
   // The CLI masks the Secret that this database stores in clear text, but the test's API reader does not.
   const comparable = (all) => all.filter(({ key }) => key !== '/other/secret')

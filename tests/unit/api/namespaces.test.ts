@@ -4,7 +4,7 @@ import { type EndpointName, endpoints } from '@/lib/contract'
 import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { readRecordedHistory } from '../../support/recordedHistory'
-import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
 import { callRoute } from './routes'
 
 /** Compares what an unrestricted caller and a caller limited to one namespace see of a recorded cluster. */
@@ -21,7 +21,7 @@ let foreignKey = ''
 let foreignRevision = 0n
 
 beforeAll(async () => {
-  const record = await openWorkloadRecord()
+  const record = await openWorkloadDatabase()
   const changes = recordedChanges(readRecordedHistory().slice(0, 6_000))
   await record.append(changes)
   await record.derive()

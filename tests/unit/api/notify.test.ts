@@ -215,7 +215,7 @@ describe('the channel endpoints', () => {
 
   it('return the result of a test notification and update the channel health', async () => {
     const receiver = await startHttpReceiver()
-    receiver.answers.push({ status: 500, body: 'you sent canary-hmac' })
+    receiver.responses.push({ status: 500, body: 'you sent canary-hmac' })
     const body = { name: 'tested', target: hook(receiver.url, { secret: 'canary-hmac' }) }
     const { id } = await requestOk<Channel>('createChannel', { body })
     const failed = await requestOk<{ tookMs: number }>('testChannel', { params: { id } })
@@ -260,10 +260,10 @@ describe('the channel endpoints', () => {
       sink.refusals.clear()
       const { id } = await requestOk<Channel>('createChannel', { body: { name: `canary ${i}`, target } })
       expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: true })
-      receiver.answers.push({ status: 401, body: receiver.requests.at(-1)?.body ?? '' })
+      receiver.responses.push({ status: 401, body: receiver.requests.at(-1)?.body ?? '' })
       sink.refusals.set('AUTH', '535 canary-password is wrong')
       expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: false })
-      receiver.answers.length = 0
+      receiver.responses.length = 0
       await raw('changeChannel', {
         params: { id },
         body: { name: `canary ${i}`, target: { ...target, kind: 'none' } },

@@ -6,9 +6,9 @@ import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serving'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
-import { createRequestMaker, type MadeRequest } from '../../support/openapiRequests'
+import { createRequestMaker, type GeneratedRequest } from '../../support/openapiRequests'
 import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
 import { callRoute } from './routes'
 
 /** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
@@ -17,14 +17,14 @@ const seed = Number(process.env.FUZZ_SEED ?? 1)
 /** Only a request that hangs reaches this limit, even on a busy machine. */
 const timeoutMs = 20_000
 
-let record: WorkloadRecord
+let record: WorkloadDatabase
 let known: Record<string, unknown[]>
 const cleanups: (() => Promise<void> | void)[] = []
 
 let createSpareCluster = async (): Promise<unknown> => null
 
 beforeAll(async () => {
-  record = await openWorkloadRecord()
+  record = await openWorkloadDatabase()
   const changes = recordedChanges().slice(0, 3_000)
   await record.append(changes)
   await record.derive()
@@ -79,7 +79,7 @@ afterAll(async () => {
 })
 
 /** Remembers the IDs and cursors in a response, so that later requests can refer to existing items. */
-function learn({ collection }: MadeRequest, text: string): void {
+function learn({ collection }: GeneratedRequest, text: string): void {
   const result: unknown = JSON.parse(text)
   if (typeof result !== 'object' || result === null) return
   if ('nextCursor' in result && result.nextCursor !== null) known.cursor?.push(result.nextCursor)
@@ -87,7 +87,7 @@ function learn({ collection }: MadeRequest, text: string): void {
   if ('id' in created) known[`${collection}.id`] = [created.id, ...(known[`${collection}.id`] ?? [])].slice(0, 3)
 }
 
-async function send(request: MadeRequest) {
+async function send(request: GeneratedRequest) {
   const { operation, method, params, query, body } = request
   // The configured cluster cannot be archived or deleted.
   const usesSpare = ['archiveCluster', 'deleteCluster'].includes(operation) && params.cluster === 'prod'

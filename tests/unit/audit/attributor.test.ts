@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { type AuditRequest, openAuditStore, openReader, upgradeDatabase } from '@/lib/store'
 import { configMapRequest } from '../../support/auditEvents'
 import { openTables } from '../../support/recordTables'
-import { unpackRecord } from '../../support/releasedRecord'
+import { unpackDatabase } from '../../support/releasedRecord'
 import { change, temporaryFolder, testRecord } from '../store/recordFixture'
 
 const { signal } = new AbortController()
@@ -55,7 +55,7 @@ it.each<[string, Step[]]>([
 })
 
 it('evaluates the authors in a format 5 database again, and leaves both hash chains intact', async () => {
-  const { databaseUrl, folder } = unpackRecord('5', temporaryFolder())
+  const { databaseUrl, folder } = unpackDatabase('5', temporaryFolder())
   await upgradeDatabase({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   const store = await openAuditStore({ databaseUrl, clock: systemClock })

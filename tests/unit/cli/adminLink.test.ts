@@ -2,14 +2,14 @@ import { expect, it, onTestFinished } from 'vitest'
 import { hashOfSecret } from '@/lib/access/secret'
 import { systemClock } from '@/lib/core/clock'
 import { openOperatorWriter } from '@/lib/store'
-import { runHere } from '../../support/commandLine'
-import { unpackRecord } from '../../support/releasedRecord'
+import { runCli } from '../../support/commandLine'
+import { unpackDatabase } from '../../support/releasedRecord'
 import { temporaryFolder } from '../store/recordFixture'
 
 it('admin-link prints a single-use link that creates an admin', async () => {
-  const { databaseUrl } = unpackRecord('1', temporaryFolder())
+  const { databaseUrl } = unpackDatabase('1', temporaryFolder())
   const env = { DATABASE_URL: databaseUrl, ETCDSCOPE_EXTERNAL_URL: 'https://etcdscope.example' }
-  const { code, out } = await runHere(['admin-link'], { env })
+  const { code, out } = await runCli(['admin-link'], { env })
   const secret = /^https:\/\/etcdscope\.example\/sign-in#link=([\w-]{43})\n$/.exec(out)?.[1] ?? ''
   expect([code, secret]).toEqual([0, expect.stringMatching(/./)])
 

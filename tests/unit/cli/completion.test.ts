@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { scripts } from '@/lib/cli/completion/scripts'
-import { runHere } from '../../support/commandLine'
-import { unpackRecord } from '../../support/releasedRecord'
+import { runCli } from '../../support/commandLine'
+import { unpackDatabase } from '../../support/releasedRecord'
 
 let folder = ''
 let env: Record<string, string> = {}
 beforeAll(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-completion-'))
-  env = { DATABASE_URL: unpackRecord('1', folder).databaseUrl }
+  env = { DATABASE_URL: unpackDatabase('1', folder).databaseUrl }
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -28,7 +28,7 @@ describe('__complete', () => {
     ['etcdscope get deploy/media/th', ['deploy/media/thumbnailer']],
     ['etcdscope -n media get deploy/th', ['deploy/thumbnailer']],
   ])('completes %s', async (line, values) => {
-    const { out } = await runHere(['__complete', line], { env })
+    const { out } = await runCli(['__complete', line], { env })
     expect(out.split('\n').map((text) => text.split('\t', 1)[0])).toEqual([...values, ''])
   })
 })

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { changesResponse, historyResponse } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
-import { runHere } from '../../support/commandLine'
-import { unpackRecord } from '../../support/releasedRecord'
+import { runCli } from '../../support/commandLine'
+import { unpackDatabase } from '../../support/releasedRecord'
 import { change } from '../store/recordFixture'
 
 /** Runs the query commands in this process against the recorded history of a Kubernetes cluster. */
@@ -15,12 +15,12 @@ let folder = ''
 let env: Record<string, string> = {}
 beforeAll(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-cli-'))
-  env = { DATABASE_URL: unpackRecord('1', folder).databaseUrl }
+  env = { DATABASE_URL: unpackDatabase('1', folder).databaseUrl }
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const run = (line: string, columns?: number) =>
-  runHere(line.split(' '), { env, ...(columns === undefined ? {} : { columns }) })
+  runCli(line.split(' '), { env, ...(columns === undefined ? {} : { columns }) })
 
 describe('history', () => {
   it.each(['/registry/deployments/media/thumbnailer', 'deploy/media/thumbnailer', 'Deployment/thumbnailer -n media'])(
@@ -76,7 +76,7 @@ describe('changes', () => {
 describe('changes of several clusters', () => {
   let ownEnv: Record<string, string> = {}
   beforeAll(async () => {
-    const { databaseUrl } = unpackRecord('2', folder)
+    const { databaseUrl } = unpackDatabase('2', folder)
     ownEnv = { DATABASE_URL: databaseUrl }
     const writer = await openWriter({ databaseUrl, clock: systemClock })
     const cluster = await writer.ensureCluster('other', 'etcd', false)
@@ -86,7 +86,7 @@ describe('changes of several clusters', () => {
     await writer.append({ cluster, epoch: 1, ownership, changes, through: 3n })
     await writer.close()
   })
-  const runOnAll = (line: string) => runHere(line.split(' '), { env: ownEnv })
+  const runOnAll = (line: string) => runCli(line.split(' '), { env: ownEnv })
 
   it('lists all clusters together and names the cluster of each change', async () => {
     const { code, out, err } = await runOnAll('changes --limit 3')

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { commands } from '@/lib/cli/commands'
 import { parseCommandLine } from '@/lib/cli/readCall'
-import { runHere } from '../../support/commandLine'
+import { runCli } from '../../support/commandLine'
 
 const head = 'aB'.repeat(32)
 
@@ -64,7 +64,7 @@ describe('usage errors', () => {
     ],
     [['verify', '--head=12'], '--head must be the 64 hex digits printed by an earlier verify.'],
   ])('exits with code 2 and a helpful message for %j', async (args, message) => {
-    expect(await runHere(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${message}\n` })
+    expect(await runCli(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${message}\n` })
   })
 })
 
@@ -72,7 +72,7 @@ describe('every command', () => {
   const all = commands.map(({ spec }) => [spec.name, spec] as const)
 
   it.each(all)('prints help for %s within 80 columns, with valid examples', async (name, spec) => {
-    const { out, code } = await runHere([name, '--help'])
+    const { out, code } = await runCli([name, '--help'])
     expect(code).toBe(0)
     expect(out).toContain(`usage: etcdscope ${name}`)
     for (const { line } of spec.examples) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../../support/commandLine'
+import { runCli } from '../../support/commandLine'
 import { freePorts } from '../../support/freePorts'
 import { startHttpReceiver } from '../../support/httpReceiver'
 
@@ -11,12 +11,12 @@ const problemResponse = (status: number, code: string, detail: string) => ({
 
 it('sends the token and retries after Retry-After', async () => {
   const server = await startHttpReceiver()
-  server.answers.push(
+  server.responses.push(
     { ...problemResponse(429, 'TOO_MANY_REQUESTS', 'Slowly.'), headers: { 'retry-after': '0' } },
     { body: empty },
   )
   const env = { ETCDSCOPE_URL: `${server.url}/under/`, ETCDSCOPE_TOKEN: 'esc_1' }
-  expect(await runHere(['alerts'], { env })).toEqual({ code: 0, out: '', err: 'No alert is firing.\n' })
+  expect(await runCli(['alerts'], { env })).toEqual({ code: 0, out: '', err: 'No alert is firing.\n' })
   expect(server.requests.map(({ path }) => path)).toEqual(Array(2).fill('/under/api/v1/alerts?limit=50&state=firing'))
   expect(server.requests[0]?.headers.authorization).toBe('Bearer esc_1')
 })
@@ -30,15 +30,15 @@ it.each([
   [{ body: '{"items":1}' }, 1, 'returned an unexpected response'],
 ])('handles the response %j with exit code %i', async (response, code, message) => {
   const server = await startHttpReceiver()
-  server.answers.push(response)
-  const result = await runHere(['alerts', '--server', server.url])
+  server.responses.push(response)
+  const result = await runCli(['alerts', '--server', server.url])
   expect(result.code).toBe(code)
   expect(result.err).toContain(message)
 })
 
 it('names a server that is unreachable', async () => {
   const [port] = await freePorts(1)
-  const { code, err } = await runHere(['alerts', '--server', `127.0.0.1:${port}`])
+  const { code, err } = await runCli(['alerts', '--server', `127.0.0.1:${port}`])
   expect(code).toBe(1)
   expect(err).toBe(`etcdscope: Cannot connect to http://127.0.0.1:${port}: connection refused.\n`)
 })

@@ -2,12 +2,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { deriveUnwatched } from '@/lib/collector/deriveOthers'
 import { systemClock } from '@/lib/core/clock'
 import { readRecordedHistory } from '../../support/recordedHistory'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
 
 /** The history of an unwatched cluster, which an older version left without derived workloads. */
-let record: WorkloadRecord
+let record: WorkloadDatabase
 beforeEach(async () => {
-  record = await openWorkloadRecord()
+  record = await openWorkloadDatabase()
   await record.append(recordedChanges(readRecordedHistory().slice(0, 1_500)))
 })
 afterEach(() => record.close())

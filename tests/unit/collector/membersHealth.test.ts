@@ -13,7 +13,7 @@ const stray = statusOf('c', 'c', { clusterId: 'c2' })
 /** Members a, b and c, of which `configured` are given as endpoints and `unreachable` never respond. */
 function watching(configured: string, unreachable = '') {
   const world = threeMembers()
-  for (const id of unreachable) world.answers.delete(urlOf(id))
+  for (const id of unreachable) world.statuses.delete(urlOf(id))
   const endpoints = [...configured].map(urlOf)
   const membership = new Membership(endpoints)
   membership.follow('c1')
@@ -68,7 +68,7 @@ it('ignores the last peer report of a dead member', async () => {
   const { world, settled, reportPeers } = watching('ab', 'c')
   reportPeers('b', { a: 1, c: 1 })
   expect(await settled()).toBe('available, healthy healthy healthy')
-  world.answers.delete(urlOf('b'))
+  world.statuses.delete(urlOf('b'))
   world.metrics.clear()
   expect(await settled()).toBe('available, healthy unhealthy unknown')
 })
@@ -83,8 +83,8 @@ it.each([
 ])('detects a lost quorum while $name', async ({ reachable, hidden, expected }) => {
   const { world, settled } = watching(reachable, hidden)
   await settled()
-  for (const id of reachable) world.answers.set(urlOf(id), statusOf(id, null))
-  world.read = noQuorum
+  for (const id of reachable) world.statuses.set(urlOf(id), statusOf(id, null))
+  world.readError = noQuorum
   expect(await settled()).toBe(expected)
 })
 
@@ -92,16 +92,16 @@ it('takes no evidence from a wiped member that kept its member ID', async () => 
   const { world, settled, reportPeers } = watching('abc')
   reportPeers('c', {})
   await settled()
-  world.answers.set(urlOf('c'), stray)
+  world.statuses.set(urlOf('c'), stray)
   expect(await settled()).toBe('available, healthy healthy unhealthy, c2')
-  for (const id of 'ab') world.answers.delete(urlOf(id))
+  for (const id of 'ab') world.statuses.delete(urlOf(id))
   world.list = world.list.filter(({ id }) => id === 'c')
   expect(await settled()).toBe('lost, unhealthy unhealthy unhealthy, c2')
 })
 
 it('reports another cluster at an advertised URL unless the peers are connected to that member', async () => {
   const { world, settled, reportPeers } = watching('a')
-  world.answers.set(urlOf('c'), stray)
+  world.statuses.set(urlOf('c'), stray)
   expect(await settled()).toBe('available, healthy healthy unhealthy, c2')
   reportPeers('a', { b: 1, c: 1 })
   expect(await settled()).toBe('available, healthy healthy healthy')
@@ -111,14 +111,14 @@ it('does not count a removed member that still responds', async () => {
   const { world, settled } = watching('abc')
   await settled()
   world.list = world.list.filter(({ id }) => id !== 'c')
-  world.answers.set(urlOf('c'), statusOf('c', null))
+  world.statuses.set(urlOf('c'), statusOf('c', null))
   expect(await settled()).toBe('available, healthy healthy')
 })
 
 it('keeps a dead member unhealthy when etcdscope itself stalls', async () => {
   const { world, settled, everHealthy } = watching('abc')
   await settled()
-  world.answers.delete(urlOf('c'))
+  world.statuses.delete(urlOf('c'))
   await settled()
   everHealthy.clear()
   world.clock.standStill(4_000)
@@ -136,7 +136,7 @@ it.each([
     // This latency raises the timeout to its maximum of 10 s.
     for (const id of frozen) world.delaysMs.set(urlOf(id), 2_600)
     expect(await settled(60_000)).toBe('available, healthy healthy healthy')
-    for (const id of frozen) world.answers.set(urlOf(id), 'hangs')
+    for (const id of frozen) world.statuses.set(urlOf(id), 'hangs')
     expect(await settled(8_000)).toBe(expected)
   },
 )

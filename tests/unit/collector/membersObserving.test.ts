@@ -42,7 +42,7 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
     samples,
     /** The sequence of distinct states that were stored for a member. */
     lane: (id: string) => {
-      const states = writer.looks.flatMap((look) => look.states.filter((s) => s.memberId === id).map((s) => s.state))
+      const states = writer.polls.flatMap((look) => look.states.filter((s) => s.memberId === id).map((s) => s.state))
       return states.filter((state, at) => state !== states[at - 1])
     },
     ups: (id: string) => [...new Set(samples('up').flatMap((s) => (s.labels.member_id === id ? s.value : [])))],
@@ -83,7 +83,7 @@ describe('polling live members', () => {
     world.delaysMs.clear()
     await world.clock.advance(6_000)
     expect(observer.member('b')?.healthy).toBe(true)
-    world.answers.set(urlOf('b'), 'hangs')
+    world.statuses.set(urlOf('b'), 'hangs')
     await world.clock.advance(5_000)
     expect(observer.member('b')?.healthy).toBe(false)
     await observer.stop()
@@ -121,19 +121,19 @@ describe('polling live members', () => {
     const world = threeMembers()
     const observer = watchOf(world)
     await world.clock.advance(10_500)
-    world.answers.delete(urlOf('c'))
+    world.statuses.delete(urlOf('c'))
     await world.clock.advance(1_000)
-    world.answers.set(urlOf('c'), statusOf('c', 'a'))
+    world.statuses.set(urlOf('c'), statusOf('c', 'a'))
     await world.clock.advance(5_000)
     expect(observer.lane('c')).toEqual(['follower'])
 
     const goneMs = world.clock.nowMs()
-    world.answers.delete(urlOf('c'))
+    world.statuses.delete(urlOf('c'))
     await world.clock.advance(5_000)
     expect(observer.lane('c')).toEqual(['follower', 'down'])
     expect(observer.ups('c')).toEqual([1, 0])
     expect(observer.member('c')).toMatchObject({ healthy: false, error: 'http://c:2379 refused the connection' })
-    const first = observer.writer.looks.find((look) => look.states.some((s) => s.state === 'down'))
+    const first = observer.writer.polls.find((look) => look.states.some((s) => s.state === 'down'))
     expect(first?.atMs).toBeLessThanOrEqual(goneMs + 1_000)
     await observer.stop()
   })
@@ -144,7 +144,7 @@ describe('polling live members', () => {
     world.metrics.set(urlOf('c'), metricsOf('c', { ...has, etcd_disk_defrag_inflight: 1 }))
     const observer = watchOf(world)
     await world.clock.advance(10_000)
-    world.answers.set(urlOf('c'), 'hangs')
+    world.statuses.set(urlOf('c'), 'hangs')
     await world.clock.advance(60_000)
     expect(observer.lane('c')).toEqual(['follower'])
     expect(observer.ups('c')).toEqual([1])
@@ -174,14 +174,14 @@ describe('alarms', () => {
     const world = threeMembers()
     const raised = `memberID:${0xc} alarm:NOSPACE `
     const setStatusErrors = (ids: readonly string[], errors: readonly string[]) => {
-      for (const id of ids) world.answers.set(urlOf(id), statusOf(id, 'a', { errors }))
+      for (const id of ids) world.statuses.set(urlOf(id), statusOf(id, 'a', { errors }))
     }
     const observer = watchOf(world)
     await world.clock.advance(5_000)
     setStatusErrors(memberIds, [raised])
     await world.clock.advance(20_000)
     world.list = world.list.filter(({ id }) => id !== 'c')
-    world.answers.delete(urlOf('c'))
+    world.statuses.delete(urlOf('c'))
     await world.clock.advance(60_000)
     expect(observer.view()?.members.map(({ id }) => id)).toEqual(['a', 'b'])
     /** Returns member c's alarm samples from the next ten seconds. */
@@ -204,12 +204,12 @@ describe('one address for several members', () => {
   it("shows each member's own values without flapping as the backend changes", async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
-    for (const id of memberIds) world.answers.delete(urlOf(id))
+    for (const id of memberIds) world.statuses.delete(urlOf(id))
     const observer = watchOf(world, { endpoints: [balancer] })
     const order = 'abcabbcabacacbbacbaacccabb'
     for (let second = 0; second < 90; second++) {
       const id = order[second % order.length] ?? 'a'
-      world.answers.set(balancer, statusOf(id, 'a', { revision: BigInt(100 + id.charCodeAt(0)) }))
+      world.statuses.set(balancer, statusOf(id, 'a', { revision: BigInt(100 + id.charCodeAt(0)) }))
       await world.clock.advance(1_000)
     }
     expect(memberIds.map((id) => observer.member(id)?.revision)).toEqual(['197', '198', '199'])
@@ -218,8 +218,8 @@ describe('one address for several members', () => {
     expect(observer.writer.changes).toEqual([])
     expect(observer.view()?.restrictions).toEqual([])
 
-    world.answers.delete(balancer)
-    world.read = new ScopeError('UNREACHABLE', 'refused')
+    world.statuses.delete(balancer)
+    world.readError = new ScopeError('UNREACHABLE', 'refused')
     await world.clock.advance(20_000)
     expect(observer.view()).toMatchObject({
       leader: null,
@@ -233,8 +233,8 @@ describe('one address for several members', () => {
   it('marks an unreachable member as unobserved instead of down, and logs it once', async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
-    for (const id of memberIds) world.answers.delete(urlOf(id))
-    world.answers.set(balancer, statusOf('a', 'a'))
+    for (const id of memberIds) world.statuses.delete(urlOf(id))
+    world.statuses.set(balancer, statusOf('a', 'a'))
     const observer = watchOf(world, { endpoints: [balancer] })
     await world.clock.advance(60_000)
     expect(observer.lane('b')).toEqual([])
@@ -251,7 +251,7 @@ describe('one address for several members', () => {
     world.list = [{ ...listedAs('0'), name: 'proxy-host', clientUrls: [proxy] }]
     const observer = watchOf(world, { endpoints: [proxy] })
     for (let second = 0; second < 30; second++) {
-      world.answers.set(proxy, statusOf('abc'[second % 3] ?? 'a', 'a'))
+      world.statuses.set(proxy, statusOf('abc'[second % 3] ?? 'a', 'a'))
       await world.clock.advance(1_000)
     }
     expect(
@@ -271,7 +271,7 @@ describe('a read-only user', () => {
     world.unprivileged = true
     const lead = (leader: string, term: bigint) => {
       for (const id of memberIds) {
-        world.answers.set(urlOf(id), statusOf(id, null, { raftTerm: term, hasLeader: null, version: null }))
+        world.statuses.set(urlOf(id), statusOf(id, null, { raftTerm: term, hasLeader: null, version: null }))
         const isLeader = id === leader ? 1 : 0
         const values = {
           etcd_server_has_leader: 1,
@@ -321,7 +321,7 @@ describe('a read-only user', () => {
     world.metrics.clear()
     const learners = ['a', 'b']
     world.list = memberIds.map((id) => listedAs(id, learners.includes(id)))
-    world.listless = new Set(learners.map(urlOf))
+    world.rejectsMemberList = new Set(learners.map(urlOf))
     const observer = watchOf(world)
     await world.clock.advance(5_000)
     expect(observer.view()?.members.map(({ name, isLearner }) => `${name} ${isLearner}`)).toEqual([

@@ -39,7 +39,7 @@ describe('StatusPoller', () => {
     const { clock } = world
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
-    world.answers.set(urlOf('c'), 'hangs')
+    world.statuses.set(urlOf('c'), 'hangs')
     const before = clock.nowMs()
     const { observed, leader } = await poller.poll()
     expect(clock.nowMs() - before).toBe(800)
@@ -67,7 +67,7 @@ describe('StatusPoller', () => {
     world.delaysMs.set(urlOf('b'), statusMs)
     await poller.poll()
     world.delaysMs.clear()
-    for (const id of ['a', 'b', 'c']) world.answers.set(urlOf(id), statusOf(id, 'b', { raftTerm: 3n }))
+    for (const id of ['a', 'b', 'c']) world.statuses.set(urlOf(id), statusOf(id, 'b', { raftTerm: 3n }))
     await poller.poll()
     expect((await poller.poll()).changes).toMatchObject([{ transition }])
   })
@@ -77,9 +77,9 @@ describe('StatusPoller', () => {
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
     world.list = ['x', 'y'].map((id) => listedAs(id))
-    world.answers.set(urlOf('a'), statusOf('x', 'x', { raftTerm: 7n, clusterId: 'c2' }))
-    world.answers.set(urlOf('b'), statusOf('y', 'x', { raftTerm: 7n, clusterId: 'c2' }))
-    world.answers.delete(urlOf('c'))
+    world.statuses.set(urlOf('a'), statusOf('x', 'x', { raftTerm: 7n, clusterId: 'c2' }))
+    world.statuses.set(urlOf('b'), statusOf('y', 'x', { raftTerm: 7n, clusterId: 'c2' }))
+    world.statuses.delete(urlOf('c'))
     const { observed, changes, leader } = await poller.poll()
     expect(observed.clusterId).toBe('c2')
     expect(observed.members.map((m) => m.name)).toEqual(['m-x', 'm-y'])
@@ -97,7 +97,7 @@ describe('StatusPoller', () => {
     const listRequests = () => world.calls.filter((call) => call.startsWith('MemberList')).length
     expect(listRequests()).toBe(5)
     world.list = ['a', 'b', 'd'].map((id) => listedAs(id))
-    world.answers.set(urlOf('c'), statusOf('d', 'a'))
+    world.statuses.set(urlOf('c'), statusOf('d', 'a'))
     const { observed } = await poller.poll()
     expect(listRequests()).toBe(6)
     expect(observed.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
@@ -108,7 +108,7 @@ describe('StatusPoller', () => {
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
     expect((await poller.poll()).read?.ok).toBe(true)
-    world.read = new ScopeError('UNREACHABLE', 'no quorum')
+    world.readError = new ScopeError('UNREACHABLE', 'no quorum')
     expect((await poller.poll()).read?.ok).toBe(true)
     const readers = new Set<string | undefined>()
     for (let i = 0; i < 4; i++) {
@@ -117,17 +117,17 @@ describe('StatusPoller', () => {
       readers.add(read?.memberId)
     }
     expect(readers.size).toBeGreaterThan(1)
-    world.read = new ScopeError('PERMISSION_DENIED', 'may not read')
+    world.readError = new ScopeError('PERMISSION_DENIED', 'may not read')
     expect((await poller.poll()).read?.ok).toBe(true)
   })
 
   it('sends only Status to a learner', async () => {
     const world = threeMembers()
     world.list = [listedAs('a'), listedAs('b'), listedAs('c', true)]
-    world.answers.set(urlOf('c'), statusOf('c', 'a', { isLearner: true }))
+    world.statuses.set(urlOf('c'), statusOf('c', 'a', { isLearner: true }))
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
-    world.read = new ScopeError('UNREACHABLE', 'no quorum')
+    world.readError = new ScopeError('UNREACHABLE', 'no quorum')
     for (let i = 0; i < 15; i++) {
       await poller.poll()
       await world.clock.advance(1_000)
@@ -139,10 +139,10 @@ describe('StatusPoller', () => {
 describe('statusSamples', () => {
   it('reports up, term, lag and latency, and only up = 0 for a member that is down', async () => {
     const world = threeMembers()
-    world.answers.set(urlOf('b'), statusOf('b', 'a', { raftAppliedIndex: 15n }))
+    world.statuses.set(urlOf('b'), statusOf('b', 'a', { raftAppliedIndex: 15n }))
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
-    world.answers.delete(urlOf('c'))
+    world.statuses.delete(urlOf('c'))
     const printedNow = async () => {
       const { observed, read } = await poller.poll()
       return statusSamples(observed.members, read).map((s) => `${s.labels.member} ${s.metric} ${s.value}`)

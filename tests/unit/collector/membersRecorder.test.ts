@@ -36,7 +36,7 @@ describe('MemberRecorder', () => {
     const { writer, recorder: memberRecorder } = recorder()
     for (const atMs of [1, 2_001, 4_001]) memberRecorder.enqueue([{ states, atMs }], atMs === 2_001 ? [change(3n)] : [])
     await memberRecorder.settle()
-    expect(writer.looks.map((l) => l.atMs)).toEqual([1, 2_001, 4_001])
+    expect(writer.polls.map((l) => l.atMs)).toEqual([1, 2_001, 4_001])
     expect(writer.changes.map((c) => c.term)).toEqual([3n])
   })
 
@@ -46,7 +46,7 @@ describe('MemberRecorder', () => {
     for (let atMs = 0; atMs <= 4_500; atMs += 500) memberRecorder.enqueue([{ states, atMs }], [])
     for (const atMs of [5_000, 5_500]) memberRecorder.enqueue([{ states: nextTerm, atMs }], [])
     await memberRecorder.settle()
-    expect(writer.looks.map((l) => l.atMs)).toEqual([0, 2_000, 4_000, 4_500, 5_000, 5_500])
+    expect(writer.polls.map((l) => l.atMs)).toEqual([0, 2_000, 4_000, 4_500, 5_000, 5_500])
   })
 
   it('keeps leader changes across a store outage, and logs it once', async () => {
@@ -59,7 +59,7 @@ describe('MemberRecorder', () => {
     writer.refuse = null
     await memberRecorder.settle()
     expect(writer.changes.map((c) => c.term)).toEqual([3n, 4n])
-    expect(writer.looks.map((l) => l.atMs)).toEqual([3, 4])
+    expect(writer.polls.map((l) => l.atMs)).toEqual([3, 4])
     expect(logs).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
@@ -72,7 +72,7 @@ describe('MemberRecorder', () => {
     }
     writer.refuse = null
     await memberRecorder.settle()
-    expect(writer.looks.length).toBeLessThanOrEqual(120)
-    expect(writer.looks.at(-1)?.atMs).toBe(499)
+    expect(writer.polls.length).toBeLessThanOrEqual(120)
+    expect(writer.polls.at(-1)?.atMs).toBe(499)
   })
 })

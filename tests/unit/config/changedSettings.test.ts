@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { describeChanges, isSameSetting, reloadedSettings, settingsNeedingRestart } from '@/lib/config/changedSettings'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { withFileContents } from '@/lib/config/namedFile'
-import { runHere } from '../../support/commandLine'
+import { runCli } from '../../support/commandLine'
 import { temporaryFolder } from '../store/recordFixture'
 
 let cwd = ''
@@ -112,7 +112,7 @@ describe('a file without clusters', () => {
 describe('check-config', () => {
   function check(yaml: string) {
     writeFileSync(join(cwd, 'scope.yaml'), yaml)
-    return runHere(['check-config', join(cwd, 'scope.yaml')])
+    return runCli(['check-config', join(cwd, 'scope.yaml')])
   }
 
   it('counts what a valid file defines, without a DNS lookup', async () => {
@@ -151,7 +151,7 @@ describe('check-config', () => {
 
   it('uses ETCDSCOPE_CONFIG without an argument', async () => {
     await check('clusters: []')
-    expect((await runHere(['check-config'], { env: { ETCDSCOPE_CONFIG: join(cwd, 'scope.yaml') } })).code).toBe(0)
-    expect((await runHere(['check-config'])).code).toBe(2)
+    expect((await runCli(['check-config'], { env: { ETCDSCOPE_CONFIG: join(cwd, 'scope.yaml') } })).code).toBe(0)
+    expect((await runCli(['check-config'])).code).toBe(2)
   })
 })

@@ -7,7 +7,7 @@ import { clusterTables, type OwnedTable } from '@/lib/store/sql/clusters/eraseCl
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openTables } from '../../support/recordTables'
-import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
 import { change, testRecord } from './recordFixture'
 
 const isPostgres = () => process.env.ETCDSCOPE_TEST_POSTGRESQL !== undefined
@@ -155,7 +155,7 @@ it('erases every table that refers to a cluster', async () => {
 })
 
 it('erases a deleted cluster in batches, survives an interruption, and leaves other clusters intact', async () => {
-  const record = await openWorkloadRecord()
+  const record = await openWorkloadDatabase()
   onTestFinished(record.close)
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)

@@ -7,7 +7,7 @@ import { describeEvents } from '@/lib/collector/describeEvents'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 import { readRecordedHistory } from '../../support/recordedHistory'
-import { openTables, type RecordTables } from '../../support/recordTables'
+import { type DatabaseTables, openTables } from '../../support/recordTables'
 import { temporaryFolder } from './recordFixture'
 
 /** The fixture has the first 600 changes of the recorded history, as stored before the "size" migration. */
@@ -20,7 +20,7 @@ describe('a database from before spliced values and summary pages', () => {
     const file = new URL('../../fixtures/store/record-before-size.db.gz', import.meta.url)
     writeFileSync(path, gunzipSync(readFileSync(file)))
     const databaseUrl = `file:${path}`
-    const head = (db: RecordTables) => db.rows('SELECT max(seq), hash FROM chain_link')
+    const head = (db: DatabaseTables) => db.rows('SELECT max(seq), hash FROM chain_link')
     const before = openTables(path)
     const headBefore = head(before)
     before.close()

@@ -9,7 +9,7 @@ import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openAccessStore, openReader, openWriter, upgradeDatabase } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
-import { releasedRecords, unpackRecord } from '../../support/releasedRecord'
+import { releasedDatabases, unpackDatabase } from '../../support/releasedRecord'
 import { change, temporaryFolder } from './recordFixture'
 
 /** The databases of later formats continue this one. */
@@ -74,13 +74,13 @@ const known = {
 
 describe('databases written by released versions', () => {
   it('has a fixture for each format version', () => {
-    expect(readdirSync(releasedRecords).filter((name) => name !== 'README.md')).toEqual(Object.keys(known))
+    expect(readdirSync(releasedDatabases).filter((name) => name !== 'README.md')).toEqual(Object.keys(known))
   })
 
   it.each(Object.entries(known))(
     'upgrades format %s without losing data, and accepts new changes',
     async (version, expected) => {
-      const { folder, databaseUrl } = unpackRecord(version, temporaryFolder())
+      const { folder, databaseUrl } = unpackDatabase(version, temporaryFolder())
       await upgradeDatabase({ databaseUrl, clock: systemClock })
       const reader = await openReader({ databaseUrl, waitMs: 0 })
       onTestFinished(() => reader.close())
@@ -147,7 +147,7 @@ describe('databases written by released versions', () => {
   )
 
   it('keeps the Secret type, the author candidates and the purge of format 6', async () => {
-    const { databaseUrl } = unpackRecord('6', temporaryFolder())
+    const { databaseUrl } = unpackDatabase('6', temporaryFolder())
     await upgradeDatabase({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
     onTestFinished(() => reader.close())
@@ -161,7 +161,7 @@ describe('databases written by released versions', () => {
   })
 
   it('keeps the scopes, the former name and the archived state of format 7', async () => {
-    const { databaseUrl } = unpackRecord('7', temporaryFolder())
+    const { databaseUrl } = unpackDatabase('7', temporaryFolder())
     await upgradeDatabase({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
     onTestFinished(() => reader.close())
@@ -179,7 +179,7 @@ describe('databases written by released versions', () => {
   })
 
   it('purges a database of format 5', async () => {
-    const { folder, databaseUrl } = unpackRecord('5', temporaryFolder())
+    const { folder, databaseUrl } = unpackDatabase('5', temporaryFolder())
     const redact = redactOf({ redact: { resources: ['configmaps'] } }, String)
     const settings = { databaseUrl, clusters: [{ name: 'other', kubernetesPrefixes: [], redact }] }
     const fingerprintKey = readFileSync(path.join(folder, 'fingerprint.key'))
@@ -195,7 +195,7 @@ describe('databases written by released versions', () => {
   })
 
   it('rejects a database whose migration has a known name but a different checksum', async () => {
-    const { databaseUrl } = unpackRecord('1', temporaryFolder())
+    const { databaseUrl } = unpackDatabase('1', temporaryFolder())
     const db = openTables(databaseUrl)
     db.run("UPDATE _prisma_migrations SET checksum = 'of another text' WHERE migration_name LIKE '%_record'")
     db.close()

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { maxBigInt } from '@/lib/core/int64'
 import type { ChangeInput, Cutoffs } from '@/lib/store'
 import { byRun } from '../../support/longRun'
-import { openTables, type RecordTables } from '../../support/recordTables'
+import { type DatabaseTables, openTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
 import { chainedHistory } from './chainedRecord'
 import { type HistoryModel, historyModel } from './historyModel'
@@ -25,7 +25,7 @@ async function retain(record: TestRecord, cutoffs: Partial<Cutoffs>, cluster = r
 
 const verified = (record: TestRecord) => record.reader.verify(record.cluster)
 
-function opened({ path }: TestRecord): RecordTables {
+function opened({ path }: TestRecord): DatabaseTables {
   const db = openTables(path)
   onTestFinished(db.close)
   return db
@@ -222,7 +222,7 @@ describe('retention', () => {
 })
 
 describe('verification of pruned history', () => {
-  async function prunedHistory(): Promise<{ record: TestRecord; db: RecordTables }> {
+  async function prunedHistory(): Promise<{ record: TestRecord; db: DatabaseTables }> {
     const model = historyModel(41, 400)
     const record = await storeHistory(model)
     const at = (share: number) => model.changes[Math.floor(share * model.changes.length)]?.atMs ?? 0

@@ -2,13 +2,13 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { hashOf } from '@/lib/store/value/encoding'
-import { openTables, type RecordTables } from '../../support/recordTables'
+import { type DatabaseTables, openTables } from '../../support/recordTables'
 import { chainedHistory } from './chainedRecord'
 import { bytes, change, type TestRecord, testRecord, text } from './recordFixture'
 
 const seed = 4_711
 
-function opened({ path }: TestRecord): RecordTables {
+function opened({ path }: TestRecord): DatabaseTables {
   const db = openTables(path)
   onTestFinished(db.close)
   db.exec('PRAGMA foreign_keys = OFF')
@@ -25,7 +25,7 @@ interface Row {
 }
 
 /** A change in the middle of the first epoch whose value is not shared or used as a source. */
-function victim(db: RecordTables): Row {
+function victim(db: DatabaseTables): Row {
   const [row] = db.rows<Row>(
     `SELECT c.revision, c.ordinal, cast(k.key AS TEXT) AS key, c.value_id FROM change AS c JOIN key AS k ON k.id = c.key_id
        WHERE c.epoch_id = 1 AND c.ordinal = 0 AND c.op = 1 AND c.revision > 40 AND c.value_bytes > 100

@@ -5,12 +5,12 @@ import { workload } from '@/lib/query/workloads/detail'
 import { insightsAt } from '@/lib/query/workloads/insightItems'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput } from '@/lib/store'
-import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
 import { change, deployment, isoOf, pod, replicaSet, running, type TestObject, timeOf } from './madeObjects'
 
 /** Intended Kubernetes behaviour must not be reported as a problem, and real problems must show their root cause. */
 
-let history: WorkloadRecord | null = null
+let history: WorkloadDatabase | null = null
 afterEach(async () => {
   await history?.close()
   history = null
@@ -28,7 +28,7 @@ const created = (revision: number, resource: string, object: TestObject) =>
   change(revision, resource, object, object.metadata.name, { op: 'create' })
 
 async function insightsOf(changes: readonly ChangeInput[], name = 'web', role: 'workload' | 'service' = 'workload') {
-  history = await openWorkloadRecord()
+  history = await openWorkloadDatabase()
   await history.append(changes)
   await history.derive()
   const last = Number(changes.at(-1)?.revision)

@@ -8,33 +8,37 @@ import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput, TrackedRow, WorkloadStepRow } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
 import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './madeObjects'
 
 /** Tests the derivation on synthetic histories. */
 
-let record: WorkloadRecord | null = null
+let record: WorkloadDatabase | null = null
 afterEach(async () => {
   await record?.close()
   record = null
 })
 
-async function derived(changes: readonly ChangeInput[]): Promise<WorkloadRecord> {
-  record = await openWorkloadRecord()
+async function derived(changes: readonly ChangeInput[]): Promise<WorkloadDatabase> {
+  record = await openWorkloadDatabase()
   await record.append(changes)
   await record.derive()
   return record
 }
 
-async function tracked({ reader, cluster }: WorkloadRecord, at: number, name = 'web'): Promise<TrackedRow | undefined> {
+async function tracked(
+  { reader, cluster }: WorkloadDatabase,
+  at: number,
+  name = 'web',
+): Promise<TrackedRow | undefined> {
   return (await reader.trackedAt(cluster, 1, BigInt(at), 'workload')).find((row) => row.name === name)
 }
 
-async function stepsOf({ reader, cluster }: WorkloadRecord, keyId: number): Promise<WorkloadStepRow[]> {
+async function stepsOf({ reader, cluster }: WorkloadDatabase, keyId: number): Promise<WorkloadStepRow[]> {
   return reader.workloadSteps(cluster, 1, keyId, { from: 0n, to: 1_000_000n, limit: 100_000 })
 }
 
-async function insightsOfWorkload(history: WorkloadRecord, revision: number, atMs = timeOf(revision), name = 'web') {
+async function insightsOfWorkload(history: WorkloadDatabase, revision: number, atMs = timeOf(revision), name = 'web') {
   const row = await tracked(history, revision, name)
   return insightsAt(row?.step.insights ?? [], atMs).map(({ kind, count, detail }) => [kind, count, detail])
 }
@@ -196,7 +200,7 @@ describe('a gap in the history', () => {
   })
 
   it('keeps the initial templates if it precedes the history, so a return to one is a rollback', async () => {
-    record = await openWorkloadRecord()
+    record = await openWorkloadDatabase()
     const { writer, cluster, ownership } = record
     await writer.appendResync({
       cluster,
@@ -233,7 +237,7 @@ describe('a gap in the history', () => {
 })
 
 describe('a partial gap', () => {
-  const declare = ({ writer, cluster, ownership }: WorkloadRecord, keyPrefixes: string[], from: number, to: number) =>
+  const declare = ({ writer, cluster, ownership }: WorkloadDatabase, keyPrefixes: string[], from: number, to: number) =>
     writer.finishResync(cluster, 1, ownership, {
       through: BigInt(to),
       gap: { fromRevision: BigInt(from), toRevision: BigInt(to), reason: 'dropped', atMs: timeOf(to), keyPrefixes },
@@ -319,7 +323,7 @@ describe('a partial gap', () => {
 
 describe('history that was pruned before derivation', () => {
   it('counts as a gap, so derivation starts at the retention horizon', async () => {
-    record = await openWorkloadRecord()
+    record = await openWorkloadDatabase()
     await record.append([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(9, 'deployments', deployment('web', { generation: 2, observed: 1, replicas: 2, ready: 2 }), 'web'),
@@ -547,7 +551,7 @@ describe('insights', () => {
 })
 
 describe('ownership', () => {
-  const at = async (history: WorkloadRecord, revision: number) =>
+  const at = async (history: WorkloadDatabase, revision: number) =>
     (await history.reader.trackedAt(history.cluster, 1, BigInt(revision), 'workload'))
       .map(({ kind, name }) => `${kind} ${name}`)
       .sort()

@@ -4,7 +4,7 @@ import type { ChangeInput, GapInput, StoreWriter } from '@/lib/store'
 import { createDeriver, type Deriver } from '@/lib/workloads/deriver'
 import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
 
 /** Changes and gaps that arrive behind the derivation cursor must produce the same rows as if they arrived in order. */
@@ -12,8 +12,8 @@ import { derivedRows } from './derivedRows'
 const end = 4_500n
 
 /** Registers all keys first, so that their IDs, which order the objects in insights, are equal in both databases. */
-async function openWithKeyIds(changes: readonly ChangeInput[]): Promise<WorkloadRecord> {
-  const record = await openWorkloadRecord()
+async function openWithKeyIds(changes: readonly ChangeInput[]): Promise<WorkloadDatabase> {
+  const record = await openWorkloadDatabase()
   const first = [...new Map(changes.map((one) => [Buffer.from(one.key).toString(), one])).values()]
   await record.append(
     first.map((one, at) => ({ ...one, revision: BigInt(at + 1), ordinal: 0, op: 'delete', value: null, atMs: at })),

@@ -8,14 +8,14 @@ import { workloads } from '@/lib/query/workloads/list'
 import { workloadSummary } from '@/lib/query/workloads/summary'
 import type { ChangeInput, RolloutRow } from '@/lib/store'
 import { readRecordedTimeline } from '../../support/recordedHistory'
-import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
 
 /** Checks the derived state against the recording driver's log (timeline.json) and a reference model. */
 
-let record: WorkloadRecord
+let record: WorkloadDatabase
 let changes: ChangeInput[]
 beforeAll(async () => {
-  record = await openWorkloadRecord()
+  record = await openWorkloadDatabase()
   changes = recordedChanges()
   await record.append(changes)
   await record.derive()

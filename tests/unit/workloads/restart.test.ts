@@ -3,12 +3,12 @@ import { systemClock } from '@/lib/core/clock'
 import type { StoreWriter } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
+import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
 
 it('derives the same rows despite random restarts and failed writes', async () => {
   const changes = recordedChanges()
-  const [uninterrupted, interrupted] = [await openWorkloadRecord(), await openWorkloadRecord()]
+  const [uninterrupted, interrupted] = [await openWorkloadDatabase(), await openWorkloadDatabase()]
   try {
     await uninterrupted.append(changes)
     await uninterrupted.derive()

@@ -245,7 +245,7 @@ describe('the incident senders', () => {
     const target = { kind: 'opsgenie', apiKey: 'sesame', url: receiver.url }
     const to = fakeChannel('og', { target })
     for (const details of [fires('critical'), { ...fires('critical'), reason: 'acknowledged' as const }, resolved]) {
-      receiver.answers.push({ status: 202 })
+      receiver.responses.push({ status: 202 })
       expect(await deliver()(to, delivery(details))).toMatchObject({ ok: true })
     }
     const [created] = receiver.requests
@@ -269,7 +269,7 @@ describe('the chat senders', () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'teams', url: `${receiver.url}/workflows/x` }
     for (const alerts of [[alert], many]) {
-      receiver.answers.push({ status: 202 })
+      receiver.responses.push({ status: 202 })
       expect(await deliver()(fakeChannel('t', { target }), delivery({ alerts }))).toMatchObject({ ok: true })
     }
     const [one, cut] = receiver.requests
@@ -288,10 +288,10 @@ describe('the chat senders', () => {
   it('keep Discord embeds within its limits and report its retry delay', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'discord', url: `${receiver.url}/api/webhooks/1/t0ken` }
-    receiver.answers.push({ status: 429, body: '{"message":"You are being rate limited.","retry_after":1.5}' })
+    receiver.responses.push({ status: 429, body: '{"message":"You are being rate limited.","retry_after":1.5}' })
     const channel = fakeChannel('d', { target })
     expect(await deliver()(channel, delivery())).toMatchObject({ ok: false, retryAfterMs: 1_500, refused: false })
-    receiver.answers.push({ status: 204 })
+    receiver.responses.push({ status: 204 })
     expect(await deliver()(channel, delivery({ alerts: many }))).toMatchObject({ ok: true })
     const embeds = bodyOf(receiver.requests[1]).embeds as { title: string; description: string }[]
     expect(embeds).toHaveLength(10)
@@ -334,9 +334,9 @@ describe('the chat senders', () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'telegram', botToken: '123:s3same', chat: '@ops', url: receiver.url }
     const channel = fakeChannel('tg', { target })
-    receiver.answers.push({ status: 429, body: '{"ok":false,"parameters":{"retry_after":7}}' })
+    receiver.responses.push({ status: 429, body: '{"ok":false,"parameters":{"retry_after":7}}' })
     expect(await deliver()(channel, delivery())).toMatchObject({ ok: false, retryAfterMs: 7_000 })
-    receiver.answers.push({ status: 404, body: 'no bot123:s3same here' })
+    receiver.responses.push({ status: 404, body: 'no bot123:s3same here' })
     expect((await deliver()(channel, delivery())).detail).not.toContain('s3same')
     await deliver()(channel, delivery({ alerts: many }))
     const [request] = receiver.requests.slice(-1)
@@ -520,7 +520,7 @@ describe('a failed delivery', () => {
     ],
   ])('%s', async (_what, response, details) => {
     const receiver = await startHttpReceiver()
-    receiver.answers.push(response)
+    receiver.responses.push(response)
     expect(await deliver()(hook(receiver.url), delivery())).toMatchObject({
       ok: false,
       status: response.status,
@@ -531,7 +531,7 @@ describe('a failed delivery', () => {
 
   it('times out if the receiver never responds', async () => {
     const receiver = await startHttpReceiver()
-    receiver.answers.push({ hang: true })
+    receiver.responses.push({ hang: true })
     const outcome = await deliver(undefined, 100)(hook(receiver.url), delivery())
     expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 did not respond within 0.1 s.' })
   })
