@@ -3,10 +3,10 @@ import type { LinkInput, SignInInput } from '../contract'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
-import { createSignInThrottle } from './guesses'
-import { hashPassword, verifyPassword } from './password'
+import { hashPassword, verifyPassword } from './passwordHash'
 import { hashOfSecret } from './secret'
 import { addressOf, type Sessions } from './sessions'
+import { createSignInThrottle } from './signInThrottle'
 
 /** Password sign-in and password links for local users. Each method returns the response headers for the browser. */
 export interface Passwords {

@@ -10,7 +10,7 @@ export interface UserRow extends Grant {
   readonly name: string
   /** The issuer and subject at the identity provider. Null for a local user. */
   readonly subject: string | null
-  /** The password hash, in the format of lib/access/password.ts. Null if the user has no password. */
+  /** The password hash, in the format of lib/access/passwordHash.ts. Null if the user has no password. */
   readonly password: string | null
   readonly createdMs: number
   readonly seenMs: number | null

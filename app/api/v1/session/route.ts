@@ -1,6 +1,6 @@
 import { jsonResponse } from '@/app/api/_http/answers'
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
-import { session } from '@/lib/access/answers/session'
+import { session } from '@/lib/access/handlers/session'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

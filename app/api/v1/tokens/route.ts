@@ -1,5 +1,5 @@
 import { on, routesOf } from '@/app/api/_http/routeOf'
-import { createToken, tokens } from '@/lib/access/answers/tokens'
+import { createToken, tokens } from '@/lib/access/handlers/tokens'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

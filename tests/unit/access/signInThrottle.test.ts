@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { createSignInThrottle, type SignInAttempt, type SignInThrottle } from '@/lib/access/guesses'
+import { createSignInThrottle, type SignInAttempt, type SignInThrottle } from '@/lib/access/signInThrottle'
 
 const minuteMs = 60_000
 let throttle: SignInThrottle
