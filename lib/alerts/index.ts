@@ -6,4 +6,4 @@
  *     const view = await feed.at(nowMs)
  *     const { state, steps } = evaluateRule(prepared[0], view, previousState, { maxStepMs: maxStepOf(intervalMs) })
  */
-export { openClusterView } from './evaluation/recordView'
+export { openClusterView } from './evaluation/clusterView'

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SecretKeys } from '../alerts/notify/sealedSecrets'
+import type { SecretKeys } from '../alerts/notify/channels/sealedSecrets'
 import type { Settings } from '../config/settings'
 import { ScopeError } from '../core/errors'
 

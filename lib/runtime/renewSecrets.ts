@@ -1,4 +1,4 @@
-import { openSecrets, type SecretKeys, sealSecrets } from '../alerts/notify/sealedSecrets'
+import { openSecrets, type SecretKeys, sealSecrets } from '../alerts/notify/channels/sealedSecrets'
 import type { Log } from '../core/log'
 import type { ServerStores } from '../store'
 

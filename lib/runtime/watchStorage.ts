@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises'
 import { hostname } from 'node:os'
+import { loadChannels } from '../alerts/notify/channels/loadChannels'
 import { type DirectAlert, DirectAlerts } from '../alerts/notify/directAlerts'
-import { loadChannels } from '../alerts/notify/loadChannels'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'

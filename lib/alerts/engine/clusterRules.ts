@@ -4,7 +4,7 @@ import { evaluateRule, type PreparedRule, prepareRule } from '../evaluation/prep
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import type { ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
-import { endedAlert, openAlert, restoreRuleState, transitionRow } from './outcome'
+import { endedAlert, openAlert, restoreRuleState, transitionRow } from './alertRows'
 
 /**
  * The result of evaluating all rules of one cluster once. It lists the rows to write. The in-memory state advances only

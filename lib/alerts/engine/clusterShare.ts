@@ -1,6 +1,6 @@
 import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
-import { RuleErrorList } from './faultList'
 import type { EngineOptions } from './options'
+import { RuleErrorList } from './ruleErrorList'
 
 /** A cluster whose rules this process evaluates. Each new lease gets a new object, which drops the old state. */
 export interface LeasedCluster {

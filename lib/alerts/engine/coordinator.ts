@@ -2,9 +2,9 @@ import { errorMessage, ScopeError } from '../../core/errors'
 import type { FailureLog } from '../../core/troubles'
 import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
+import { endedAlert, transitionRow } from './alertRows'
 import type { ClusterShare } from './clusterShare'
 import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
-import { endedAlert, transitionRow } from './outcome'
 
 /**
  * One alert process per database is the coordinator. It stores the rules of the configuration file, sends notifications

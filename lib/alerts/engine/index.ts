@@ -3,7 +3,7 @@ import type { EvaluationReport } from '../../store'
 import { ClusterShare } from './clusterShare'
 import { evaluationFailure, runCoordinator } from './coordinator'
 import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
-import { RuleCache, type RuleGroup } from './ruleBook'
+import { RuleCache, type RuleGroup } from './ruleCache'
 import { runRuleLoop } from './ruleLoop'
 
 export type { EngineOptions, EngineSettings }

@@ -1,13 +1,13 @@
 import type { StreamTopic } from '../../contract'
 import { errorMessage, ScopeError } from '../../core/errors'
 import type { FailureLog } from '../../core/troubles'
-import { maxStepOf } from '../evaluation/step'
+import { maxStepOf } from '../evaluation/stateMachine'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { ClusterRules } from './clusterRules'
 import type { LeasedCluster } from './clusterShare'
-import { CommitWatcher } from './movements'
+import { CommitWatcher } from './commitWatcher'
 import type { EngineOptions } from './options'
-import type { RuleCache, RuleGroup } from './ruleBook'
+import type { RuleCache, RuleGroup } from './ruleCache'
 
 /**
  * Evaluates one group of rules on each leased cluster. It runs after a change to the data that the rules read, and at

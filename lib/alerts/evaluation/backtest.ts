@@ -2,14 +2,14 @@ import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
 import { backtestPointsLimit } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRef, StoreReader } from '../../store'
+import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
 import { FiringLog } from './firingLog'
 import type { Measured } from './measured'
 import { MeasuredPoints } from './measuredPoints'
 import { prepareRule, stepOptionsAt } from './preparedRule'
-import { openClusterView } from './recordView'
 import type { RuleState } from './ruleState'
-import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } from './step'
+import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } from './stateMachine'
 
 /**
  * A backtest replays a rule over a stored range with the live engine's evaluator and state machine, at multiples of the

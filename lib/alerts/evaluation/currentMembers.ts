@@ -1,4 +1,4 @@
-import { lookbackMs } from './needs'
+import { lookbackMs } from './dependencies'
 import type { StateView } from './states/state'
 import type { SampleSeries } from './view'
 

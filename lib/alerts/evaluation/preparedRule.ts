@@ -2,11 +2,11 @@ import type { AlertExpression, AlertRuleInput } from '../../contract'
 import { median } from '../../core/median'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
+import { type Dependencies, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
 import type { Measured } from './measured'
-import { type Dependencies, ruleDependencies } from './needs'
 import type { RuleState, RuleUpdate } from './ruleState'
-import { advanceRuleState, type StepOptions } from './step'
+import { advanceRuleState, type StepOptions } from './stateMachine'
 import type { View } from './view'
 
 /** A rule that is compiled once and evaluated many times. */

@@ -1,7 +1,7 @@
 import type { AlertExpression, Comparison } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { type Labels, labelsKey, type Measured } from './measured'
-import { comparisonHolds } from './step'
+import { comparisonHolds } from './stateMachine'
 
 /** Vector operators: aggregation, label matching and set operations. They follow PromQL, without group_left. */
 

@@ -1,7 +1,7 @@
 import type { AlertStateName, ChangeSelector } from '../../contract'
 import type { StoredSample } from '../../store'
+import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
-import type { Dependencies } from './needs'
 
 /**
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine

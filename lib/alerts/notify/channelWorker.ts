@@ -1,9 +1,9 @@
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
+import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import { notification } from './notification'
-import type { DecryptedChannel } from './openChannel'
 import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
 
 /**

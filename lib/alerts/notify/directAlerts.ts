@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import type { Severity } from '../../contract'
 import type { Log } from '../../core/log'
 import { compileMatchers } from '../rules/labelMatch'
+import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import type { Notification } from './notification'
-import type { DecryptedChannel } from './openChannel'
 import { resendMs } from './senders/alertmanager'
 
 export interface DirectAlert {

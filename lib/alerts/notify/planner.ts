@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
-import { firingAlerts } from '../answers/firingAlerts'
+import { firingAlerts } from '../handlers/firingAlerts'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
+import type { DecryptedChannel } from './channels/decryptedChannel'
+import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import type { DecryptedChannel } from './openChannel'
 import { type GroupDocument, type GroupMember, type GroupRules, groupDocument, type Mute, planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { resendMs } from './senders/alertmanager'
 import { compileSilences, type Silencing } from './silencing'
-import type { WithContext } from './withContext'
 
 /**
  * Turns alert transitions into outbox messages. Each transition is processed once, because the cursor, the group state

@@ -3,11 +3,11 @@ import { ScopeError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import { FailureLog } from '../../core/troubles'
 import type { NotifyWriter, Ownership, StoreReader } from '../../store'
+import type { DecryptedChannel } from './channels/decryptedChannel'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
-import type { DecryptedChannel } from './openChannel'
+import { contextAt } from './message/withContext'
 import { Planner, type PlannerOptions } from './planner'
-import { contextAt } from './withContext'
 
 export interface NotifierOptions {
   readonly reader: StoreReader

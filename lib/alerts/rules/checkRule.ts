@@ -1,9 +1,9 @@
 import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { regexError } from '../../core/linearRegex'
+import { windowedStates } from './describeExpression'
 import { expressionOf } from './expressionOf'
 import { unknownPlaceholder } from './template'
-import { windowedStates } from './words'
 
 /**
  * Performs the semantic checks that the schema cannot express. Throws BAD_REQUEST with the path of the invalid field as

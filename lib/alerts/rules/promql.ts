@@ -1,10 +1,10 @@
 import type { AlertExpression, AlertRuleInput, LabelMatcher } from '../../contract'
 import { metricCatalogue } from '../../contract'
+import { describeExpression } from './describeExpression'
 import { durationText } from './durationText'
 import { etcdLabelsOf, etcdLabelsWithout, metricsIn, peersDiffer } from './etcdLabels'
 import { expressionOf } from './expressionOf'
 import { metricEquivalents } from './metricEquivalents'
-import { describeExpression } from './words'
 
 /**
  * A rule's measure as PromQL, or as an English description if PromQL cannot express it. Members and peers use their

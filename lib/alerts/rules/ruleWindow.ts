@@ -1,8 +1,8 @@
 import type { AlertMeasure } from '../../contract'
-import { lookbackMs, ruleDependencies } from '../evaluation/needs'
+import { lookbackMs, ruleDependencies } from '../evaluation/dependencies'
+import { windowedStates } from './describeExpression'
 import { durationText } from './durationText'
 import { expressionOf } from './expressionOf'
-import { windowedStates } from './words'
 
 /** The longest period that the measure reads. */
 export function windowMsOf(measure: AlertMeasure): number {

@@ -1,5 +1,5 @@
 import type { AlertMeasure, AlertRule } from '../../contract'
-import { ruleDependencies } from '../evaluation/needs'
+import { ruleDependencies } from '../evaluation/dependencies'
 import { expressionOf } from './expressionOf'
 
 /** Patterns for the names of the states and metrics that a measure reads. The first match applies. */

@@ -1,4 +1,4 @@
-import { alerts } from '../../alerts/answers/alerts'
+import { alerts } from '../../alerts/handlers/alerts'
 import type { Settings } from '../../config/settings'
 import type { InputOf, ResponseOf } from '../../contract'
 import { systemClock } from '../../core/clock'

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { evaluateRule, prepareRule } from '@/lib/alerts/evaluation/preparedRule'
-import { openClusterView } from '@/lib/alerts/evaluation/recordView'
 import type { RuleState } from '@/lib/alerts/evaluation/ruleState'
-import { maxStepOf } from '@/lib/alerts/evaluation/step'
+import { maxStepOf } from '@/lib/alerts/evaluation/stateMachine'
 import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
 import type { StoreReader } from '@/lib/store'
 import { changeRow } from '../../support/fakeReader'
 import { seededRandom } from '../../support/seededRandom'
 import { testRecord } from '../store/recordFixture'
-import { atMinute, cluster, FakeHistory, gib, memberLabels, minute, minuteOf, start } from './alertRecord'
+import { atMinute, cluster, FakeHistory, gib, memberLabels, minute, minuteOf, start } from './fakeHistory'
 
 const sizeRule: AlertRuleInput = alertRuleInput.parse({
   name: 'size',

@@ -6,7 +6,7 @@ import { alertRuleInput } from '@/lib/contract'
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
 import { changeRow, clusterRow } from '../../support/fakeReader'
 import { eventsOf, recordPlain } from '../../support/plainHistory'
-import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './alertRecord'
+import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './fakeHistory'
 
 /** The minute at which a fault starts. A gauge is affected in that sample, and a counter from the next one. */
 const faultMinute = 30

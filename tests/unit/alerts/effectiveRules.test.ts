@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { restoreRuleState } from '@/lib/alerts/engine/outcome'
+import { restoreRuleState } from '@/lib/alerts/engine/alertRows'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import type { AlertInput, AlertRuleRow } from '@/lib/store'
 import { rule } from './engineHarness'

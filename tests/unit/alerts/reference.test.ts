@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { builtInTopics } from '@/lib/alerts/builtin'
 import type { BuiltInRule } from '@/lib/alerts/builtin/build'
+import { describeExpression, stateMeanings, windowedStates } from '@/lib/alerts/rules/describeExpression'
 import { durationText } from '@/lib/alerts/rules/durationText'
 import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { printMeasure } from '@/lib/alerts/rules/promql'
 import { unitOf } from '@/lib/alerts/rules/unitOf'
-import { describeExpression, stateMeanings, windowedStates } from '@/lib/alerts/rules/words'
 import { alertState } from '@/lib/contract'
 
 const generated =

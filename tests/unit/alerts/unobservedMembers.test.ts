@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
-import { atMinute, cluster, FakeHistory, memberLabels, minuteOf, start } from './alertRecord'
+import { atMinute, cluster, FakeHistory, memberLabels, minuteOf, start } from './fakeHistory'
 
 /** The minute at which two of three members are seen down. In the first test, scraping then stops for minutes. */
 

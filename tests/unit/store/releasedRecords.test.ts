@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { loadChannels } from '@/lib/alerts/notify/loadChannels'
+import { loadChannels } from '@/lib/alerts/notify/channels/loadChannels'
 import { redactOf } from '@/lib/config/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { clusterItem } from '@/lib/query/service/clusters'

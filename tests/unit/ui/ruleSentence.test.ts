@@ -7,7 +7,7 @@ import { kindConditions, needsKubernetes, stateCondition, templates } from '@/ap
 import { errorForField } from '@/app/_ui/FormParts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
-import { windowedStates } from '@/lib/alerts/rules/words'
+import { windowedStates } from '@/lib/alerts/rules/describeExpression'
 import { alertRuleInput, alertState, type Channel } from '@/lib/contract'
 
 const channel = (name: string, more: Partial<Channel> = {}) =>

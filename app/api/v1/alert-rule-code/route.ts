@@ -1,5 +1,5 @@
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
-import { alertRuleCode, importAlertRules } from '@/lib/alerts/answers/ruleCode'
+import { alertRuleCode, importAlertRules } from '@/lib/alerts/handlers/ruleCode'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'

@@ -1,5 +1,5 @@
 import { backupHistory, scrapeMarker, snapshotTimes } from '@/lib/query/members/backup'
-import { lookbackMs } from '../needs'
+import { lookbackMs } from '../dependencies'
 import { newestWithin } from './sampledStates'
 import type { RecordedState } from './state'
 

@@ -1,6 +1,6 @@
 import { growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import type { ClusterRef, StoreReader } from '@/lib/store'
-import { lookbackMs } from '../needs'
+import { lookbackMs } from '../dependencies'
 import { newestWithin } from './sampledStates'
 import type { RecordedState, StateView } from './state'
 

@@ -1,7 +1,7 @@
 import { formatRoundedDuration } from '@/lib/words/format'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
+import { lookbackMs } from '../dependencies'
 import { labelsKey, type Measured } from '../measured'
-import { lookbackMs } from '../needs'
 import type { SampleSeries } from '../view'
 import type { SampledState } from './state'
 

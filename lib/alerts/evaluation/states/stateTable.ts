@@ -9,10 +9,10 @@ import { requestsOf } from './auditStates'
 import { backupAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
 import { deletionHangsSeconds } from './deletionState'
-import { managerConflictState } from './fightState'
+import { gapRevisions, writerShare } from './historyStates'
 import { leaderChanges, unplannedLeaderChanges } from './leaderStates'
+import { managerConflictState } from './managerConflictState'
 import { quotaHoursLeft } from './quotaState'
-import { gapRevisions, writerShare } from './recordStates'
 import {
   alarm,
   appliedLag,

@@ -1,6 +1,6 @@
+import { alertUrl, type ChannelOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
-import { alertUrl, type ChannelOf, runbookUrlOf, type Sender } from '../openChannel'
-import { postJson } from '../postJson'
 import { type SendOutcome, sent } from '../sendOutcome'
 
 /** A firing alert is resent this often. */

@@ -1,6 +1,6 @@
-import { messageText } from '../messageText'
-import { alertUrl, type Sender } from '../openChannel'
-import { postJson } from '../postJson'
+import { alertUrl, type Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
 /** Discord accepts at most ten embeds and 6,000 characters in total. */

@@ -1,6 +1,6 @@
-import { messageText } from '../messageText'
-import { alertUrl, type Sender } from '../openChannel'
-import { postJson } from '../postJson'
+import { alertUrl, type Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
 

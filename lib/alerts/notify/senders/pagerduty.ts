@@ -1,7 +1,7 @@
-import { messageText } from '../messageText'
+import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import { isoOf } from '../notification'
-import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
-import { postJson } from '../postJson'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
 

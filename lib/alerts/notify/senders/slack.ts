@@ -1,7 +1,7 @@
-import { messageText } from '../messageText'
+import type { Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import type { NotifiedAlert } from '../notification'
-import type { Sender } from '../openChannel'
-import { postJson } from '../postJson'
 import { notSent } from '../sendOutcome'
 
 const partCharacters = 2_800

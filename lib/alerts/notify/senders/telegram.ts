@@ -1,6 +1,6 @@
-import { messageText } from '../messageText'
-import type { Sender } from '../openChannel'
-import { postJson } from '../postJson'
+import type { Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
 const apiUrl = 'https://api.telegram.org'

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto'
-import { messageText } from '../messageText'
+import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import { messageText } from '../message/messageText'
+import { postJson } from '../network/postJson'
 import { annotationsOf, commonLabels, isoOf } from '../notification'
-import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
-import { postJson } from '../postJson'
 
 /** Further alerts are omitted and counted in `truncatedAlerts`. */
 const alertsLimit = 500

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { compilePolicy } from '@/lib/alerts/notify/addressRules'
-import { checkedAddresses, pinnedLookup } from '@/lib/alerts/notify/checkedTarget'
+import { compilePolicy } from '@/lib/alerts/notify/network/addressRules'
+import { checkedAddresses, pinnedLookup } from '@/lib/alerts/notify/network/checkedTarget'
 
 const strict = compilePolicy({ allowPrivate: false, allow: [] })
 

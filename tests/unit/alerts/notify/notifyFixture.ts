@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest'
-import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/openChannel'
+import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/channels/decryptedChannel'
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
 import { type Notifier, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'

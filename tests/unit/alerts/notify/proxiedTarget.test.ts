@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { compilePolicy } from '@/lib/alerts/notify/addressRules'
-import { checkProxiedTarget } from '@/lib/alerts/notify/checkedTarget'
+import { compilePolicy } from '@/lib/alerts/notify/network/addressRules'
+import { checkProxiedTarget } from '@/lib/alerts/notify/network/checkedTarget'
 
 const addresses: Record<string, string> = { 'public.test': '1.1.1.1', 'private.test': '10.0.0.7' }
 async function resolve(host: string) {

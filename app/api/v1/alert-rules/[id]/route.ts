@@ -1,5 +1,5 @@
 import { on, routesOf } from '@/app/api/_http/routeOf'
-import { alertRule, changeAlertRule, deleteAlertRule } from '@/lib/alerts/answers/alertRules'
+import { alertRule, changeAlertRule, deleteAlertRule } from '@/lib/alerts/handlers/alertRules'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

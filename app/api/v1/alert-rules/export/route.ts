@@ -1,5 +1,5 @@
 import { rawRouteOf } from '@/app/api/_http/routeOf'
-import { alertRuleFile } from '@/lib/alerts/answers/backtestAlertRule'
+import { alertRuleFile } from '@/lib/alerts/handlers/backtestAlertRule'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'

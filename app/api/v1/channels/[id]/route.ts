@@ -1,5 +1,5 @@
 import { on, routesOf } from '@/app/api/_http/routeOf'
-import { changeChannel, channel, deleteChannel } from '@/lib/alerts/answers/channels'
+import { changeChannel, channel, deleteChannel } from '@/lib/alerts/handlers/channels'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

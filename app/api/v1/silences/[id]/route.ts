@@ -1,5 +1,5 @@
 import { on, routesOf } from '@/app/api/_http/routeOf'
-import { changeSilence, deleteSilence, silence } from '@/lib/alerts/answers/silences'
+import { changeSilence, deleteSilence, silence } from '@/lib/alerts/handlers/silences'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

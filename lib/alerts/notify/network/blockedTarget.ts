@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ChannelTarget } from '../../contract'
-import { proxyFor } from '../../core/outbound/proxyFor'
+import type { ChannelTarget } from '../../../contract'
+import { proxyFor } from '../../../core/outbound/proxyFor'
 import { type AddressCheck, compilePolicy, type TargetPolicy } from './addressRules'
 import { BlockedTargetError, checkedAddresses, checkProxiedTarget, type Resolve } from './checkedTarget'
 

@@ -1,9 +1,9 @@
-import { alertHref, type ChannelInput, type ChannelTarget } from '../../contract'
-import { externalHref } from '../../core/basePath'
-import { runbookOf } from '../builtin'
-import type { Notification, NotifiedAlert } from './notification'
-import type { Network } from './postJson'
-import type { SendOutcome } from './sendOutcome'
+import { alertHref, type ChannelInput, type ChannelTarget } from '../../../contract'
+import { externalHref } from '../../../core/basePath'
+import { runbookOf } from '../../builtin'
+import type { Network } from '../network/postJson'
+import type { Notification, NotifiedAlert } from '../notification'
+import type { SendOutcome } from '../sendOutcome'
 
 /** A channel with its secrets in plain text. It exists only in memory. */
 export interface DecryptedChannel extends ChannelInput {

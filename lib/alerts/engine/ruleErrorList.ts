@@ -1,5 +1,5 @@
 import type { RuleError } from '../../store'
-import type { RuleGroup } from './ruleBook'
+import type { RuleGroup } from './ruleCache'
 
 /** Tracks the evaluation errors of one cluster's rules, so that the list is only written when it changes. */
 export class RuleErrorList {

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http'
 import { rootCertificates } from 'node:tls'
 import { z } from 'zod'
-import { proxyFor } from '../../core/outbound/proxyFor'
-import { sendRequest } from '../../core/outbound/sendRequest'
+import { proxyFor } from '../../../core/outbound/proxyFor'
+import { sendRequest } from '../../../core/outbound/sendRequest'
+import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 import type { AddressCheck } from './addressRules'
 import { BlockedTargetError, checkedAddresses, checkProxiedTarget, pinnedLookup, type Resolve } from './checkedTarget'
-import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from './sendOutcome'
 
 /** The network dependencies of a sender. */
 export interface Network {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Measured } from '@/lib/alerts/evaluation/measured'
 import type { AlertTransition, RuleState } from '@/lib/alerts/evaluation/ruleState'
-import { advanceRuleState, maxStepOf, type RuleCondition } from '@/lib/alerts/evaluation/step'
+import { advanceRuleState, maxStepOf, type RuleCondition } from '@/lib/alerts/evaluation/stateMachine'
 
 const minute = 60_000
 const start = Date.UTC(2026, 0, 5)

@@ -1,5 +1,5 @@
 import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
-import { defaultStateWindowMs } from '../evaluation/needs'
+import { defaultStateWindowMs } from '../evaluation/dependencies'
 import { durationText } from './durationText'
 
 /** Describes in English the measures that PromQL cannot express. */

@@ -1,7 +1,7 @@
-import { type ChannelInput, channelInput, channelTarget, settingsChannelId } from '../../contract'
-import type { ChannelRow, NotifyReader } from '../../store'
+import { type ChannelInput, channelInput, channelTarget, settingsChannelId } from '../../../contract'
+import type { ChannelRow, NotifyReader } from '../../../store'
 import { joinTarget } from './channelSecrets'
-import type { DecryptedChannel } from './openChannel'
+import type { DecryptedChannel } from './decryptedChannel'
 import { openSecrets, type SecretKeys } from './sealedSecrets'
 
 /** Loads all channels with their secrets, from the database and from the configuration file. */

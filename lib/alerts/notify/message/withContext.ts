@@ -1,13 +1,13 @@
-import type { Cluster } from '../../contract'
-import type { FailureLog } from '../../core/troubles'
-import { clusterOf } from '../../query/common/scope'
-import { clusterItem } from '../../query/service/clusters'
-import type { StoreReader } from '../../store'
-import { clusterHealth, clusterProblems, formatHealth } from '../../words/clusterHealth'
-import { builtInRules } from '../builtin'
-import { effectiveRules } from '../rules/effectiveRules'
+import type { Cluster } from '../../../contract'
+import type { FailureLog } from '../../../core/troubles'
+import { clusterOf } from '../../../query/common/scope'
+import { clusterItem } from '../../../query/service/clusters'
+import type { StoreReader } from '../../../store'
+import { clusterHealth, clusterProblems, formatHealth } from '../../../words/clusterHealth'
+import { builtInRules } from '../../builtin'
+import { effectiveRules } from '../../rules/effectiveRules'
+import type { NotifiedAlert } from '../notification'
 import { explain, utcTime } from './explain'
-import type { NotifiedAlert } from './notification'
 
 export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
 

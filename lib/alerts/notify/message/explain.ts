@@ -1,13 +1,13 @@
-import type { AlertRuleInput, Cluster } from '../../contract'
-import { classificationOf } from '../../contract/leaderTransition'
-import { causesOf } from '../../query/leaderCauses/causesOf'
-import { mainPrefix } from '../../query/members/quota'
-import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../store'
-import { wasNeverCompacted } from '../../words/clusterHealth'
-import { formatBytes } from '../../words/format'
-import { windowMsOf } from '../rules/ruleWindow'
-import { topicOf } from '../rules/topicOf'
-import { isoOf, type NotifiedAlert } from './notification'
+import type { AlertRuleInput, Cluster } from '../../../contract'
+import { classificationOf } from '../../../contract/leaderTransition'
+import { causesOf } from '../../../query/leaderCauses/causesOf'
+import { mainPrefix } from '../../../query/members/quota'
+import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
+import { wasNeverCompacted } from '../../../words/clusterHealth'
+import { formatBytes } from '../../../words/format'
+import { windowMsOf } from '../../rules/ruleWindow'
+import { topicOf } from '../../rules/topicOf'
+import { isoOf, type NotifiedAlert } from '../notification'
 
 interface ExplainInput {
   readonly reader: StoreReader

@@ -1,6 +1,6 @@
 import type { AlertRuleInput } from '../../contract'
 import type { AlertReader, ClusterRef } from '../../store'
-import { ruleDependencies } from '../evaluation/needs'
+import { ruleDependencies } from '../evaluation/dependencies'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 

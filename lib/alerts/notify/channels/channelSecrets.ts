@@ -1,4 +1,4 @@
-import { type ChannelTarget, fieldsOf } from '../../contract'
+import { type ChannelTarget, fieldsOf } from '../../../contract'
 import type { Secrets } from './sealedSecrets'
 
 /** Splits a channel's target into public fields and secrets, and merges them again. */

@@ -1,6 +1,6 @@
-import { fillTemplate, valueText } from '../rules/template'
-import { commonLabels, detailLines, isoOf, type NotifiedAlert } from './notification'
-import { alertUrl, type DecryptedChannel, type Delivery, runbookUrlOf } from './openChannel'
+import { fillTemplate, valueText } from '../../rules/template'
+import { alertUrl, type DecryptedChannel, type Delivery, runbookUrlOf } from '../channels/decryptedChannel'
+import { commonLabels, detailLines, isoOf, type NotifiedAlert } from '../notification'
 
 /** A notification as plain text, for receivers that display text. */
 export interface MessageText {

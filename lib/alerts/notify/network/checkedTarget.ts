@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP, type LookupFunction } from 'node:net'
-import { bareHost } from '../../core/outbound/proxyFor'
+import { bareHost } from '../../../core/outbound/proxyFor'
 import { type AddressCheck, compilePolicy } from './addressRules'
 
 export interface ResolvedAddress {
