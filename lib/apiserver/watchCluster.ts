@@ -7,10 +7,10 @@ import { type ObjectEvent, resourceName } from './apiEvent'
 import { rolledBackError } from './callFailure'
 import type { ApiLimits } from './limits'
 import type { ObjectStream } from './objectStream'
-import { relist } from './readAgain'
+import { itemsOf, type Received } from './releasedItems'
+import { relist } from './relist'
 import { RevisionMerger } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
-import { itemsOf, type Received } from './takenItems'
 import { watchResource } from './watchResource'
 
 /**
