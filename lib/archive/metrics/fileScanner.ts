@@ -1,7 +1,7 @@
 import { ScopeError } from '../../core/errors'
+import { ClusterDetector } from './clusterDetector'
 import { InvalidLineError, LineReader } from './exposedLine'
 import { type ImportedSeries, importedSeries, type MetricReadOptions, serverIdMetric } from './importedSeries'
-import { ClusterDetector } from './severalClusters'
 
 /**
  * The result of the first pass over a file, which validates every line before anything is written. The sample counts
