@@ -1,6 +1,6 @@
 import { align } from './align'
-import { type Step, weightOf } from './fit'
 import { type Interval, intersect, overlaps } from './interval'
+import { type Step, weightOf } from './matchWeight'
 import { succeeded, type Write } from './writes'
 
 /** The writes that could have produced each version of one object. */

@@ -1,5 +1,5 @@
-import type { Step } from './fit'
 import { overlaps, spanOf } from './interval'
+import type { Step } from './matchWeight'
 import { collectionOf, objectOf, type Version } from './versions'
 import type { Write } from './writes'
 
