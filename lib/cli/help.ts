@@ -1,6 +1,6 @@
 import type { Command, CommandSpec, OptionSpec } from './command'
 import { exitCodeDescriptions } from './exitCodes'
-import { usageOf } from './readCall'
+import { usageOf } from './parseCommandLine'
 
 /** Help always has 80 columns, because it is read in pagers and copied into tickets. */
 const columns = 80

@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { runCommandLine } from './runLine'
+import { runCommandLine } from './runCommandLine'
 import { openTerminal } from './terminal/terminal'
 
 /** Runs a command line and sets the exit code of the process. */

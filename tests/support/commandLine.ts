@@ -1,4 +1,4 @@
-import { runCommandLine } from '../../lib/cli/runLine'
+import { runCommandLine } from '../../lib/cli/runCommandLine'
 import { painter } from '../../lib/cli/terminal/terminal'
 
 export interface CliResult {

@@ -17,7 +17,7 @@ export const adminLink = command(
     const { addressOf } = await import('../../runtime/announce')
     const { readSettings } = await import('../../runtime/readSettings')
     const { openOperatorWriter, upgradeDatabase: upgradeRecord } = await import('../../store')
-    const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
+    const { requireExistingDatabase: recordFile } = await import('../source/requireExistingDatabase')
     const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
     recordFile(databaseUrl)
     await upgradeRecord({ databaseUrl, clock: systemClock })

@@ -2,7 +2,7 @@ import type { Alert } from '../../contract'
 import { formatTimestampWithSeconds } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import { type Column, Table } from '../terminal/table'
 

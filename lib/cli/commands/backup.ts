@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { ScopeError } from '../../core/errors'
 import { exactNumber, formatBytes } from '../../words/format'
 import { command } from '../command'
-import { runInterruptible } from '../endedBySignals'
+import { runInterruptible } from '../runInterruptible'
 
 export const backup = command(
   {
@@ -34,7 +34,7 @@ export const backup = command(
   ({ file, 'with-keys': withKeys, force }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
       const { readSettings } = await import('../../runtime/readSettings')
-      const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
+      const { requireExistingDatabase: recordFile } = await import('../source/requireExistingDatabase')
       const { backUp, copyKeys, keyFilesIn } = await import('../backup')
       const { databaseUrl, dataDir, secretKeys } = readSettings(env).settings
       const to = resolve(file)

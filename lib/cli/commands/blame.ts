@@ -4,9 +4,9 @@ import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { type Column, Table } from '../terminal/table'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const blame = queryCommand(
   {

@@ -6,11 +6,11 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges } from '../followChanges'
 import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import type { Parameters } from '../source/source'
 import { type Column, Table } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
-import { parseTimeOption } from '../typedMoment'
+import { parseTimeOption } from '../timeOptions'
 
 const defaultLimit = 50
 /** Changes of several clusters arrive newest first, so they are buffered until the oldest can be printed. */

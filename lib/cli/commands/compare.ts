@@ -3,10 +3,10 @@ import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { type Column, Table } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const compare = queryCommand(
   {

@@ -1,7 +1,7 @@
 import { type Command, type CommandContext, command } from '../command'
 import { type Candidate, type Completion, complete } from '../completion/complete'
 import { scripts } from '../completion/scripts'
-import { parseLeniently } from '../readCall'
+import { parseLeniently } from '../parseCommandLine'
 import { visibleText } from '../terminal/visibleText'
 
 export const completion = command(

@@ -3,11 +3,11 @@ import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
 import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
 import { visibleLines } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const diff = queryCommand(
   {

@@ -1,7 +1,7 @@
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { sourceCommand } from '../question'
+import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const exportKeys = sourceCommand(
   {

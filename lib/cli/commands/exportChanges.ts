@@ -1,8 +1,8 @@
 import { presetNames } from '../../contract/presets'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { sourceCommand } from '../question'
+import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
-import { parseTimeOption } from '../typedMoment'
+import { parseTimeOption } from '../timeOptions'
 import { changeFilterOptions } from './changes'
 
 export const exportChanges = sourceCommand(

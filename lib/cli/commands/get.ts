@@ -3,9 +3,9 @@ import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { visibleLines } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const get = queryCommand(
   {

@@ -4,7 +4,7 @@ import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import { type Column, Table } from '../terminal/table'
 

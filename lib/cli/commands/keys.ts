@@ -2,9 +2,9 @@ import type { KeyItem } from '../../contract'
 import { exactNumber, formatBytes } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { type Column, Table } from '../terminal/table'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const keys = queryCommand(
   {

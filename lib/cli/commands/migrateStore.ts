@@ -1,6 +1,6 @@
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { runInterruptible } from '../endedBySignals'
+import { runInterruptible } from '../runInterruptible'
 
 export const migrateStore = command(
   {
@@ -29,7 +29,7 @@ export const migrateStore = command(
   },
   ({ from, to }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
-      const { migrateDatabase: migrateRecord } = await import('../migrateRecord')
+      const { migrateDatabase: migrateRecord } = await import('../migrateDatabase')
       const result = await migrateRecord({ from, to, env, terminal, signal: abort.signal })
       for (const { name, changes, head } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes copied, head hash ${head}\n`)

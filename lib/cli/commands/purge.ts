@@ -1,7 +1,7 @@
 import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { runInterruptible } from '../endedBySignals'
+import { runInterruptible } from '../runInterruptible'
 import type { Column } from '../terminal/table'
 
 const columns: readonly Column<PurgedResource>[] = [
@@ -35,7 +35,7 @@ export const purge = command(
       const { existingFingerprintKey } = await import('../../runtime/dataFolder')
       const { purgeHistory } = await import('../../runtime/purgeHistory')
       const { readSettings } = await import('../../runtime/readSettings')
-      const { requireExistingDatabase: recordFile } = await import('../source/recordFile')
+      const { requireExistingDatabase: recordFile } = await import('../source/requireExistingDatabase')
       const { Table } = await import('../terminal/table')
       const { settings } = readSettings(env)
       recordFile(settings.databaseUrl)

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { ScopeError } from '../../core/errors'
 import { exactNumber } from '../../words/format'
 import { command } from '../command'
-import { runInterruptible } from '../endedBySignals'
+import { runInterruptible } from '../runInterruptible'
 
 export const restore = command(
   {
@@ -28,7 +28,7 @@ export const restore = command(
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
       const { readSettings } = await import('../../runtime/readSettings')
       const { copyKeys, keyFilesIn } = await import('../backup')
-      const { migrateDatabase: migrateRecord } = await import('../migrateRecord')
+      const { migrateDatabase: migrateRecord } = await import('../migrateDatabase')
       const { databaseUrl, dataDir } = readSettings(env).settings
       // Copy the keys first, because this fails if the directory has the keys of another database.
       prepareDataFolder(dataDir)

@@ -2,7 +2,7 @@ import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'
 

@@ -4,10 +4,10 @@ import { formatSpan } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
-import { queryCommand } from '../question'
+import { queryCommand } from '../queryCommand'
 import { type Column, Table } from '../terminal/table'
 import type { Tone } from '../terminal/terminal'
-import { parseRevisionOrTime } from '../typedMoment'
+import { parseRevisionOrTime } from '../timeOptions'
 
 export const workloads = queryCommand(
   {

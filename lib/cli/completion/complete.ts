@@ -1,5 +1,5 @@
 import type { Command, CompletionKind, OptionSpec } from '../command'
-import { commandAt } from '../readCall'
+import { commandAt } from '../parseCommandLine'
 
 /** A possible value at the cursor. */
 export interface Candidate {

@@ -16,7 +16,7 @@ export async function openSource({ server, token }: SourceFlags, { env, abort }:
   const url = server ?? readText(withFile, 'ETCDSCOPE_URL')
   const { signal } = abort
   if (url === null) {
-    const { openDatabaseSource: openRecordSource } = await import('./recordSource')
+    const { openDatabaseSource: openRecordSource } = await import('./databaseSource')
     return openRecordSource({ settings, version: version(), signal })
   }
   const { openServerSource } = await import('./serverSource')

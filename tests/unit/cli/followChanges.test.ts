@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { followChanges } from '@/lib/cli/followChanges'
-import { openDatabaseSource } from '@/lib/cli/source/recordSource'
+import { openDatabaseSource } from '@/lib/cli/source/databaseSource'
 import type { Source } from '@/lib/cli/source/source'
 import { ScopeError } from '@/lib/core/errors'
 import { seededRandom } from '../../support/seededRandom'

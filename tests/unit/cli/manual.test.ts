@@ -3,8 +3,8 @@ import type { CommandSpec, OptionSpec } from '@/lib/cli/command'
 import { commands } from '@/lib/cli/commands'
 import { exitCodeDescriptions } from '@/lib/cli/exitCodes'
 import { formatOption } from '@/lib/cli/help'
-import { formatOptions, sourceOptions } from '@/lib/cli/question'
-import { usageOf } from '@/lib/cli/readCall'
+import { usageOf } from '@/lib/cli/parseCommandLine'
+import { formatOptions, sourceOptions } from '@/lib/cli/queryCommand'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 
 const specs = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)

@@ -26,7 +26,7 @@ import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
 import { openReader, upgradeDatabase } from '../../store'
 import { checkedInput } from './parameters'
-import { requireExistingDatabase } from './recordFile'
+import { requireExistingDatabase } from './requireExistingDatabase'
 import type { ChangeNotification, Download, QueryEndpoint, Source } from './source'
 
 /** The query of each endpoint. The routes in app/api call the same functions. */

@@ -3,7 +3,7 @@ import type { CommandContext } from './command'
 import { commands } from './commands'
 import { exitCodeOf, exitCodes } from './exitCodes'
 import { commandHelp, overallHelp } from './help'
-import { parseCommandLine } from './readCall'
+import { parseCommandLine } from './parseCommandLine'
 import { version } from './version'
 
 /**

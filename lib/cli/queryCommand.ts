@@ -1,5 +1,5 @@
 import { type Command, type CommandContext, type CommandSpec, command, type ParsedValues } from './command'
-import { runInterruptible } from './endedBySignals'
+import { runInterruptible } from './runInterruptible'
 import type { Source } from './source/source'
 import { visibleJson } from './terminal/visibleText'
 

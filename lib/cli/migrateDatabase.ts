@@ -21,7 +21,7 @@ export async function migrateDatabase(options: {
 }): Promise<MigrationResult> {
   const { env, terminal, signal } = options
   const { readSettings } = await import('../runtime/readSettings')
-  const { requireExistingDatabase: recordFile } = await import('./source/recordFile')
+  const { requireExistingDatabase: recordFile } = await import('./source/requireExistingDatabase')
   const { settings } = readSettings(env)
   const directories = { cwd: process.cwd(), dataDir: settings.dataDir }
   if (options.to === undefined)

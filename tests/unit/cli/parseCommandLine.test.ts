@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { commands } from '@/lib/cli/commands'
-import { parseCommandLine } from '@/lib/cli/readCall'
+import { parseCommandLine } from '@/lib/cli/parseCommandLine'
 import { runCli } from '../../support/commandLine'
 
 const head = 'aB'.repeat(32)
