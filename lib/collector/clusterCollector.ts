@@ -17,11 +17,11 @@ import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import { type MembersView, startMembers } from './members'
+import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
+import { scopedSource } from './recording/scopedSource'
+import { superviseRecording } from './recording/superviseRecording'
 import { recordingSamples } from './recordingSamples'
-import { scopedSource } from './scopedSource'
 import type { Shares } from './shares'
-import { superviseRecording } from './superviseRecording'
-import { createPeriodicWrites, writeIntervalMs } from './writeMoments'
 
 /**
  * Collects one cluster while this process owns it: members, history, and the status snapshot that the web UI reads.

@@ -9,18 +9,18 @@ import { FailureLog } from '../core/troubles'
 import type { StoreWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
-import { deriveUnwatched } from './deriveOthers'
+import { deriveUnwatched } from './deriveUnwatched'
 import { clusterListOf, createLifecycle } from './lifecycle'
+import { recordingFailed } from './recording/superviseRecording'
 import { superviseRetention } from './retention'
 import { createShares } from './shares'
-import { recordingFailed } from './superviseRecording'
 
 export { snapshotOf } from './clusterCollector'
 export { createCollectorStatus } from './collectorStatus'
 export { compareState } from './compareState'
 export { createEtcdSource } from './etcd/etcdSource'
-export { findDivergence } from './etcd/otherPast'
-export { superviseRecording } from './superviseRecording'
+export { findDivergence } from './etcd/findDivergence'
+export { superviseRecording } from './recording/superviseRecording'
 
 /** How often raw samples are rolled up and old ones dropped. */
 const maintainIntervalMs = 60_000

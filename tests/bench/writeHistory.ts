@@ -1,5 +1,5 @@
 import { createDescriber } from '../../lib/applications'
-import { describeEvents } from '../../lib/collector/describeEvents'
+import { describeEvents } from '../../lib/collector/recording/describeEvents'
 import { systemClock } from '../../lib/core/clock'
 import { openWriter } from '../../lib/store'
 import { readRecordedHistory } from '../support/recordedHistory'

@@ -4,7 +4,7 @@ import type {
   MemberTransport,
   ScrapedFamily,
 } from '@/lib/collector/members/memberTransport'
-import type { Timing } from '@/lib/collector/members/statusRound'
+import type { Timing } from '@/lib/collector/members/polling/statusRound'
 import { ScopeError } from '@/lib/core/errors'
 import { FakeClock } from './fakeReaderClock'
 

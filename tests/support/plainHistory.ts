@@ -5,7 +5,7 @@ import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { createDescriber } from '@/lib/applications'
 import { createCollectorStatus, snapshotOf } from '@/lib/collector'
-import { recordSession } from '@/lib/collector/recorder'
+import { recordSession } from '@/lib/collector/recording/recorder'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 

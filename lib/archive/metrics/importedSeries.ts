@@ -1,4 +1,4 @@
-import { type WantedMetric, wantedMetric } from '../../collector/members/wantedMetrics'
+import { type WantedMetric, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
 import { type ExposedSeries, InvalidLineError } from './exposedLine'
 
 /** A Prometheus series that belongs in the metric history of an etcd member. */

@@ -1,5 +1,5 @@
-import { samplesBetween } from '../../collector/members/counterRates'
-import type { Scrape, ScrapedSeries } from '../../collector/members/scrape'
+import { samplesBetween } from '../../collector/members/metrics/counterRates'
+import type { Scrape, ScrapedSeries } from '../../collector/members/metrics/scrape'
 import type { SampleInput } from '../../store'
 
 /**

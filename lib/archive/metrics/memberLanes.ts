@@ -1,4 +1,4 @@
-import type { Scrape } from '../../collector/members/scrape'
+import type { Scrape } from '../../collector/members/metrics/scrape'
 import type { MemberStateInterval } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 

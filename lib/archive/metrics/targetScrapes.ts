@@ -1,5 +1,5 @@
-import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from '../../collector/members/scrape'
-import { processStartMetric } from '../../collector/members/wantedMetrics'
+import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from '../../collector/members/metrics/scrape'
+import { processStartMetric } from '../../collector/members/metrics/wantedMetrics'
 import type { ImportedSeries } from './importedSeries'
 
 /**

@@ -1,6 +1,6 @@
 import type { SourceItem } from '../../apiserver'
 import type { ScopeError } from '../../core/errors'
-import type { SessionItem } from '../recorder'
+import type { SessionItem } from '../recording/recorder'
 import type { ApiView } from './apiView'
 
 /** Converts the items of an API server watch to the items of a recording session. */

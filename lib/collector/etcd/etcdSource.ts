@@ -19,11 +19,11 @@ import {
   watchReadable,
 } from '../../etcd'
 import type { ClusterRef, Cursor, StoreWriter } from '../../store'
-import type { KeyspaceSnapshot, RecordSource } from '../recordSource'
-import type { KeyspacePage } from '../resync'
+import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
+import type { KeyspacePage } from '../recording/resync'
+import { findDivergence } from './findDivergence'
 import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
-import { findDivergence } from './otherPast'
 
 export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings

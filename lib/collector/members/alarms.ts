@@ -1,7 +1,7 @@
 import { type ClusterSnapshot, clusterWideMemberId } from '../../contract'
 import { hexOfId } from '../../core/int64'
-import type { KnownMember } from './knownMembers'
 import type { ScrapedPoint } from './memberTransport'
+import type { KnownMember } from './polling/knownMembers'
 
 export type MemberAlarm = ClusterSnapshot['alarms'][number]
 

@@ -13,8 +13,8 @@ import {
 } from '../../etcd'
 import { connectionEnd } from '../../etcd/connectionEnd'
 import type { MemberHeader, MemberSource, MemberStatus, MemberTransport } from './memberTransport'
-import { vitalFamilies } from './vitals'
-import { sparseFamilies, wantedFamilies } from './wantedMetrics'
+import { sparseFamilies, wantedFamilies } from './metrics/wantedMetrics'
+import { vitalFamilies } from './polling/vitals'
 
 /** Implements `MemberTransport` with lib/etcd. */
 

@@ -1,10 +1,10 @@
 import type { ForeignEndpoint, Member, Restriction } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import { compareVersions, knownBugs } from '../../etcd'
-import { type Agreement, agreementOf, type ComparisonResults } from './agreement'
 import type { ClusterAlarms } from './alarms'
-import { type ClusterObservation, headOf, healthFields, type KnownMember } from './knownMembers'
-import { currentLeader, type LeaderState } from './leaderDerivation'
+import { type Agreement, agreementOf, type ComparisonResults } from './consistency/agreement'
+import { currentLeader, type LeaderState } from './leader/leaderDerivation'
+import { type ClusterObservation, headOf, healthFields, type KnownMember } from './polling/knownMembers'
 
 /** The current state of a cluster's members. Unknown values are null, never estimated. */
 export interface MembersView extends ClusterAlarms {

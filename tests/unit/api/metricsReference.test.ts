@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { wantedFamilies, wantedMetric } from '@/lib/collector/members/wantedMetrics'
+import { wantedFamilies, wantedMetric } from '@/lib/collector/members/metrics/wantedMetrics'
 import { metricCatalogue } from '@/lib/contract/metricCatalogue'
 import { systemClock } from '@/lib/core/clock'
 import { exposedFamilies } from '@/lib/query/service/exposition'

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createDescriber } from '@/lib/applications'
-import { describeEvents } from '@/lib/collector/describeEvents'
+import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import { redactOf } from '@/lib/config/redactSettings'
 import { endpoints, type RedactionRuleItem } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { batchLimits, type Delivery, mergeDeliveries, transactionsOf } from '@/lib/collector/eventBatch'
+import { batchLimits, type Delivery, mergeDeliveries, transactionsOf } from '@/lib/collector/recording/eventBatch'
 import type { KeyEvent } from '@/lib/etcd'
 
 const event = (revision: number, valueBytes = 1): KeyEvent => ({

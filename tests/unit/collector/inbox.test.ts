@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createInbox } from '@/lib/collector/inbox'
+import { createInbox } from '@/lib/collector/recording/inbox'
 import type { Clock } from '@/lib/core/clock'
 
 describe('inbox', () => {

@@ -5,8 +5,8 @@ import {
   type LeaderState,
   resumeLeader,
   unobservedLeaderlessMs,
-} from '@/lib/collector/members/leaderDerivation'
-import type { MemberLeaderView } from '@/lib/collector/members/leaderView'
+} from '@/lib/collector/members/leader/leaderDerivation'
+import type { MemberLeaderView } from '@/lib/collector/members/leader/leaderView'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 
 /**

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
-import { describeEvents } from '@/lib/collector/describeEvents'
+import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
 import { bytes, change, testRecord } from '../store/recordFixture'
 

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { agreementOf, type ComparisonResults } from '@/lib/collector/members/agreement'
 import { clusterAlarms } from '@/lib/collector/members/alarms'
-import { clusterSamples } from '@/lib/collector/members/clusterSamples'
-import type { KnownMember } from '@/lib/collector/members/knownMembers'
-import type { MemberStatus } from '@/lib/collector/members/memberTransport'
+import { agreementOf, type ComparisonResults } from '@/lib/collector/members/consistency/agreement'
 import {
   type IndexReading,
   type RevisionTarget,
   readRevisions,
   revisionDifferences,
-} from '@/lib/collector/members/revisionCheck'
-import { RevisionChecker } from '@/lib/collector/members/revisionChecker'
+} from '@/lib/collector/members/consistency/revisionCheck'
+import { RevisionChecker } from '@/lib/collector/members/consistency/revisionChecker'
+import type { MemberStatus } from '@/lib/collector/members/memberTransport'
+import { clusterSamples } from '@/lib/collector/members/metrics/clusterSamples'
+import type { KnownMember } from '@/lib/collector/members/polling/knownMembers'
 import { statusOf } from '../../support/fakeMembers'
 import { seededRandom } from '../../support/seededRandom'
 

@@ -5,8 +5,8 @@ import {
   type HashTarget,
   hashRound,
   pinnedRevision,
-} from '@/lib/collector/members/hashCheck'
-import { HashChecker } from '@/lib/collector/members/hashChecker'
+} from '@/lib/collector/members/consistency/hashCheck'
+import { HashChecker } from '@/lib/collector/members/consistency/hashChecker'
 import { ScopeError } from '@/lib/core/errors'
 import { RevisionCompactedError } from '@/lib/etcd'
 import { parseEndpoint } from '@/lib/etcd/endpoint'

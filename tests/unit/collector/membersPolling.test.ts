@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { MemberRoutes } from '@/lib/collector/members/memberRoutes'
-import { StatusPoller } from '@/lib/collector/members/statusPoller'
-import { statusSamples } from '@/lib/collector/members/statusSamples'
-import { VitalsTracker } from '@/lib/collector/members/vitals'
+import { statusSamples } from '@/lib/collector/members/metrics/statusSamples'
+import { MemberRoutes } from '@/lib/collector/members/polling/memberRoutes'
+import { StatusPoller } from '@/lib/collector/members/polling/statusPoller'
+import { VitalsTracker } from '@/lib/collector/members/polling/vitals'
 import { ScopeError } from '@/lib/core/errors'
 import { type FakeMembers, listedAs, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { maxSpanMs, samplesBetween } from '@/lib/collector/members/counterRates'
-import { histogramDelta } from '@/lib/collector/members/histogramDeltas'
-import { type Scrape, type ScrapedSeries, seriesKey } from '@/lib/collector/members/scrape'
+import { maxSpanMs, samplesBetween } from '@/lib/collector/members/metrics/counterRates'
+import { histogramDelta } from '@/lib/collector/members/metrics/histogramDeltas'
+import { type Scrape, type ScrapedSeries, seriesKey } from '@/lib/collector/members/metrics/scrape'
 
 const labels = { member: 'm1', member_id: 'a1' }
 

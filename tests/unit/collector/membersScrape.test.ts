@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { samplesBetween } from '@/lib/collector/members/counterRates'
-import { memberScrape, scrapedMemberId, seriesPerMemberLimit } from '@/lib/collector/members/memberScrape'
 import type { ScrapedFamily, ScrapedPoint } from '@/lib/collector/members/memberTransport'
-import { MetricsScraper } from '@/lib/collector/members/metricsScraper'
+import { samplesBetween } from '@/lib/collector/members/metrics/counterRates'
+import { memberScrape, scrapedMemberId, seriesPerMemberLimit } from '@/lib/collector/members/metrics/memberScrape'
+import { MetricsScraper } from '@/lib/collector/members/metrics/metricsScraper'
 
 const family = (name: string, ...series: ScrapedPoint[]): ScrapedFamily => ({ name, series })
 const one = (value: number, labels: Record<string, string> = {}): ScrapedPoint => ({ labels, value })

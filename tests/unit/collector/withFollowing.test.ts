@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withFollowing } from '@/lib/collector/withFollowing'
+import { withFollowing } from '@/lib/collector/recording/withFollowing'
 import type { Clock } from '@/lib/core/clock'
 import type { KeyEvent, WatchItem } from '@/lib/etcd'
 

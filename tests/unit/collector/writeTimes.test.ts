@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { followingEvents } from '@/lib/collector/eventBatch'
-import { boundTimes, observedTime, type TimedChange } from '@/lib/collector/writeTimes'
+import { followingEvents } from '@/lib/collector/recording/eventBatch'
+import { boundTimes, observedTime, type TimedChange } from '@/lib/collector/recording/writeTimes'
 import { seededRandom } from '../../support/seededRandom'
 
 const changes = (...rows: [revision: number, ms: number | null][]): TimedChange[] =>

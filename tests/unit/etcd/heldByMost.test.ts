@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { KnownMember } from '@/lib/collector/members/knownMembers'
-import { headOf } from '@/lib/collector/members/knownMembers'
+import type { KnownMember } from '@/lib/collector/members/polling/knownMembers'
+import { headOf } from '@/lib/collector/members/polling/knownMembers'
 import { majorityRevision } from '@/lib/etcd'
 import { listedAs, statusOf } from '../../support/fakeMembers'
 

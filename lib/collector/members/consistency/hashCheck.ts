@@ -1,0 +1,124 @@
+import type { Member } from '../../../contract'
+import { ScopeError } from '../../../core/errors'
+import { maxBigInt, minBigInt } from '../../../core/int64'
+import { RevisionCompactedError } from '../../../etcd'
+import type { HashResult } from '../memberTransport'
+
+/**
+ * Checks that the members have the same keyspace. HashKV results are comparable only if both the revision and the
+ * compact revision are equal. etcd 3.4 and 3.5 do not report the hashed revision, so the request pins it. Members
+ * compact at different times, so a difference counts only if a second round at a newer revision confirms it.
+ */
+
+export type MemberHash = NonNullable<Member['hash']>
+
+export interface HashTarget {
+  readonly memberId: string
+  readonly revision: bigint
+  hashKv(revision: bigint, signal: AbortSignal): Promise<HashResult>
+}
+
+export interface HashRound {
+  readonly hashes: ReadonlyMap<string, MemberHash>
+  readonly compactRevision: bigint | null
+  /** Errors by member ID. */
+  readonly failures: ReadonlyMap<string, unknown>
+  /** The user lacks permission for HashKV. */
+  readonly denied: boolean
+  /** A revision that turned out to be compacted. Only a newer one can be hashed. */
+  readonly compactedAt: bigint | null
+}
+
+export interface RevisionHash {
+  readonly memberId: string
+  readonly revision: bigint
+  readonly result: HashResult
+}
+
+/**
+ * Returns the newest revision that all members have, or null if there is none. Members behind the compact revision are
+ * ignored, because the others have already discarded their revisions.
+ */
+export function pinnedRevision(revisions: readonly bigint[], compactRevision: bigint): bigint | null {
+  const available = revisions.filter((revision) => revision > 0n && revision >= compactRevision)
+  return available.length === 0 ? null : available.reduce(minBigInt)
+}
+
+/** Marks whether each hash matches the majority of comparable hashes. `agrees` is null if none is comparable. */
+export function compareHashes(results: readonly RevisionHash[]): Map<string, MemberHash> {
+  const groupOf = (a: RevisionHash) => `${a.revision}/${a.result.compactRevision}`
+  return new Map(
+    results.map((own) => {
+      const comparable = results.filter((a) => groupOf(a) === groupOf(own))
+      const same = comparable.filter((a) => a.result.hash === own.result.hash).length
+      const agrees = comparable.length < 2 ? null : same * 2 > comparable.length
+      return [
+        own.memberId,
+        {
+          revision: own.revision.toString(),
+          // etcd reports -1 before the first compaction.
+          compactRevision: maxBigInt(0n, own.result.compactRevision).toString(),
+          value: own.result.hash.toString(16).padStart(8, '0'),
+          agrees,
+        },
+      ]
+    }),
+  )
+}
+
+/** Hashes all targets at one revision. `compactRevision` is the highest known compact revision. */
+export async function hashRound(
+  targets: readonly HashTarget[],
+  compactRevision: bigint,
+  signal: AbortSignal,
+): Promise<HashRound> {
+  let compactedAt: bigint | null = null
+  for (;;) {
+    const floor: bigint = compactedAt === null ? compactRevision : maxBigInt(compactRevision, compactedAt + 1n)
+    const pinned = pinnedRevision(
+      targets.map((target) => target.revision),
+      floor,
+    )
+    const eligible = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
+    const round = await requestHashes(eligible, pinned ?? 0n, signal)
+    if (round.compactedAt === null) return { ...round, compactedAt }
+    // The revision is compacted, or is the compact revision, which etcd before 3.4.27 and 3.5.10 cannot hash.
+    compactedAt = round.compactedAt
+  }
+}
+
+/** Queries one member at a time, because each has to scan its keyspace. */
+async function requestHashes(
+  targets: readonly HashTarget[],
+  revision: bigint,
+  signal: AbortSignal,
+): Promise<HashRound> {
+  const failures = new Map<string, unknown>()
+  const results: RevisionHash[] = []
+  const none = { hashes: new Map(), compactRevision: null, failures, denied: false, compactedAt: null }
+  for (const { memberId, hashKv } of targets) {
+    if (signal.aborted) break
+    try {
+      results.push({ memberId, revision, result: await hashKv(revision, signal) })
+    } catch (error) {
+      if (error instanceof RevisionCompactedError) return { ...none, compactedAt: revision }
+      if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { ...none, denied: true }
+      if (!signal.aborted) failures.set(memberId, error)
+    }
+  }
+  const compacted = results.map((a) => a.result.compactRevision)
+  return {
+    ...none,
+    hashes: compareHashes(results),
+    compactRevision: compacted.length > 0 ? compacted.reduce(maxBigInt, 0n) : null,
+  }
+}
+
+export function disagrees(round: HashRound): boolean {
+  return [...round.hashes.values()].some((hash) => hash.agrees === false)
+}
+
+/** True if there are several hashes but none are comparable, because a compaction ran between the requests. */
+export function incomparable(round: HashRound): boolean {
+  return round.hashes.size > 1 && [...round.hashes.values()].every((hash) => hash.agrees === null)
+}

@@ -1,0 +1,101 @@
+import { maxBigInt } from '../../../core/int64'
+import type { MemberStatus } from '../memberTransport'
+
+/**
+ * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
+ * has diverged, and the check does not need the root role.
+ *
+ * Readings are never compared by time, because writes continue between them. Two consecutive readings of one member
+ * give two bounds. The first revision was produced by entries up to the second committed index. At the first applied
+ * index, the revision was at most the second revision. Two members conflict if one has applied all the entries that
+ * took the other to a revision, but is still below that revision.
+ */
+
+export interface IndexReading {
+  readonly revision: bigint
+  /** 0 if unknown. */
+  readonly appliedIndex: bigint
+  readonly committedIndex: bigint
+}
+
+/** The readings of each member, oldest first. */
+export type IndexReadings = ReadonlyMap<string, readonly IndexReading[]>
+
+export interface RevisionDifference {
+  readonly ahead: string
+  readonly behind: string
+  /** The Raft index that both members had applied. */
+  readonly index: bigint
+  readonly aheadRevision: bigint
+  readonly behindRevision: bigint
+}
+
+/** Returns each pair of conflicting members once. */
+export function revisionDifferences(readings: IndexReadings): RevisionDifference[] {
+  const ids = [...readings.keys()]
+  return ids.flatMap((ahead) =>
+    ids.flatMap((behind) => {
+      const found = ahead === behind ? null : contradiction(readings, ahead, behind)
+      return found === null ? [] : [found]
+    }),
+  )
+}
+
+function contradiction(readings: IndexReadings, ahead: string, behind: string): RevisionDifference | null {
+  for (const [before, after] of successive(readings.get(ahead))) {
+    const index = maxBigInt(after.committedIndex, after.appliedIndex)
+    for (const [applied, later] of successive(readings.get(behind))) {
+      if (index === 0n || applied.appliedIndex < index || later.revision >= before.revision) continue
+      return { ahead, behind, index, aheadRevision: before.revision, behindRevision: later.revision }
+    }
+  }
+  return null
+}
+
+function successive(readings: readonly IndexReading[] = []): [IndexReading, IndexReading][] {
+  return readings.flatMap((reading, i): [IndexReading, IndexReading][] => {
+    const next = readings[i + 1]
+    return next === undefined ? [] : [[reading, next]]
+  })
+}
+
+/** True if both members were idle at the same applied index and revision, so they currently agree. */
+export function areIdleAndEqual(a: readonly IndexReading[] = [], b: readonly IndexReading[] = []): boolean {
+  const positions = new Set([...a, ...b].map((reading) => `${reading.appliedIndex} ${reading.revision}`))
+  return a.length > 1 && b.length > 1 && positions.size === 1
+}
+
+export interface RevisionTarget {
+  readonly memberId: string
+  /** Null if the member does not respond or Status is denied. `scraped` is used instead. */
+  readonly status: (() => Promise<MemberStatus>) | null
+  /** Returns the readings from metrics that have not been returned before. */
+  scraped(): readonly IndexReading[]
+}
+
+/** Consecutive Status requests per member. The closer together they are, the smaller the detectable difference. */
+const readingsPerRound = 4
+
+/** Queries all members in lockstep, so that a nearby member does not finish before a distant one starts. */
+export async function readRevisions(targets: readonly RevisionTarget[], signal: AbortSignal): Promise<IndexReadings> {
+  const readings = new Map<string, IndexReading[]>()
+  let remaining = targets.filter(({ status }) => status !== null)
+  for (const target of targets) readings.set(target.memberId, target.status === null ? [...target.scraped()] : [])
+  for (let i = 0; i < readingsPerRound && !signal.aborted; i++) {
+    const responded = await Promise.all(
+      remaining.map(async ({ memberId, status }) => {
+        const response = await status?.().catch(() => null)
+        // Without a leader, a member may have loaded more than it knows to be committed. One address may serve several
+        // members.
+        if (response == null || response.leader === null || response.memberId !== memberId) return false
+        const { revision, raftAppliedIndex: appliedIndex, raftIndex: committedIndex } = response
+        readings
+          .get(memberId)
+          ?.push({ revision, appliedIndex: appliedIndex ?? 0n, committedIndex: committedIndex ?? 0n })
+        return true
+      }),
+    )
+    remaining = remaining.filter((_, at) => responded[at])
+  }
+  return readings
+}

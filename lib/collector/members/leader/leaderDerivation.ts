@@ -1,0 +1,285 @@
+import { classificationOf } from '../../../contract/leaderTransition'
+import type { LeaderChangeInput, MemberStateInput } from '../../../store'
+import { type Disconnect, noSymptoms, type Symptoms, transitionOf } from './leaderTransition'
+import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeader, type TermLeader } from './leaderView'
+
+/**
+ * A pure reducer that derives leader changes from each member's (term, leader). `leader_changes_seen_total` is not
+ * used, because it resets when a member restarts.
+ *
+ * A change is reported once two consecutive polls agree on the successor and the old leader's state is known. Its time
+ * is that of the first poll that saw the successor. Elections between two polls show as skipped terms. The leaderless
+ * time is an upper bound, from the last proof that the old leader led, and excludes time when the collector was stalled.
+ */
+
+/** The result of polling all members at the same time. */
+export interface LeaderPoll {
+  /** When the requests were sent. The responses describe a state at or after this time. */
+  readonly startedMs: number
+  /** When the responses had arrived. */
+  readonly atMs: number
+  readonly members: readonly MemberLeaderView[]
+  /** A linearizable read succeeded promptly (true) or stalled (false). Null if it was not tried or was rejected at once. */
+  readonly readPrompt: boolean | null
+  readonly revision: bigint | null
+  /** How long the collector was stalled since the previous poll. */
+  readonly unobservedMs: number
+  /** How the connection to the last known leader ended, if it has. */
+  readonly disconnect: Disconnect | null
+}
+
+export interface LeaderState {
+  readonly leader: TermLeader
+  readonly name: string
+  /** When it was first seen as leader. Null if it was already the leader at the first poll. */
+  readonly sinceMs: number | null
+  /** The last time at which it is known to have been the leader. */
+  readonly lastLedMs: number
+  /** The time of the last poll. */
+  readonly polledMs: number
+  /** Start of the last poll, if its linearizable read succeeded. */
+  readonly readMs: number | null
+  /** How long the collector was stalled since `lastLedMs`. */
+  readonly unobservedMs: number
+  /** Loaded from the database and not yet seen to lead by this process. */
+  readonly isResumed: boolean
+  readonly symptoms: Symptoms
+  /** This leader or its successor was leading at the last poll. */
+  readonly isLeading: boolean
+  /** The next leader, until the change is confirmed. */
+  readonly successor: Successor | null
+}
+
+interface Successor {
+  readonly leader: TermLeader
+  /** The time of the first poll that saw it. */
+  readonly atMs: number
+  readonly revision: bigint | null
+  /** Polling was paused before that poll, so nothing is known about the time in between. */
+  readonly afterPause: boolean
+  /** The read of that poll stalled. */
+  readonly stalled: boolean
+}
+
+export interface Derivation {
+  readonly state: LeaderState | null
+  readonly changes: readonly LeaderChangeInput[]
+  readonly memberStates: readonly MemberStateInput[]
+}
+
+/** Followers keep reporting a dead leader until their election timeout. etcd recommends at most 10 s for it. */
+export const maxElectionTimeoutMs = 10_000
+/** The maximum leaderless time that is reported across a polling pause. The pause itself is shown as unobserved. */
+export const unobservedLeaderlessMs = 60_000
+
+/** An unconfirmed successor is accepted after this long, so that a silent old leader cannot block the change. */
+const settledAfterMs = 5_000
+
+/** Creates the state after a restart from the last recorded leader, so that a change in the meantime is detected. */
+export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenMs: number }): LeaderState {
+  return {
+    leader: { term: newest.term, memberId: newest.memberId },
+    name: '',
+    sinceMs: null,
+    lastLedMs: newest.lastSeenMs,
+    polledMs: newest.lastSeenMs,
+    readMs: null,
+    unobservedMs: 0,
+    isResumed: true,
+    symptoms: noSymptoms,
+    isLeading: false,
+    successor: null,
+  }
+}
+
+/** Returns the leader at the last poll, including an unconfirmed successor. Null if there is no leader. */
+export function currentLeader(
+  state: LeaderState | null,
+): { readonly leader: TermLeader; readonly sinceMs: number | null } | null {
+  if (state === null || !state.isLeading) return null
+  const { successor } = state
+  return successor === null ? state : { leader: successor.leader, sinceMs: successor.atMs }
+}
+
+/** If polls are more than `pausedAfterMs` apart, the time between them counts as unobserved, not as leaderless. */
+export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, pausedAfterMs: number): Derivation {
+  const unobservedMs = (known?.unobservedMs ?? 0) + poll.unobservedMs
+  // No member responded, and none is known to be down.
+  if (poll.members.every((m) => m.reachable === null)) {
+    return { state: known && { ...known, unobservedMs }, changes: [], memberStates: [] }
+  }
+  const reported = newestReportedLeader(poll.members, known?.leader ?? null)
+  const previous = known === null || (reported !== null && rolledBack(known.leader, reported, poll)) ? null : known
+  const done = (state: LeaderState | null, changes: readonly LeaderChangeInput[] = []) => {
+    const next = state?.successor?.leader ?? null
+    const leader = state !== null && next !== null && next.term > state.leader.term ? next : (state?.leader ?? null)
+    return { state, changes, memberStates: poll.members.flatMap((member) => memberStateOf(member, leader) ?? []) }
+  }
+  if (previous === null) {
+    if (reported === null) return done(null)
+    // If two leaders are reported for one term, one of them leads a newer term that is not reported yet.
+    const isSettled = poll.members.every(
+      (m) => m.term !== reported.term || m.leader === null || reportsLeader(m, reported),
+    )
+    return isSettled
+      ? done(observe(newLeaderState(reported, poll, null), poll))
+      : { state: null, changes: [], memberStates: [] }
+  }
+  const successor = successorOf(previous, reported, poll, pausedAfterMs)
+  if (successor === null) return done(observe({ ...previous, unobservedMs, successor }, poll))
+  if (!hasSettled(previous, successor, poll)) {
+    return done({ ...previous, unobservedMs, polledMs: poll.atMs, isLeading: true, successor })
+  }
+  const change = changeOf({ ...previous, unobservedMs }, successor, poll)
+  return done(observe(newLeaderState(successor.leader, poll, successor.atMs), poll), [change])
+}
+
+/** Returns the successor of the known leader that this poll or an earlier one has seen. */
+function successorOf(
+  { leader, successor, polledMs }: LeaderState,
+  reported: TermLeader | null,
+  poll: LeaderPoll,
+  pausedAfterMs: number,
+): Successor | null {
+  const isNewer =
+    reported !== null &&
+    (reported.term > leader.term || (reported.term === leader.term && reported.memberId !== leader.memberId)) &&
+    (successor === null || reported.term >= successor.leader.term)
+  if (!isNewer) {
+    // A different leader in the same term indicates a new term, which should be reported soon.
+    const isStale = successor?.leader.term === leader.term && poll.atMs - successor.atMs > settledAfterMs
+    return isStale ? null : successor
+  }
+  if (successor?.leader.memberId === reported.memberId) return { ...successor, leader: reported }
+  const afterPause = successor?.afterPause ?? poll.startedMs - polledMs > pausedAfterMs
+  return { leader: reported, atMs: poll.atMs, revision: poll.revision, afterPause, stalled: poll.readPrompt === false }
+}
+
+function hasSettled(
+  { leader, successor: before }: LeaderState,
+  { leader: next, atMs }: Successor,
+  poll: LeaderPoll,
+): boolean {
+  if (next.term === leader.term) return false
+  if (poll.atMs - atMs >= settledAfterMs) return true
+  const isConfirmed = before?.leader.term === next.term && before.leader.memberId === next.memberId
+  const old = poll.members.find((m) => m.memberId === leader.memberId)
+  return isConfirmed && poll.members.some((m) => reportsLeader(m, next)) && old?.reachable !== null
+}
+
+/**
+ * Detects a restore from a backup, which invalidates the known state. Terms never decrease otherwise, so a majority of
+ * voters cannot report the leader of an older term.
+ */
+function rolledBack(known: TermLeader, reported: TermLeader, poll: LeaderPoll): boolean {
+  if (reported.term >= known.term) return false
+  const voters = poll.members.filter((m) => !m.isLearner)
+  return voters.filter((m) => reportsLeader(m, reported)).length * 2 > voters.length
+}
+
+function newLeaderState(leader: TermLeader, poll: LeaderPoll, sinceMs: number | null): LeaderState {
+  return {
+    leader,
+    name: nameOf(leader.memberId, poll.members),
+    sinceMs,
+    lastLedMs: poll.startedMs,
+    polledMs: poll.atMs,
+    readMs: null,
+    unobservedMs: 0,
+    isResumed: false,
+    symptoms: noSymptoms,
+    isLeading: true,
+    successor: null,
+  }
+}
+
+/** Applies a poll that shows no successor. */
+function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
+  const { leader } = state
+  const leadership = leadershipOf(leader, poll.members)
+  const isLeading = leadership === 'confirmed' || leadership === 'named'
+  const itself = poll.members.find((m) => m.memberId === leader.memberId)
+  // A leader that refuses clients still leads while its followers serve linearizable reads. A read counts one poll
+  // later, when it is certain that no successor served it.
+  const provenMs =
+    leadership === 'confirmed' ? (itself?.requestedMs ?? poll.startedMs) : isLeading ? state.readMs : null
+  const before = provenMs === null ? state : { ...state, symptoms: noSymptoms, unobservedMs: 0, isResumed: false }
+  const stalled = isLeading && poll.readPrompt === false
+  // A leader whose response is merely late, or a cluster that cannot be reached, is no evidence of an election.
+  const isLeaderless = !isLeading && (poll.disconnect !== null || poll.members.some((m) => m.reachable && !m.hasLeader))
+  const deserted =
+    itself !== undefined && hasSteppedDown(itself, leader) ? poll.members.filter((m) => reportsLeader(m, leader)) : []
+  return {
+    ...before,
+    name: itself?.name || state.name,
+    polledMs: poll.atMs,
+    lastLedMs: Math.max(
+      state.lastLedMs,
+      provenMs ?? (isLeading ? poll.startedMs - maxElectionTimeoutMs : state.lastLedMs),
+    ),
+    readMs: poll.readPrompt === true ? poll.startedMs : null,
+    isLeading,
+    symptoms: {
+      sinceMs: before.symptoms.sinceMs ?? (stalled || isLeaderless ? poll.startedMs : null),
+      untilMs: poll.startedMs,
+      stalled: before.symptoms.stalled || stalled,
+      missed: before.symptoms.missed || itself?.reachable !== true,
+      deserted: [...new Set([...before.symptoms.deserted, ...deserted.map((m) => m.memberId)])],
+    },
+  }
+}
+
+/** True if the leader stopped leading within its term, because it restarted, stepped down or is handing over. */
+const hasSteppedDown = (itself: MemberLeaderView, { term }: TermLeader) =>
+  itself.reachable === true && itself.term === term && !itself.hasLeader
+
+function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): LeaderChangeInput {
+  const { leader, atMs, revision, afterPause } = next
+  const elections = Number(leader.term - previous.leader.term)
+  const boundMs = Math.max(0, atMs - previous.lastLedMs)
+  const observedMs = Math.max(0, boundMs - previous.unobservedMs)
+  const old = poll.members.find((m) => m.memberId === previous.leader.memberId)
+  // A transfer can stall one read too, so this read counts only against a leader that has fallen silent.
+  const hung = next.stalled && old?.reachable !== true && poll.disconnect === null
+  const transition = transitionOf({
+    from: previous.leader,
+    to: leader,
+    lastLedMs: previous.lastLedMs,
+    atMs,
+    observed: !afterPause && !previous.isResumed && previous.unobservedMs === 0,
+    symptoms: { ...previous.symptoms, stalled: previous.symptoms.stalled || hung },
+    disconnect: poll.disconnect,
+    old,
+  })
+  return {
+    atMs,
+    term: leader.term,
+    fromMemberId: previous.leader.memberId,
+    fromName: nameOf(previous.leader.memberId, poll.members) || previous.name || null,
+    toMemberId: leader.memberId,
+    toName: nameOf(leader.memberId, poll.members),
+    leaderlessMs: afterPause ? Math.min(observedMs, unobservedLeaderlessMs) : observedMs,
+    planned: classificationOf({ transition }) === 'planned',
+    transition,
+    elections,
+    revision,
+  }
+}
+
+/** Returns null if the member's state is unknown or not yet settled. */
+function memberStateOf(member: MemberLeaderView, leader: TermLeader | null): MemberStateInput | null {
+  const { memberId, name, term } = member
+  const state = (state: MemberStateInput['state']) => ({ memberId, name, state, term })
+  if (member.reachable === null) return null
+  if (!member.reachable) return state('down')
+  if (!member.hasLeader) return state('no-leader')
+  if (member.isLearner) return state('learner')
+  if (member.leader !== memberId) return state('follower')
+  if (leader === null || reportsLeader(member, leader)) return state('leader')
+  // It claims to lead either a term that it does not report yet, or an old term whose end it has not noticed.
+  return term === leader.term ? null : state('no-leader')
+}
+
+function nameOf(memberId: string, members: readonly MemberLeaderView[]): string {
+  return members.find((m) => m.memberId === memberId)?.name ?? ''
+}

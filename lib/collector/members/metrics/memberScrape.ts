@@ -1,0 +1,125 @@
+import { type MemberAlarm, scrapedAlarms } from '../alarms'
+import type { IndexReading } from '../consistency/revisionCheck'
+import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
+import { derivedSeries } from './derivedSeries'
+import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
+import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
+
+/** Selects and relabels the series to store from one member's parsed metrics. */
+
+/** A member of a three-member etcd 3.6 has about 200 series, or 500 with extensive metrics and authentication. */
+export const seriesPerMemberLimit = 1_000
+
+export interface ScrapedMember {
+  readonly id: string
+  readonly name: string
+}
+
+export interface MemberScrape extends Scrape {
+  /** The number of series that were dropped because of the limit. */
+  readonly overLimit: number
+  /** Negative if the quota is disabled. */
+  readonly quotaBytes: number | null
+  readonly compactRevision: bigint | null
+  /** Null if the member has no leader, or has applied nothing since it started. */
+  readonly indexReading: IndexReading | null
+  readonly alarms: readonly MemberAlarm[]
+}
+
+/** Returns the ID of the member that served the metrics. Null before etcd 3.4, which does not expose it. */
+export function scrapedMemberId(families: readonly ScrapedFamily[]): string | null {
+  return familyNamed(families, serverIdMetric)?.series[0]?.labels.server_id ?? null
+}
+
+/** Returns the process start time in Unix seconds, or null if the platform does not expose it. */
+function processStartOf(families: readonly ScrapedFamily[]): number | null {
+  return singleValue(families, processStartMetric)
+}
+
+export function memberScrape(
+  families: readonly ScrapedFamily[],
+  member: ScrapedMember,
+  names: ReadonlyMap<string, string>,
+  atMs: number,
+): MemberScrape {
+  const series = new Map<string, ScrapedSeries>()
+  for (const derived of derivedSeries(families)) {
+    const labels = sortedLabels({ ...derived.labels, member: member.name, member_id: member.id })
+    series.set(seriesKey(derived.metric, labels), { ...derived, labels })
+  }
+  let overLimit = 0
+  for (const family of families) {
+    const wanted = wantedMetric(family.name)
+    if (wanted === undefined) continue
+    for (const point of family.series) {
+      const kept = keep(family.name, wanted, point, member, names)
+      if (kept === null) continue
+      if (series.size >= seriesPerMemberLimit) overLimit++
+      else series.set(seriesKey(kept.metric, kept.labels), kept)
+    }
+  }
+  const quota = singleValue(families, 'etcd_server_quota_backend_bytes')
+  const compacted = singleValue(families, 'etcd_debugging_mvcc_compact_revision')
+  return {
+    atMs,
+    processStart: processStartOf(families),
+    series,
+    overLimit,
+    quotaBytes: quota === 0 ? null : quota,
+    // etcd reports -1 until the first compaction.
+    compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
+    indexReading: indexReadingOf(families),
+    alarms: scrapedAlarms(familyNamed(families, 'etcd_debugging_server_alarms')?.series ?? []),
+  }
+}
+
+function indexReadingOf(families: readonly ScrapedFamily[]): IndexReading | null {
+  const revision = singleValue(families, 'etcd_debugging_mvcc_current_revision')
+  const applied = singleValue(families, 'etcd_server_proposals_applied_total')
+  const committed = singleValue(families, 'etcd_server_proposals_committed_total')
+  if (!revision || !applied || !committed || singleValue(families, 'etcd_server_has_leader') !== 1) return null
+  return { revision: BigInt(revision), appliedIndex: BigInt(applied), committedIndex: BigInt(committed) }
+}
+
+function keep(
+  metric: string,
+  wanted: WantedMetric,
+  point: ScrapedPoint,
+  member: ScrapedMember,
+  names: ReadonlyMap<string, string>,
+): ScrapedSeries | null {
+  // A sparse series is omitted while it is 0. No increase is lost, because a new series counts from 0.
+  if (wanted.sparse === true && point.value === 0) return null
+  if (wanted.kind === 'histogram' && point.histogram === undefined) return null
+  return {
+    metric,
+    kind: wanted.kind,
+    labels: sortedLabels({ ...ownLabels(point.labels, names), member: member.name, member_id: member.id }),
+    value: point.value,
+    ...(wanted.kind === 'histogram' && point.histogram !== undefined ? { histogram: point.histogram } : {}),
+    ...(wanted.zeroIsUnset === true ? { zeroIsUnset: true } : {}),
+  }
+}
+
+/** etcd labels peers with hex IDs. They are stored by name, with lower-case label names like all other labels. */
+const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
+
+function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {
+  const own: Record<string, string> = {}
+  for (const [label, value] of Object.entries(labels)) {
+    const renamed = peerLabels[label]
+    if (renamed === null) continue
+    if (renamed === undefined) own[label] = value
+    else own[renamed] = names.get(value) || value
+  }
+  return own
+}
+
+function familyNamed(families: readonly ScrapedFamily[], name: string): ScrapedFamily | undefined {
+  return families.find((f) => f.name === name)
+}
+
+function singleValue(families: readonly ScrapedFamily[], name: string): number | null {
+  const value = familyNamed(families, name)?.series[0]?.value
+  return value === undefined || !Number.isFinite(value) ? null : value
+}

@@ -1,0 +1,159 @@
+import { errorMessage, ScopeError } from '../../../core/errors'
+import type { Log } from '../../../core/log'
+import type { SampleInput } from '../../../store'
+import { type MemberAlarm, uniqueAlarms } from '../alarms'
+import type { IndexReading } from '../consistency/revisionCheck'
+import type { MemberTransport, ScrapedFamily } from '../memberTransport'
+import { samplesBetween } from './counterRates'
+import { type MemberScrape, memberScrape, type ScrapedMember, scrapedMemberId } from './memberScrape'
+import type { Scrape } from './scrape'
+
+/** Scrapes all members concurrently, and computes samples from each member's previous and current scrape. */
+
+/** The number of index readings needed for a revision comparison. Three readings give two consecutive pairs. */
+const readingsPerComparison = 3
+
+export interface ScrapeTarget extends ScrapedMember {
+  /** The base URL at which the member last responded. Null while it does not respond. */
+  readonly endpoint: string | null
+}
+
+export class MetricsScraper {
+  readonly #transport: Pick<MemberTransport, 'scrape'>
+  readonly #metricsUrls: readonly string[]
+  readonly #nowMs: () => number
+  readonly #log: Log
+  readonly #previous = new Map<string, Scrape>()
+  /** Subjects whose problem was logged. Each is logged once until it is resolved. */
+  readonly #logged = new Set<string>()
+  /** Addresses that serve no metrics with the current configuration, and the reason for each. */
+  readonly #misconfigured = new Map<string, string>()
+  readonly #quotaBytes = new Map<string, number>()
+  readonly #alarms = new Map<string, readonly MemberAlarm[]>()
+  readonly #readings = new Map<string, readonly IndexReading[]>()
+  #compactRevision: bigint | null = null
+
+  /** If `metricsUrls` is empty, the members' client URLs are scraped. */
+  constructor(
+    transport: Pick<MemberTransport, 'scrape'>,
+    metricsUrls: readonly string[],
+    nowMs: () => number,
+    log: Log,
+  ) {
+    this.#transport = transport
+    this.#metricsUrls = metricsUrls
+    this.#nowMs = nowMs
+    this.#log = log
+  }
+
+  /** `etcd_server_quota_backend_bytes` by member ID. It is negative if the quota is disabled. */
+  get quotaBytes(): ReadonlyMap<string, number> {
+    return this.#quotaBytes
+  }
+
+  /** One message for each address that cannot be scraped until the configuration changes. */
+  get misconfigured(): readonly string[] {
+    return [...this.#misconfigured.values()]
+  }
+
+  /** The active alarms that the members' metrics report. Alarms from before a member's start are missing. */
+  get alarms(): readonly MemberAlarm[] {
+    return uniqueAlarms([...this.#alarms.values()].flat())
+  }
+
+  /** Returns and clears the member's index readings. Returns none until there are enough. */
+  takeReadings(memberId: string): readonly IndexReading[] {
+    const readings = this.#readings.get(memberId) ?? []
+    if (readings.length < readingsPerComparison) return []
+    this.#readings.delete(memberId)
+    return readings
+  }
+
+  get compactRevision(): bigint | null {
+    return this.#compactRevision
+  }
+
+  /** Resets all state, because a different cluster now responds. */
+  forget(): void {
+    this.#compactRevision = null
+    this.#retainOnly([])
+  }
+
+  async scrapeAll(members: readonly ScrapeTarget[], signal: AbortSignal): Promise<SampleInput[]> {
+    const names = new Map(members.map((m) => [m.id, m.name]))
+    const targets =
+      this.#metricsUrls.length > 0
+        ? this.#metricsUrls.map((url) => ({ url, member: null }))
+        : members.flatMap((m) => (m.endpoint === null ? [] : [{ url: m.endpoint, member: m }]))
+    const results = await Promise.all(
+      targets.map(async ({ url, member }) => {
+        const families = await this.#scrape(url, signal)
+        if (families === null) return []
+        const atMs = this.#nowMs()
+        const id = scrapedMemberId(families)
+        const source = id === null ? (member ?? memberAt(url, members)) : members.find((m) => m.id === id)
+        if (source == null) {
+          this.#logOnce(`${url}/metrics`, 'does not belong to a known member')
+          return []
+        }
+        this.#logged.delete(`${url}/metrics`)
+        return this.#samplesOf(memberScrape(families, source, names, atMs), source)
+      }),
+    )
+    this.#retainOnly(members)
+    const addresses = new Set(targets.map(({ url }) => url))
+    for (const url of this.#misconfigured.keys()) if (!addresses.has(url)) this.#misconfigured.delete(url)
+    return results.flat()
+  }
+
+  async #scrape(url: string, signal: AbortSignal): Promise<readonly ScrapedFamily[] | null> {
+    try {
+      const families = await this.#transport.scrape(url, signal)
+      this.#misconfigured.delete(url)
+      return families
+    } catch (error) {
+      if (error instanceof ScopeError && error.subject === 'metricsUrls') this.#misconfigured.set(url, error.message)
+      if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${errorMessage(error)}`)
+      return null
+    }
+  }
+
+  #samplesOf(scrape: MemberScrape, member: ScrapedMember): SampleInput[] {
+    if (scrape.overLimit > 0)
+      this.#logOnce(member.name, `exceeds the series limit: ${scrape.overLimit} series were dropped`)
+    if (scrape.quotaBytes !== null) this.#quotaBytes.set(member.id, scrape.quotaBytes)
+    this.#alarms.set(member.id, scrape.alarms)
+    const previous = this.#previous.get(member.id) ?? null
+    // Readings from before a restart cannot be paired with later ones.
+    const before = previous?.processStart === scrape.processStart ? (this.#readings.get(member.id) ?? []) : []
+    this.#readings.set(
+      member.id,
+      scrape.indexReading === null ? [] : [...before, scrape.indexReading].slice(-readingsPerComparison),
+    )
+    this.#previous.set(member.id, scrape)
+    const compacted = scrape.compactRevision
+    if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
+    return samplesBetween(previous, scrape)
+  }
+
+  #logOnce(subject: string, what: string): void {
+    if (this.#logged.has(subject)) return
+    this.#logged.add(subject)
+    this.#log(`${subject} ${what}`)
+  }
+
+  /** Drops the state of members that are not in `members`. */
+  #retainOnly(members: readonly ScrapeTarget[]): void {
+    const present = new Set(members.map((m) => m.id))
+    for (const map of [this.#previous, this.#quotaBytes, this.#alarms, this.#readings]) {
+      for (const id of map.keys()) if (!present.has(id)) map.delete(id)
+    }
+  }
+}
+
+/** The one member on that host; null when it is not clear. */
+function memberAt(url: string, members: readonly ScrapeTarget[]): ScrapeTarget | null {
+  const host = URL.canParse(url) ? new URL(url).hostname : null
+  const onHost = members.filter((m) => m.endpoint !== null && new URL(m.endpoint).hostname === host)
+  return onHost.length === 1 ? (onHost[0] ?? null) : null
+}

@@ -1,0 +1,28 @@
+import { quorumOf } from '../../../contract'
+import type { SampleInput } from '../../../store'
+import { type ClusterObservation, healthFields } from '../polling/knownMembers'
+import { sortedLabels } from './scrape'
+
+/** The health model as samples, so that alerts and backtests see what the screens show. Unknown values are omitted. */
+export function quorumSamples(
+  { members, foreign, clusterId }: ClusterObservation,
+  readOk: boolean | null,
+): SampleInput[] {
+  const gauge = (metric: string, value: number | boolean, labels: Record<string, string> = {}): SampleInput => {
+    return { metric, labels: sortedLabels(labels), kind: 'gauge', value: Number(value), spanMs: 0 }
+  }
+  const { state, voters, healthy, unknown, needed, tolerates } = quorumOf(members.map(healthFields), readOk)
+  const isToleranceKnown = voters > 0 && (unknown === 0 || tolerates > 0 || healthy + unknown <= needed)
+  return [
+    gauge('etcdscope_members', voters),
+    gauge('etcdscope_members_unhealthy', voters - healthy - unknown),
+    ...(state === 'unknown' ? [] : [gauge('etcdscope_has_quorum', state === 'available')]),
+    ...(isToleranceKnown ? [gauge('etcdscope_failures_tolerated', tolerates)] : []),
+    ...members.map(({ id, name, isLearner }) =>
+      gauge('etcdscope_member_voting', !isLearner, { member: name || id, member_id: id }),
+    ),
+    ...foreign.map(({ endpoint, clusterId: found }) =>
+      gauge('etcdscope_foreign_endpoint', 1, { endpoint, cluster_id: found, expected_cluster_id: clusterId ?? '' }),
+    ),
+  ]
+}

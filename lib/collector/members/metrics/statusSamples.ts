@@ -1,0 +1,46 @@
+import { stallMetric } from '../../../contract'
+import { maxBigInt } from '../../../core/int64'
+import type { SampleInput } from '../../../store'
+import type { KnownMember } from '../polling/knownMembers'
+import type { ReadOutcome } from '../polling/statusRound'
+import { sortedLabels } from './scrape'
+
+/**
+ * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
+ * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0. A member
+ * that this poll did not observe has no samples.
+ */
+export function statusSamples(members: readonly KnownMember[], read: ReadOutcome | null): SampleInput[] {
+  const indexes = members.flatMap((m) =>
+    m.liveness === 'answered' && m.status?.raftIndex != null ? m.status.raftIndex : [],
+  )
+  const head = indexes.length > 0 ? indexes.reduce(maxBigInt) : null
+  return members.flatMap((member) => {
+    const labels = sortedLabels({ member: member.name, member_id: member.id })
+    const gauge = (metric: string, value: number): SampleInput => ({ metric, labels, kind: 'gauge', value, spanMs: 0 })
+    const { liveness, status, latencyMs } = member
+    if (liveness === 'silent') return member.name === '' ? [] : [gauge('up', 0)]
+    if (liveness === 'busy') return [gauge('up', 1)]
+    if (liveness !== 'answered' || status === null) return []
+    const samples = [
+      gauge('up', 1),
+      gauge('etcdscope_raft_term', Number(status.raftTerm)),
+      gauge('etcdscope_revision', Number(status.revision)),
+    ]
+    const { raftAppliedIndex } = status
+    if (head !== null && raftAppliedIndex !== null) {
+      // Entries that the most advanced member has and this member has not applied. It is normally close to 0.
+      samples.push(gauge('etcdscope_raft_lag_entries', Math.max(0, Number(head - raftAppliedIndex))))
+    }
+    if (latencyMs !== null) samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
+    if (read?.ok && read.memberId === member.id) {
+      samples.push(gauge('etcdscope_linearizable_read_seconds', read.latencyMs / 1000))
+    }
+    return samples
+  })
+}
+
+/** Returns the sample for a collector stall of `durationMs` that has just ended. That interval was not observed. */
+export function stallSample(durationMs: number): SampleInput {
+  return { metric: stallMetric, labels: {}, kind: 'gauge', value: durationMs / 1000, spanMs: 0 }
+}

@@ -1,0 +1,191 @@
+import type { MemberStatus } from '../memberTransport'
+import type { KnownMember, Liveness, MatchedMember, MatchedMembers } from './knownMembers'
+import { hasNotStarted } from './knownMembers'
+import type { Timing } from './statusRound'
+import type { Vitals, VitalsTracker } from './vitals'
+
+/**
+ * Distinguishes members that are down from members that only missed a poll. A member is down if it missed more than one
+ * poll, its request failed or is overdue, it showed no other activity, and the collector did not stall meanwhile. In
+ * all other cases the member keeps its last known state.
+ */
+
+interface LastResponse {
+  status: MemberStatus
+  latencyMs: number
+  endpoint: string
+  respondedMs: number
+  respondedAwakeMs: number
+}
+
+interface Silence {
+  /** The time of the first missed poll, or of the last activity since then. */
+  sinceMs: number
+  missedPolls: number
+  isDown: boolean
+}
+
+/** The number of missed polls after which a member is down. */
+const missesBeforeDown = 2
+/** How long a response stays valid. Behind a load balancer, each member responds only occasionally. */
+const responseTtlMs = 60_000
+/** The shorter validity that applies if no member responds at all, because the balancer or the cluster is gone. */
+const allSilentTtlMs = 10_000
+
+export interface AssessedMembers {
+  readonly members: readonly KnownMember[]
+  /** Members that are down as of this poll, with the time of their first missed poll. */
+  readonly newlyDown: readonly { readonly member: KnownMember; readonly sinceMs: number }[]
+}
+
+export class LivenessTracker {
+  readonly #timing: Timing
+  readonly #vitals: VitalsTracker
+  readonly #lastResponses = new Map<string, LastResponse>()
+  readonly #silences = new Map<string, Silence>()
+  /** When watch events last arrived from each member. */
+  readonly #lastEventMs = new Map<string, number>()
+  /** When any member last responded. */
+  #anyRespondedAwakeMs = Number.NEGATIVE_INFINITY
+  #stallCount: number
+
+  constructor(timing: Timing, vitals: VitalsTracker) {
+    this.#timing = timing
+    this.#vitals = vitals
+    this.#stallCount = timing.stallCount()
+  }
+
+  noteActivity(memberId: string): void {
+    this.#lastEventMs.set(memberId, this.#timing.nowMs())
+  }
+
+  /** Only members that still respond are witnesses: the last scrape of a dead member lists its peers as connected. */
+  seenByPeers(memberId: string): boolean | null {
+    const witnesses = [...this.#lastResponses.keys()].filter((id) => this.#validResponse(id, 'awaited') !== null)
+    return this.#vitals.seenByPeers(memberId, witnesses)
+  }
+
+  forget(): void {
+    this.#lastResponses.clear()
+    this.#silences.clear()
+    this.#lastEventMs.clear()
+  }
+
+  /** `readOk` is true if a linearizable read succeeded, which proves a quorum. */
+  assess(matches: MatchedMembers, startedMs: number, readOk: boolean | null): AssessedMembers {
+    // Polls that were missed while the collector was stalled do not count against a member.
+    const stallCount = this.#timing.stallCount()
+    if (stallCount !== this.#stallCount) {
+      for (const [id, { isDown }] of this.#silences) if (!isDown) this.#silences.delete(id)
+    }
+    this.#stallCount = stallCount
+    if (matches.members.some(({ result }) => result !== null)) this.#anyRespondedAwakeMs = this.#timing.awakeMs()
+    const hasQuorum = this.#anyRespondedRecently() ? readOk : null
+    const newlyDown: AssessedMembers['newlyDown'][number][] = []
+    const members = matches.members.map((matched) => {
+      const wasDown = this.#silences.get(matched.listed.id)?.isDown ?? false
+      const member = this.#assessMember(matched, startedMs, hasQuorum)
+      const silence = this.#silences.get(member.id)
+      if (!wasDown && silence?.isDown) newlyDown.push({ member, sinceMs: silence.sinceMs })
+      return member
+    })
+    const present = new Set(members.map(({ id }) => id))
+    for (const map of [this.#lastResponses, this.#silences, this.#lastEventMs]) {
+      for (const id of map.keys()) if (!present.has(id)) map.delete(id)
+    }
+    return { members, newlyDown }
+  }
+
+  #assessMember(matched: MatchedMember, startedMs: number, hasQuorum: boolean | null): KnownMember {
+    const { listed, result, error } = matched
+    const { id } = listed
+    if (result?.status != null && result.latencyMs !== null) {
+      const { status, latencyMs, endpoint, requestedMs } = result
+      this.#silences.delete(id)
+      const [respondedMs, respondedAwakeMs] = [this.#timing.nowMs(), this.#timing.awakeMs()]
+      this.#lastResponses.set(id, { status, latencyMs, endpoint, respondedMs, respondedAwakeMs })
+      const isLearner = status.isLearner ?? listed.isLearner
+      const healthy = status.hasLeader ?? hasQuorum
+      return { ...listed, isLearner, liveness: 'answered', status, latencyMs, endpoint, requestedMs, error, healthy }
+    }
+    const liveness = this.#livenessOf(matched, startedMs)
+    if (liveness === 'silent') this.#lastResponses.delete(id)
+    const last = this.#validResponse(id, liveness)
+    const isRunning = last !== null || liveness === 'busy' || this.seenByPeers(id) === true
+    const vitals = liveness === 'busy' ? this.#vitals.of(id) : null
+    const status = last === null || vitals === null ? (last?.status ?? null) : withRole(last.status, vitals)
+    return {
+      ...listed,
+      liveness,
+      status,
+      latencyMs: last?.latencyMs ?? null,
+      endpoint: last?.endpoint ?? null,
+      requestedMs: vitals?.atMs ?? null,
+      error: this.#explain(matched, liveness),
+      healthy:
+        liveness !== 'silent' && (status?.hasLeader ?? vitals?.hasLeader ?? (isRunning && hasQuorum ? true : null)),
+      isForeign: matched.silent?.silence === 'foreign',
+      ...(liveness === 'awaited' && matched.silent !== null && last !== null
+        ? { evidenceMs: Math.max(last.respondedMs, this.#lastActivityMs(id)) }
+        : {}),
+    }
+  }
+
+  #livenessOf({ listed, silent }: MatchedMember, startedMs: number): Liveness {
+    const { id } = listed
+    if (hasNotStarted(listed)) return 'silent'
+    // The member cannot be polled directly, but its peers know whether it is connected.
+    if (silent === null && this.seenByPeers(id) !== false) {
+      this.#silences.delete(id)
+      return this.#validResponse(id, 'awaited') === null ? 'unobserved' : 'awaited'
+    }
+    const silence = this.#silences.get(id) ?? { sinceMs: startedMs, missedPolls: 0, isDown: false }
+    this.#silences.set(id, silence)
+    if (silent?.silence === 'foreign') {
+      // Metrics from this address come from the other cluster and are not a sign of life.
+      Object.assign(silence, { sinceMs: startedMs, isDown: true })
+      return 'silent'
+    }
+    const activityMs = this.#lastActivityMs(id)
+    if (silent !== null && activityMs > silence.sinceMs) {
+      Object.assign(silence, { sinceMs: activityMs, missedPolls: 0, isDown: false } satisfies Silence)
+      return 'busy'
+    }
+    silence.missedPolls++
+    if (silence.missedPolls >= missesBeforeDown && silent?.silence !== 'awaited') silence.isDown = true
+    return silence.isDown ? 'silent' : 'awaited'
+  }
+
+  #anyRespondedRecently(): boolean {
+    return this.#timing.awakeMs() - this.#anyRespondedAwakeMs <= allSilentTtlMs
+  }
+
+  #lastActivityMs(memberId: string): number {
+    const scrapedMs = this.#vitals.of(memberId)?.atMs ?? Number.NEGATIVE_INFINITY
+    return Math.max(scrapedMs, this.#lastEventMs.get(memberId) ?? Number.NEGATIVE_INFINITY)
+  }
+
+  #validResponse(memberId: string, liveness: Liveness): LastResponse | null {
+    const lastResponse = this.#lastResponses.get(memberId) ?? null
+    const nowMs = this.#timing.awakeMs()
+    const isFresh =
+      lastResponse !== null && this.#anyRespondedRecently() && nowMs - lastResponse.respondedAwakeMs <= responseTtlMs
+    return isFresh || liveness === 'busy' ? lastResponse : null
+  }
+
+  #explain({ listed, silent, error }: MatchedMember, liveness: Liveness): string | null {
+    if (liveness === 'awaited') return null
+    if (liveness === 'unobserved') return 'Cannot be polled directly'
+    if (silent === null && !hasNotStarted(listed)) return `${error}, and its peers are not connected to it`
+    if (liveness === 'silent' || silent?.silence === 'failed') return error
+    return this.#vitals.of(listed.id)?.isDefragmenting
+      ? 'Busy with defragmentation'
+      : 'Running, but not responding to Status requests'
+  }
+}
+
+/** Returns the last status, updated with the role from the member's metrics. */
+function withRole(status: MemberStatus, { isLeader, hasLeader, isLearner }: Vitals): MemberStatus {
+  const followed = hasLeader && status.leader !== status.memberId ? status.leader : null
+  return { ...status, leader: isLeader ? status.memberId : followed, hasLeader, isLearner }
+}

@@ -1,0 +1,129 @@
+import { mayContact, normalUrl } from '../../../etcd'
+import type { ListedMember, MemberSource, MemberStatus, MemberTransport } from '../memberTransport'
+
+/**
+ * Decides which endpoints are polled, each over its own connection. Configured endpoints are always polled. Advertised
+ * URLs may be unreachable from this network, so they are polled only for members without a configured endpoint.
+ */
+
+/** A Status request to one member. `outcome` is null while it is pending. `StallDetector` counts the stalls. */
+export interface StatusRequest {
+  readonly startedMs: number
+  readonly awakeMs: number
+  readonly stallCount: number
+  readonly settled: Promise<void>
+  readonly done: AbortSignal
+  outcome: { readonly status: MemberStatus; readonly latencyMs: number } | { readonly error: unknown } | null
+  /** A poll has used the response. */
+  isRead: boolean
+}
+
+export interface Route {
+  readonly endpoint: string
+  readonly configured: boolean
+  readonly source: MemberSource
+  /** The member that last responded at this endpoint. Null before the first response. */
+  memberId: string | null
+  /** The last response came from another cluster. A wiped member can keep its member ID, so the ID does not show this. */
+  isForeign: boolean
+  /** The last response time per member ID. A load balancer or proxy has several entries. */
+  readonly respondedMs: Map<string, number>
+  /** The last error message. Null while the endpoint responds. */
+  lastError: string | null
+  /** The latest request. It can outlive its poll, so that a late response still counts. */
+  request: StatusRequest | null
+  /** Recent latencies, newest last. They predict the next one. */
+  readonly latenciesMs: number[]
+  /** When Status was denied to this user, in awake time. Null while it is permitted. */
+  deniedAtMs: number | null
+  /** The number of consecutive failed requests. */
+  failures: number
+  /** The endpoint is not polled before this awake time. */
+  skipUntilMs: number
+}
+
+/** The maximum number of advertised URLs that are tried per member. */
+const advertisedUrlsLimit = 3
+/** The maximum number of members whose advertised URLs are tried. Real clusters are much smaller. */
+const advertisedMembersLimit = 32
+/** A member that responded at an address within this time may still be one of its backends. */
+const backendTtlMs = 600_000
+
+export class MemberRoutes {
+  readonly #transport: MemberTransport
+  readonly #configured: readonly Route[]
+  readonly #advertised = new Map<string, Route>()
+
+  constructor(endpoints: readonly string[], transport: MemberTransport) {
+    this.#transport = transport
+    this.#configured = [...new Set(endpoints.map(normalUrl))].map((endpoint) => this.#open(endpoint, true))
+  }
+
+  /** Returns the routes for the next poll. `covered` lists the members that have a dedicated configured endpoint. */
+  toPoll(listed: readonly ListedMember[], covered: ReadonlySet<string>): readonly Route[] {
+    const members = new Set(listed.map((m) => m.id))
+    for (const { respondedMs } of members.size === 0 ? [] : this.#all()) {
+      // Forgets replaced members, so that their address does not look like a load balancer.
+      for (const id of respondedMs.keys()) if (!members.has(id)) respondedMs.delete(id)
+    }
+    const configured = new Set(this.#configured.map((r) => r.endpoint))
+    const wanted = new Set<string>()
+    for (const member of listed.filter((m) => !covered.has(m.id)).slice(0, advertisedMembersLimit)) {
+      const allowed = member.clientUrls.filter((url) => mayContact(url, [...configured]))
+      for (const url of allowed.slice(0, advertisedUrlsLimit).map(normalUrl)) {
+        if (!configured.has(url)) wanted.add(url)
+      }
+    }
+    for (const [url, route] of this.#advertised) {
+      if (wanted.has(url)) continue
+      route.source.close()
+      this.#advertised.delete(url)
+    }
+    for (const url of wanted) {
+      if (!this.#advertised.has(url)) this.#advertised.set(url, this.#open(url, false))
+    }
+    return this.#all()
+  }
+
+  /** Returns the route on which the member last responded. Configured routes are preferred. */
+  of(memberId: string): Route | null {
+    return this.#all().find((r) => r.memberId === memberId && !r.isForeign) ?? null
+  }
+
+  /** Returns the ID of the member at an endpoint, or null unless there is exactly one. */
+  soleMemberAt(endpoint: string): string | null {
+    const route = this.#all().find((r) => r.endpoint === normalUrl(endpoint))
+    return route?.respondedMs.size === 1 && !route.isForeign ? route.memberId : null
+  }
+
+  close(): void {
+    for (const route of this.#all()) route.source.close()
+    this.#advertised.clear()
+  }
+
+  #all(): readonly Route[] {
+    return [...this.#configured, ...this.#advertised.values()]
+  }
+
+  #open(endpoint: string, configured: boolean): Route {
+    return {
+      endpoint,
+      configured,
+      source: this.#transport.connect(endpoint),
+      memberId: null,
+      isForeign: false,
+      respondedMs: new Map(),
+      lastError: null,
+      request: null,
+      latenciesMs: [],
+      deniedAtMs: null,
+      failures: 0,
+      skipUntilMs: 0,
+    }
+  }
+}
+
+/** Returns the members that recently responded at an address. A load balancer or proxy has more than one. */
+export function membersBehind(route: Pick<Route, 'respondedMs'>, nowMs: number): readonly string[] {
+  return [...route.respondedMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < backendTtlMs ? [id] : []))
+}

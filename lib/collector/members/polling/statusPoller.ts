@@ -1,0 +1,298 @@
+import { ScopeError } from '../../../core/errors'
+import { normalUrl } from '../../../etcd'
+import type { LeaderChangeInput, MemberStateInput } from '../../../store'
+import type { Membership } from '../../etcd/membership'
+import type { LeaderConnection } from '../leader/leaderConnection'
+import { deriveLeader, type LeaderState } from '../leader/leaderDerivation'
+import type { MemberLeaderView } from '../leader/leaderView'
+import type { ListedMember } from '../memberTransport'
+import { ForeignEndpoints } from './foreignEndpoints'
+import { type ClusterObservation, headOf, type KnownMember, matchMembers } from './knownMembers'
+import { LivenessTracker } from './livenessTracker'
+import type { MemberRoutes, Route } from './memberRoutes'
+import {
+  expectedLatencyMs,
+  minPollWaitMs,
+  pollStatus,
+  probeQuorum,
+  type ReadOutcome,
+  type RouteResult,
+  type Timing,
+} from './statusRound'
+import { UnprivilegedStatus } from './unprivilegedStatus'
+import type { VitalsTracker } from './vitals'
+
+/** Polls the status of all members, matches it to the member list, and derives the leader. */
+
+/** A slower read suggests a stalled leader that is about to be replaced. Healthy reads take milliseconds. */
+const promptReadMs = 500
+const listIntervalMs = 2_000
+/** How often the metrics of unresponsive members are scraped, to check whether they are alive. */
+const probeIntervalMs = 900
+const downProbeIntervalMs = 10_000
+
+export interface PollResult {
+  readonly observed: ClusterObservation
+  readonly leader: LeaderState | null
+  readonly read: ReadOutcome | null
+  /** Member states with the time from which they apply, in chronological order. */
+  readonly stateUpdates: readonly { readonly states: readonly MemberStateInput[]; readonly atMs: number }[]
+  readonly changes: readonly LeaderChangeInput[]
+  readonly atMs: number
+  /** Members that deny Status to this user. */
+  readonly denying: readonly KnownMember[]
+}
+
+export interface PollerOptions {
+  readonly routes: MemberRoutes
+  /** Names the recorded cluster. Without it, the cluster at most endpoints is polled. */
+  readonly membership?: Membership | undefined
+  readonly leaderConnection?: LeaderConnection
+  readonly vitals: VitalsTracker
+  readonly timing: Timing
+  /** The response timeout. If null, it is derived from recent latencies. */
+  readonly responseTimeoutMs: number | null
+  readonly pausedAfterMs: number
+  readonly resumed: LeaderState | null
+}
+
+export class StatusPoller {
+  readonly #options: PollerOptions
+  readonly #liveness: LivenessTracker
+  readonly #unprivileged: UnprivilegedStatus
+  readonly #foreign = new ForeignEndpoints()
+  /** A removed member can keep responding, but it no longer counts. */
+  readonly #removed = new Set<string>()
+  #clusterId: string | null = null
+  #listed: readonly ListedMember[] = []
+  /** All members that have responded. They replace the member list if that is unavailable. */
+  readonly #responders = new Map<string, ListedMember>()
+  #listedMs = Number.NEGATIVE_INFINITY
+  /** Members that have a dedicated configured endpoint. */
+  #covered: ReadonlySet<string> = new Set()
+  #leader: LeaderState | null
+  #read: ReadOutcome | null = null
+  #missedRead = false
+  #rotation = 0
+  #stalledMs = 0
+  #probedMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: PollerOptions) {
+    this.#options = options
+    this.#liveness = new LivenessTracker(options.timing, options.vitals)
+    this.#unprivileged = new UnprivilegedStatus(options.vitals, options.timing)
+    this.#leader = options.resumed
+    this.#clusterId = options.membership?.clusterId ?? null
+    this.#listed = options.membership?.members ?? []
+  }
+
+  /** Notes that watch events arrived from the endpoint. */
+  noteActivity(endpoint: string): void {
+    const memberId = this.#options.routes.soleMemberAt(endpoint)
+    if (memberId !== null) this.#liveness.noteActivity(memberId)
+  }
+
+  /** `withRead` is false for the fast polls without a linearizable read that run while there is no leader. */
+  async poll(withRead: boolean): Promise<PollResult> {
+    const { routes, timing, responseTimeoutMs, pausedAfterMs, membership } = this.#options
+    const polledRoutes = routes.toPoll(this.#listed, this.#covered)
+    const reader = withRead ? this.#reader(polledRoutes) : null
+    const [{ startedMs, atMs, results: allResults }, read] = await Promise.all([
+      pollStatus(polledRoutes, responseTimeoutMs, timing, membership?.clusterId ?? this.#clusterId),
+      reader === null ? null : probeQuorum(reader, readLimitMs(reader), timing),
+    ])
+    if (!reader?.isForeign) this.#applyRead(read)
+    // With no member left to read from, an earlier success is no longer evidence.
+    if (withRead && reader === null && this.#read?.ok) this.#applyRead({ ...this.#read, ok: false })
+    const recordedId = membership?.clusterId ?? null
+    // Results from the address of a former member are irrelevant to this cluster.
+    const outdated = membership?.outdated.map(normalUrl) ?? []
+    const relevant = allResults
+      .filter((a) => !outdated.includes(a.endpoint) || a.status?.clusterId === recordedId)
+      .filter((a) => !this.#isUnrelated(a))
+    const foreign = relevant.filter(
+      (a) => recordedId !== null && a.status !== null && a.status.clusterId !== recordedId,
+    )
+    const rest = relevant.filter((a) => !foreign.includes(a))
+    const results = [...(await this.#unprivileged.complete(rest, this.#leader)), ...foreign]
+    let matches = matchMembers(results, this.#memberList(), recordedId)
+    if (matches.clusterId !== null && matches.clusterId !== this.#clusterId) {
+      if (this.#clusterId !== null) this.#reset()
+      this.#clusterId = matches.clusterId
+      matches = matchMembers(results, this.#memberList(), recordedId)
+    }
+    const own = results.filter((a) => a.status?.clusterId === matches.clusterId)
+    const wanted = this.#listWanted(own)
+    if (wanted !== 'not yet') {
+      const refreshed = this.#refreshList(own, polledRoutes)
+      // A routine refresh runs in the background, so that a hanging request cannot delay the polls.
+      if (wanted === 'now') {
+        await refreshed
+        matches = matchMembers(results, this.#memberList(), recordedId)
+      }
+    }
+    for (const { listed, result } of matches.members) if (result !== null) this.#responders.set(listed.id, listed)
+    const responses = own.flatMap(({ endpoint, status }) => (status === null ? [] : [{ ...status, endpoint }]))
+    membership?.observe(matches.clusterId, this.#listed, responses)
+    this.#covered = new Set(
+      own.flatMap((a) => (a.configured && !a.shared && a.status !== null ? [a.status.memberId] : [])),
+    )
+
+    const { members, newlyDown } = this.#liveness.assess(matches, startedMs, this.#read?.ok ?? null)
+    this.#probeUnresponsive(members)
+    const stalledMs = timing.stalledMs()
+    const shown = members.filter((m) => m.status !== null || m.name !== '')
+    const leaderPoll = {
+      startedMs,
+      atMs,
+      members: shown.map(leaderViewOf),
+      readPrompt: read && isPrompt(read, atMs - startedMs),
+      disconnect: this.#options.leaderConnection?.disconnect ?? null,
+      revision: headOf(members),
+      unobservedMs: stalledMs - this.#stalledMs,
+    }
+    this.#stalledMs = stalledMs
+    const { state, changes, memberStates } = deriveLeader(this.#leader, leaderPoll, pausedAfterMs)
+    this.#leader = state
+    this.#options.leaderConnection?.follow(
+      state?.leader ?? null,
+      own.filter((a) => !a.shared),
+    )
+    const denying = new Set(results.flatMap((a) => (a.refused && a.status !== null ? [a.status.memberId] : [])))
+    return {
+      observed: {
+        clusterId: matches.clusterId ?? this.#clusterId,
+        members,
+        foreign: this.#foreign.update(results, this.#clusterId, timing.awakeMs()),
+        error: matches.error,
+      },
+      leader: state,
+      read: this.#read,
+      stateUpdates: [
+        ...newlyDown.flatMap(({ member, sinceMs }) => (shown.includes(member) ? [downState(member, sinceMs)] : [])),
+        { states: memberStates, atMs },
+      ],
+      changes,
+      atMs,
+      denying: members.filter((m) => denying.has(m.id)),
+    }
+  }
+
+  /** Resets all state, because a different cluster now responds at these endpoints. */
+  #reset(): void {
+    this.#leader = null
+    this.#listed = []
+    this.#responders.clear()
+    this.#removed.clear()
+    this.#read = null
+    this.#listedMs = Number.NEGATIVE_INFINITY
+    this.#liveness.forget()
+  }
+
+  /** A response from a removed member, or from another etcd at a URL that is only valid inside the cluster's network. */
+  #isUnrelated({ status, configured, memberId, endpoint }: RouteResult): boolean {
+    if (status === null) return false
+    // A restore can bring a removed member back, and then it has a leader.
+    if (status.clusterId === this.#clusterId) return this.#removed.has(status.memberId) && status.hasLeader === false
+    if (configured || memberId !== null) return false
+    const advertiser = this.#listed.find(({ clientUrls }) => clientUrls.map(normalUrl).includes(endpoint))
+    return advertiser === undefined || this.#liveness.seenByPeers(advertiser.id) === true
+  }
+
+  #memberList(): readonly ListedMember[] {
+    return this.#listed.length > 0 ? this.#listed : [...this.#responders.values()]
+  }
+
+  /** Prefers the leader, which is fastest. Rotates after a failure, so that one bad link is not an outage. */
+  #reader(polledRoutes: readonly Route[]): Route | null {
+    const { routes } = this.#options
+    const leader = this.#leader?.isLeading ? routes.of(this.#leader.leader.memberId) : null
+    if (leader !== null && leader.lastError === null && !this.#missedRead) return leader
+    // Learners do not serve linearizable reads.
+    const learners = new Set(this.#listed.flatMap((m) => (m.isLearner ? [m.id] : [])))
+    const known = polledRoutes.filter(
+      (r) => r.memberId !== null && r.lastError === null && !r.isForeign && !learners.has(r.memberId),
+    )
+    return known[this.#rotation++ % Math.max(1, known.length)] ?? null
+  }
+
+  /** One failed read may be a bad link or a brief delay. Two in a row mark the cluster as unhealthy. */
+  #applyRead(read: ReadOutcome | null): void {
+    if (read === null) return
+    if (read.ok || this.#missedRead || this.#read === null) this.#read = read
+    this.#missedRead = !read.ok
+  }
+
+  /** An unresponsive member may only be busy. The next poll uses its metrics to decide. */
+  #probeUnresponsive(members: readonly KnownMember[]): void {
+    const { timing, vitals } = this.#options
+    const late = members.filter(
+      ({ liveness, isForeign }) => liveness !== 'answered' && liveness !== 'unobserved' && !isForeign,
+    )
+    const everyMs = late.every(({ liveness }) => liveness === 'silent') ? downProbeIntervalMs : probeIntervalMs
+    if (late.length === 0 || Math.abs(timing.nowMs() - this.#probedMs) < everyMs) return
+    this.#probedMs = timing.nowMs()
+    void vitals.refresh(late)
+  }
+
+  #listWanted(results: readonly RouteResult[]): 'now' | 'soon' | 'not yet' {
+    const responding = results.flatMap((a) => (a.status === null ? [] : [a.status.memberId]))
+    const known = new Set(this.#listed.map((m) => m.id))
+    const ageMs = Math.abs(this.#options.timing.nowMs() - this.#listedMs)
+    if (ageMs >= 1_000 && this.#listed.length > 0 && responding.some((id) => !known.has(id))) return 'now'
+    if (this.#listedMs === Number.NEGATIVE_INFINITY && responding.length > 0) return 'now'
+    return ageMs >= listIntervalMs && responding.length > 0 ? 'soon' : 'not yet'
+  }
+
+  async #refreshList(results: readonly RouteResult[], routes: readonly Route[]): Promise<void> {
+    this.#listedMs = this.#options.timing.nowMs()
+    // Prefers members with a leader, because a removed or partitioned member has a stale list. Learners serve none.
+    const responding = results.flatMap(({ status, endpoint }) =>
+      status === null || status.isLearner ? [] : [{ ...status, endpoint }],
+    )
+    const inOrder = responding.sort((a, b) => Number(b.hasLeader ?? false) - Number(a.hasLeader ?? false))
+    let tries = 2
+    for (const { endpoint, clusterId, memberId } of inOrder) {
+      if (tries-- === 0) return
+      try {
+        const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList(clusterId)
+        if (clusterId !== this.#clusterId) return
+        // A gRPC proxy lists itself, without an id.
+        const members = (listed ?? []).filter(({ id }) => id !== '0')
+        // A load balancer may have sent this request to another cluster.
+        if (!members.some(({ id }) => id === memberId)) continue
+        for (const { id } of this.#listed) this.#removed.add(id)
+        for (const { id } of members) this.#removed.delete(id)
+        this.#listed = members.sort((a, b) => (a.name || '~').localeCompare(b.name || '~', 'en', { numeric: true }))
+        return
+      } catch (error) {
+        // Tries the next member. If all fail, the old list stays until the next refresh. An unrecognised learner
+        // rejects the request immediately, which does not count as an attempt.
+        if (error instanceof ScopeError && error.code === 'UNSUPPORTED') tries++
+      }
+    }
+  }
+}
+
+/** If the Status request was also delayed, the cause is the network or this process, not the leader. */
+function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
+  if (latencyMs <= promptReadMs) return ok || null
+  return latencyMs - statusMs > promptReadMs ? false : null
+}
+
+/** Far above any healthy read; what takes longer on this cluster has longer. */
+const readLimitMs = ({ latenciesMs }: Route) =>
+  Math.min(5_000, Math.max(minPollWaitMs, 4 * expectedLatencyMs(latenciesMs)))
+
+function leaderViewOf({ id, name, isLearner, liveness, status, requestedMs }: KnownMember): MemberLeaderView {
+  const own = { memberId: id, name, isLearner }
+  if (status === null || requestedMs === null || status.hasLeader === null) {
+    return { ...own, reachable: liveness === 'silent' ? false : null, term: null, leader: null, hasLeader: false }
+  }
+  const { raftTerm: term, leader, hasLeader } = status
+  return { ...own, reachable: true, term, leader, hasLeader, requestedMs }
+}
+
+function downState({ id, name }: KnownMember, sinceMs: number): PollResult['stateUpdates'][number] {
+  return { states: [{ memberId: id, name, state: 'down', term: null }], atMs: sinceMs }
+}

@@ -1,0 +1,262 @@
+import type { Clock } from '../../../core/clock'
+import { errorMessage, ScopeError } from '../../../core/errors'
+import type { MemberStatus } from '../memberTransport'
+import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
+
+/**
+ * Sends Status requests on all routes at once, so that the responses are comparable. A poll's wait is based on the
+ * member's recent latency. The request stays pending for longer, and the next poll uses a late response. Timeouts use
+ * awake time, so a response is not late just because the collector stalled.
+ */
+
+/** The result of one route in one poll. */
+export interface RouteResult {
+  readonly endpoint: string
+  readonly configured: boolean
+  /** The member in this response, or else in the previous one. */
+  readonly memberId: string | null
+  /** Several members respond at this endpoint, so a missing response is no evidence about any single one. */
+  readonly shared: boolean
+  readonly status: MemberStatus | null
+  /** When the request was sent. The response describes a state at or after this time. */
+  readonly requestedMs: number
+  readonly latencyMs: number | null
+  readonly error: string | null
+  /** Status is denied to this user, so `status` contains only the fields of a response header. */
+  readonly refused: boolean
+  /**
+   * Why there is no status: the request `failed`, is `overdue` after the response timeout, or is still `awaited`.
+   * `foreign` means that another cluster responded.
+   */
+  readonly silence: 'failed' | 'overdue' | 'awaited' | 'foreign' | null
+}
+
+export interface ReadOutcome {
+  readonly memberId: string
+  readonly ok: boolean
+  readonly latencyMs: number
+  readonly error: string | null
+}
+
+export interface Timing extends Clock {
+  /** A monotonic time in fractional milliseconds, for measuring latencies. */
+  elapsedMs(): number
+  /** Advances only while the process is running. See `StallDetector`. */
+  awakeMs(): number
+  stallCount(): number
+  stalledMs(): number
+}
+
+/** The minimum time that a poll waits. It is far above a healthy latency, and below one second. */
+export const minPollWaitMs = 800
+/** The bounds of the adaptive response timeout, which applies if none is configured. */
+export const responseTimeoutBoundsMs = { min: 2_000, max: 10_000 } as const
+const secondReadMs = 150
+/** The number of recent latencies that are used to predict the next one. */
+const latenciesKept = 30
+/** How often a denied Status is retried. The role may have been granted, but etcd counts each denial. */
+const deniedRetryMs = 300_000
+/** An advertised address that has never responded is polled less often after this many failures. */
+const unreachableAfterFailures = 3
+const unreachableRetryMs = 30_000
+/** A request that failed during a collector stall is retried immediately, up to this many attempts in total. */
+const maxAttemptsAfterStall = 3
+
+export async function pollStatus(
+  routes: readonly Route[],
+  responseTimeoutMs: number | null,
+  timing: Timing,
+  clusterId: string | null,
+): Promise<{ startedMs: number; atMs: number; results: RouteResult[] }> {
+  const startedMs = timing.nowMs()
+  let atMs = startedMs
+  const due = routes.filter((route) => timing.awakeMs() >= route.skipUntilMs)
+  await Promise.all(
+    due.map(async (route) => {
+      const request = await pollRoute(route, timeoutOf(route, responseTimeoutMs), timing, clusterId)
+      // Unresponsive members do not delay the timestamp of the other responses.
+      if (request.outcome !== null && 'status' in request.outcome) atMs = Math.max(atMs, timing.nowMs())
+    }),
+  )
+  // Requests from earlier polls may have completed while this poll was waiting.
+  const results = routes.map((route) => resultOf(route, timeoutOf(route, responseTimeoutMs), timing))
+  return { startedMs, atMs: results.some((a) => a.status !== null) ? atMs : timing.nowMs(), results }
+}
+
+/** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
+function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null): number {
+  if (responseTimeoutMs !== null) return responseTimeoutMs
+  return Math.min(
+    responseTimeoutBoundsMs.max,
+    Math.max(responseTimeoutBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)),
+  )
+}
+
+/**
+ * The upper quartile, or the latest latency if that is higher. One request that waited for a member to start or resume
+ * must not delay the detection of its next failure.
+ */
+export function expectedLatencyMs(latenciesMs: readonly number[]): number {
+  const sorted = [...latenciesMs].sort((a, b) => a - b)
+  return Math.max(sorted[Math.floor((sorted.length - 1) * 0.75)] ?? 0, latenciesMs.at(-1) ?? 0)
+}
+
+async function pollRoute(
+  route: Route,
+  timeoutMs: number,
+  timing: Timing,
+  clusterId: string | null,
+): Promise<StatusRequest> {
+  const open = route.request
+  // A pending request does not delay this poll. Its response is used at the end of this poll, or by the next.
+  if (open !== null && open.outcome === null) return open
+  // A late response has arrived since the last poll.
+  if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
+  const waitMs = Math.min(timeoutMs, Math.max(minPollWaitMs, 2 * expectedLatencyMs(route.latenciesMs)))
+  for (let tries = 1; ; tries++) {
+    const request = startRequest(route, timeoutMs, timing, clusterId)
+    let stallCount: number
+    do {
+      stallCount = timing.stallCount()
+      await Promise.race([request.settled, timing.sleep(waitMs, request.done)])
+    } while (request.outcome === null && timing.stallCount() !== stallCount)
+    const failed = request.outcome !== null && 'error' in request.outcome
+    if (!failed || tries >= maxAttemptsAfterStall || timing.stallCount() === request.stallCount) return request
+  }
+}
+
+function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId: string | null): StatusRequest {
+  const done = new AbortController()
+  const fromMs = timing.elapsedMs()
+  // The deadline is twice the timeout, because a late response is better than none.
+  const completion = readStatus(route, 2 * timeoutMs, timing).then(
+    (status) => {
+      const latencyMs = timing.elapsedMs() - fromMs
+      // A latency that includes a collector stall is not the member's.
+      if (timing.stallCount() === request.stallCount) {
+        route.latenciesMs.push(latencyMs)
+        if (route.latenciesMs.length > latenciesKept) route.latenciesMs.shift()
+      }
+      route.isForeign = clusterId !== null && status.clusterId !== clusterId
+      if (!route.isForeign) {
+        route.memberId = status.memberId
+        route.respondedMs.set(status.memberId, timing.nowMs())
+      }
+      route.lastError = null
+      route.failures = 0
+      request.outcome = { status, latencyMs }
+    },
+    (error: unknown) => {
+      route.lastError = errorMessage(error)
+      route.failures++
+      if (!route.configured && route.memberId === null && route.failures >= unreachableAfterFailures) {
+        route.skipUntilMs = timing.awakeMs() + unreachableRetryMs
+      }
+      request.outcome = { error }
+    },
+  )
+  const request: StatusRequest = {
+    startedMs: timing.nowMs(),
+    awakeMs: timing.awakeMs(),
+    stallCount: timing.stallCount(),
+    settled: completion.finally(() => done.abort()),
+    done: done.signal,
+    outcome: null,
+    isRead: false,
+  }
+  route.request = request
+  return request
+}
+
+/** Calls Status. If that requires the root role, falls back to the header of a read. */
+async function readStatus(route: Route, deadlineMs: number, timing: Timing): Promise<MemberStatus> {
+  if (route.deniedAtMs === null || timing.awakeMs() - route.deniedAtMs >= deniedRetryMs) {
+    try {
+      const status = await route.source.status(deadlineMs)
+      route.deniedAtMs = null
+      return status
+    } catch (error) {
+      if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) throw error
+      route.deniedAtMs = timing.awakeMs()
+    }
+  }
+  return {
+    ...(await route.source.header(deadlineMs)),
+    version: null,
+    raftIndex: null,
+    raftAppliedIndex: null,
+    leader: null,
+    hasLeader: null,
+    isLearner: null,
+    dbSizeBytes: null,
+    dbSizeInUseBytes: null,
+    quotaBytes: null,
+    errors: null,
+  }
+}
+
+function resultOf(route: Route, timeoutMs: number, timing: Timing): RouteResult {
+  const { endpoint, configured, memberId, request } = route
+  const outcome = request?.outcome ?? null
+  const common = {
+    endpoint,
+    configured,
+    memberId,
+    shared: membersBehind(route, timing.nowMs()).length > 1,
+    requestedMs: request?.startedMs ?? timing.nowMs(),
+    refused: route.deniedAtMs !== null,
+  }
+  if (request !== null && outcome !== null && 'status' in outcome) {
+    request.isRead = true
+    return { ...common, status: outcome.status, latencyMs: outcome.latencyMs, error: null, silence: null }
+  }
+  const waitedMs = request === null ? 0 : timing.awakeMs() - request.awakeMs
+  const timeoutMessage = `${endpoint} did not respond within ${Math.max(waitedMs, minPollWaitMs) / 1000} s`
+  const spansStall = request !== null && timing.stallCount() !== request.stallCount
+  return {
+    ...common,
+    status: null,
+    latencyMs: null,
+    error: route.lastError ?? timeoutMessage,
+    silence: outcome !== null && !spansStall ? 'failed' : waitedMs >= timeoutMs ? 'overdue' : 'awaited',
+  }
+}
+
+/** Checks health with a linearizable read of one key. Unlike Status, it needs a leader with a quorum. */
+export async function probeQuorum(route: Route, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
+  const memberId = route.memberId ?? ''
+  const from = timing.elapsedMs()
+  const stallCount = timing.stallCount()
+  const outcome = (ok: boolean, error: string | null) => ({ memberId, ok, latencyMs: timing.elapsedMs() - from, error })
+  const done = new AbortController()
+  const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort())
+  const late = timing.sleep(deadlineMs, done.signal).then(async () => {
+    if (!done.signal.aborted)
+      throw new ScopeError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
+  })
+  try {
+    await Promise.race([read, late.then(() => read)])
+    return outcome(true, null)
+  } catch (error) {
+    // etcd checks the permission after the read index, so a denial also proves a quorum.
+    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
+    // The collector stalled during the read, so the quorum is unknown.
+    if (timing.stallCount() !== stallCount) return null
+    return outcome(false, errorMessage(error))
+  } finally {
+    read.catch(() => undefined)
+  }
+}
+
+/**
+ * A leadership transfer drops the read that is in flight, which would look like a stalled leader. A second read, sent
+ * while the first is still open, tells the two apart.
+ */
+function readWithRetry(route: Route, deadlineMs: number, timing: Timing, done: AbortSignal): Promise<unknown> {
+  const first = route.source.linearizableRead(deadlineMs)
+  const delayMs = Math.max(secondReadMs, 2 * expectedLatencyMs(route.latenciesMs))
+  const second = timing
+    .sleep(delayMs, done)
+    .then(() => (done.aborted ? first : route.source.linearizableRead(deadlineMs).catch(() => first)))
+  return Promise.race([first, second])
+}

@@ -1,0 +1,185 @@
+import type { Describer } from '../../applications'
+import { byteText } from '../../core/byteText'
+import { isKubernetesObject } from '../../core/resourceLabel'
+import type { KeyEvent } from '../../etcd'
+import type { Described } from '../../kubernetes'
+import type { ChangeInput, ClusterRef, StoreWriter } from '../../store'
+import { type Bounds, boundTimes, observedTime } from './writeTimes'
+
+/** Converts etcd events to redacted, classified and timestamped changes. Secret values never get past this step. */
+
+interface Previous {
+  readonly value: Uint8Array | null
+  readonly fingerprint: Uint8Array | null
+  readonly leaseId: bigint
+}
+
+export interface EventTiming extends Bounds {
+  /** The events are backfilled, so their time is a bound and not an observation. */
+  readonly catchingUp: boolean
+  /** The system clock has just jumped, so the current time may be wrong. */
+  readonly isDoubted?: boolean
+  /** Overrides `receivedAtMs` for the revisions that it contains. */
+  readonly revisionTimes?: ReadonlyMap<bigint, number>
+  /** The events right after a backfilled batch. They reveal which timestamps in the batch are implausible. */
+  readonly following?: readonly KeyEvent[]
+}
+
+/**
+ * Describes complete revisions in order. Previous values are read from the writer, which runs calls in order, so the
+ * preceding batch must already have been passed to the writer.
+ */
+export async function describeEvents(
+  received: readonly KeyEvent[],
+  timing: EventTiming,
+  context: { describer: Describer; writer: StoreWriter; cluster: ClusterRef; epoch: number },
+): Promise<ChangeInput[]> {
+  const events = lastEventPerKey(received)
+  const { catchingUp, following = [], receivedAtMs } = timing
+  const receivedAt = ({ modRevision }: KeyEvent) => timing.revisionTimes?.get(modRevision) ?? receivedAtMs
+  const read = catchingUp ? [...events, ...following] : events
+  const described: Described[] = []
+  const previous = new Map<string, Previous | null>()
+  for (const chunk of chunksOf(read)) {
+    if (described.length > 0) await new Promise(setImmediate)
+    await readPrevious(chunk, previous, context)
+    for (const one of chunk)
+      described.push(describeOne(one, previous, context, catchingUp ? null : receivedAt(one.event)))
+  }
+
+  const times = catchingUp
+    ? boundTimes(
+        read.map((event, i) => ({ revision: event.modRevision, written: described[i]?.written ?? null })),
+        { ...timing, hasTimestamps: timing.hasTimestamps === true || described.some(isKubernetesObject) },
+      )
+    : null
+
+  let { lastAtMs } = timing
+  let revision = -1n
+  let ordinal = 0
+  return events.map((event, i) => {
+    ordinal = event.modRevision === revision ? ordinal + 1 : 0
+    revision = event.modRevision
+    const observed = observedTime(receivedAt(event), lastAtMs, timing.isDoubted)
+    lastAtMs = observed.atMs
+    const d = described[i] as Described
+    return changeOf(event, d, {
+      ordinal,
+      atMs: times?.[i] ?? observed.atMs,
+      atSource: times === null ? observed.atSource : 'bound',
+      origin: 'watch',
+    })
+  })
+}
+
+/**
+ * Keeps the last event per key and revision. A transaction can delete an open-ended range and put one of its keys
+ * again. etcd reports both events, but the state between them was never readable.
+ */
+function lastEventPerKey(events: readonly KeyEvent[]): readonly KeyEvent[] {
+  const replaced = new Set<number>()
+  let seen = new Map<string, number>()
+  for (let i = 1; i < events.length; i++) {
+    const [before, event] = [events[i - 1], events[i]]
+    if (before === undefined || event === undefined) continue
+    if (before.modRevision !== event.modRevision) {
+      if (seen.size > 0) seen = new Map()
+      continue
+    }
+    if (seen.size === 0) seen.set(byteText(before.key), i - 1)
+    const key = byteText(event.key)
+    const earlier = seen.get(key)
+    if (earlier !== undefined) replaced.add(earlier)
+    seen.set(key, i)
+  }
+  return replaced.size === 0 ? events : events.filter((_, i) => !replaced.has(i))
+}
+
+export function changeOf(
+  event: KeyEvent,
+  described: Described,
+  position: Pick<ChangeInput, 'ordinal' | 'atMs' | 'atSource' | 'origin'>,
+): ChangeInput {
+  return {
+    revision: event.modRevision,
+    ordinal: position.ordinal,
+    atMs: position.atMs,
+    atSource: position.atSource,
+    origin: position.origin,
+    op: described.op,
+    key: event.key,
+    value: event.type === 'delete' ? null : described.value,
+    valueBytes: event.type === 'delete' ? 0 : event.value.length,
+    fingerprint: described.fingerprint,
+    createRevision: event.createRevision,
+    version: event.version,
+    leaseId: event.leaseId,
+    resource: described.resource,
+    namespace: described.namespace,
+    name: described.name,
+    manager: described.manager,
+    significance: described.significance,
+    summary: described.summary,
+  }
+}
+
+interface KeyedEvent {
+  readonly event: KeyEvent
+  /** The key, encoded with `byteText`. */
+  readonly id: string
+}
+
+/** Bounds memory: each delete loads its previous value, and one revision can delete every key of a cluster. */
+const deletesPerChunk = 200
+
+function* chunksOf(events: readonly KeyEvent[]): Generator<KeyedEvent[]> {
+  const chunk: KeyedEvent[] = []
+  let deletes = 0
+  for (const event of events) {
+    chunk.push({ event, id: byteText(event.key) })
+    if (event.type === 'delete' && ++deletes % deletesPerChunk === 0) yield chunk.splice(0)
+  }
+  if (chunk.length > 0) yield chunk
+}
+
+/** Loads previous values into `previous`. Null marks a key without one. */
+async function readPrevious(
+  chunk: readonly KeyedEvent[],
+  previous: Map<string, Previous | null>,
+  context: { writer: StoreWriter; cluster: ClusterRef; epoch: number },
+): Promise<void> {
+  const wanted: Uint8Array[] = []
+  for (const { event, id } of chunk) {
+    // A key's later events in this batch follow its earlier ones, and a first version has no predecessor.
+    if (previous.has(id)) continue
+    previous.set(id, null)
+    if (event.type === 'delete' || event.version !== 1n) wanted.push(event.key)
+  }
+  if (wanted.length === 0) return
+  for (const row of await context.writer.newest(context.cluster, context.epoch, wanted))
+    previous.set(byteText(row.key), row)
+}
+
+function describeOne(
+  { event, id }: KeyedEvent,
+  previous: Map<string, Previous | null>,
+  { describer, epoch }: { describer: Describer; epoch: number },
+  observedMs: number | null,
+): Described {
+  const before = previous.get(id)
+  const described = describer.describe({
+    op: event.type,
+    key: event.key,
+    value: event.value,
+    created: event.version === 1n,
+    leaseId: event.leaseId,
+    previous: before?.value ?? null,
+    previousFingerprint: before?.fingerprint ?? null,
+    previousLeaseId: before?.leaseId ?? 0n,
+    position: { epoch, revision: event.modRevision },
+    observedMs,
+  })
+  if (event.type === 'delete') previous.set(id, null)
+  else previous.set(id, { value: described.value, fingerprint: described.fingerprint, leaseId: event.leaseId })
+  return described
+}

@@ -1,0 +1,82 @@
+import type { KeyEvent } from '../../etcd'
+
+/** Changes are committed in groups, because each commit costs an fsync that also delays an etcd on the same disk. */
+export const batchLimits = {
+  /** Changes per transaction. The last revision may exceed the limit, because a revision is never split. */
+  changes: 2_000,
+  /** Bytes of keys and values in one transaction. */
+  bytes: 8 * 1024 * 1024,
+  /** A transaction starts early once this many bytes are queued. */
+  gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },
+} as const
+
+export interface Delivery {
+  readonly events: readonly KeyEvent[]
+  /** The delivery completes all revisions up to and including this one. */
+  readonly through: bigint
+  readonly receivedAtMs: number
+  /** When each revision was received. Set if the delivery combines live revisions. */
+  readonly revisionTimes?: ReadonlyMap<bigint, number>
+  readonly catchingUp: boolean
+  /** During a backfill, the events right after these. See `withFollowing`. */
+  readonly following?: readonly KeyEvent[]
+}
+
+/** How long to wait after a transaction with this many changes while the watch is catching up. */
+export const catchUpGatherMs = (changes: number): number => Math.min(40, 8 + changes / 2)
+
+/**
+ * The number of later events that are examined before a transaction's times are stored. It is enough for the other
+ * clocks of a cluster to outvote a wrong one. Each of these events is described twice.
+ */
+export const followingEvents = 64
+
+/** Splits a delivery into transactions at revision boundaries. Only the last one has the delivery's `through`. */
+export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
+  const { events } = delivery
+  let start = 0
+  let bytes = 0
+  for (let i = 0; i < events.length; i++) {
+    const event = events[i] as KeyEvent
+    const atBoundary = i > start && events[i - 1]?.modRevision !== event.modRevision
+    if (atBoundary && (i - start >= batchLimits.changes || bytes >= batchLimits.bytes)) {
+      const through = (events[i - 1] as KeyEvent).modRevision
+      yield { ...delivery, events: events.slice(start, i), through, following: events.slice(i, i + followingEvents) }
+      start = i
+      bytes = 0
+    }
+    bytes += event.key.length + event.value.length
+  }
+  yield start === 0 ? delivery : { ...delivery, events: events.slice(start) }
+}
+
+/** Merges adjacent deliveries that are both live or both backfilled. Each live revision keeps its receive time. */
+export function* mergeDeliveries(deliveries: readonly Delivery[]): Generator<Delivery> {
+  /** The last delivery with events supplies the other fields. */
+  let last: Delivery | null = null
+  let events: KeyEvent[] = []
+  let revisionTimes = new Map<bigint, number>()
+  let through = 0n
+  const merged = (of: Delivery): Delivery => ({
+    ...of,
+    events,
+    through,
+    ...(revisionTimes.size > 0 && { revisionTimes }),
+  })
+  for (const next of deliveries) {
+    if (last !== null && events.length > 0 && next.events.length > 0 && !canMerge(last, events.length, next)) {
+      yield merged(last)
+      ;[events, revisionTimes] = [[], new Map()]
+    }
+    if (last === null || next.events.length > 0) last = next
+    for (const event of next.events) {
+      events.push(event)
+      if (!next.catchingUp) revisionTimes.set(event.modRevision, next.receivedAtMs)
+    }
+    through = next.through
+  }
+  if (last !== null) yield merged(last)
+}
+
+const canMerge = (last: Delivery, events: number, next: Delivery): boolean =>
+  last.catchingUp === next.catchingUp && events + next.events.length <= batchLimits.changes

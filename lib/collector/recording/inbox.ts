@@ -1,0 +1,79 @@
+import { type Clock, systemClock } from '../../core/clock'
+
+/**
+ * A bounded FIFO queue between the watch session and the transaction loop. Deliveries accumulate while a transaction
+ * runs. At the limit, `put` blocks, which pauses the stream, so nothing is dropped.
+ */
+export interface Inbox<T> {
+  /** Adds the item, and resolves once there is capacity for more. */
+  put(item: T, weight: number): Promise<void>
+  /** Ends the input. `take` returns the remaining items and then null, or rejects with `cause` if one is given. */
+  end(cause?: unknown): void
+  /** Resolves after `ms`, or earlier if the queued weight reaches `enough` or the input ends. */
+  gather(ms: number, enough: number): Promise<void>
+  /** Waits for at least one item and returns all queued items. Returns null after the end. */
+  take(): Promise<T[] | null>
+  /** Called when the consumer gives up. Drops the queued items, and `put` no longer blocks. */
+  close(): void
+}
+
+export function createInbox<T>(limitWeight: number, clock: Clock = systemClock): Inbox<T> {
+  let items: T[] = []
+  let weight = 0
+  let ended: { cause: unknown } | null = null
+  let wakeConsumer: (() => void) | null = null
+  let gathering: { enough: number; stop: AbortController } | null = null
+  let blockedProducers: (() => void)[] = []
+  let closed = false
+
+  const releaseProducers = () => {
+    const waiting = blockedProducers
+    blockedProducers = []
+    for (const wake of waiting) wake()
+  }
+
+  return {
+    async put(item, itemWeight) {
+      if (closed) return
+      items.push(item)
+      weight += itemWeight
+      wakeConsumer?.()
+      if (gathering !== null && weight >= gathering.enough) gathering.stop.abort()
+      if (weight >= limitWeight) await new Promise<void>((resolve) => blockedProducers.push(resolve))
+    },
+    end(cause) {
+      ended = { cause }
+      wakeConsumer?.()
+      gathering?.stop.abort()
+    },
+    async gather(ms, enough) {
+      if (ms <= 0 || weight >= enough || ended !== null || closed) return
+      const stop = new AbortController()
+      gathering = { enough: Math.min(enough, limitWeight), stop }
+      await clock.sleep(ms, stop.signal)
+      gathering = null
+    },
+    async take() {
+      while (items.length === 0) {
+        if (ended !== null) {
+          if (ended.cause !== undefined) throw ended.cause
+          return null
+        }
+        await new Promise<void>((resolve) => {
+          wakeConsumer = resolve
+        })
+        wakeConsumer = null
+      }
+      const taken = items
+      items = []
+      weight = 0
+      releaseProducers()
+      return taken
+    },
+    close() {
+      closed = true
+      items = []
+      releaseProducers()
+    },
+  }
+}

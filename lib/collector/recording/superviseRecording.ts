@@ -1,0 +1,208 @@
+import type { Describer } from '../../applications'
+import { createBackoff } from '../../core/backoff'
+import type { Clock } from '../../core/clock'
+import { isTransient, ScopeError } from '../../core/errors'
+import type { Log } from '../../core/log'
+import { isSameScope, type RecordingScope, scopeText } from '../../core/recordingScope'
+import type { FailureLog } from '../../core/troubles'
+import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
+import type { CollectorStatus } from '../collectorStatus'
+import type { MemberWatch } from '../members/memberWatch'
+import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
+import { itemsThrough } from './itemsThrough'
+import { recordSession, type SessionEnd } from './recorder'
+import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
+import { type KeyspacePage, resync } from './resync'
+
+/**
+ * Records one cluster from any source until the signal aborts: the initial read, backfill, live watch, and recovery
+ * with a gap, resync or new epoch. It never gives up. A permanent error is shown in the cluster's status and retried,
+ * because the operator may fix it on the server. See lib/collector/README.md.
+ */
+export interface RecordingContext {
+  readonly cluster: ClusterRef
+  readonly ownership: () => Ownership
+  readonly writer: StoreWriter
+  readonly describer: Describer
+  readonly status: CollectorStatus
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly log: Log
+  readonly failureLog: FailureLog
+  /** The keys that the source delivers. If absent or null, it delivers the whole cluster. */
+  readonly scope?: RecordingScope | null
+  readonly commitIntervalMs?: number | undefined
+  /** If omitted, a backfill is never throttled. */
+  readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
+  /** Called after a write that did not come from the ordered watch: a resync, a late change or a gap. */
+  readonly onBackdatedWrite?: () => void
+  /** If set, recording returns after this revision. Otherwise it continues until the signal aborts. */
+  readonly lastRevision?: bigint
+  /** For an archive, the latest time at which its contents can have been written. */
+  readonly notAfterMs?: number | undefined
+}
+
+/** The failure log message for recording errors. */
+export const recordingFailed = 'recording failed'
+
+/** The retry delay for errors that an operator has to fix. */
+const permanentRetryMs = 5_000
+
+export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
+  const { signal, clock, status, failureLog, cluster, lastRevision } = context
+  const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
+  /** The revision was compacted during the read, so the next attempt is not throttled. */
+  let wasCompacted = false
+  while (!signal.aborted) {
+    try {
+      const before = await context.writer.cursor(cluster)
+      const attemptContext: RecordingContext = wasCompacted ? { ...context, members: undefined } : context
+      const { epoch, revision } = await recordOnce(source, before, attemptContext, () => backoff.reset())
+      wasCompacted = false
+      if (lastRevision !== undefined && revision >= lastRevision) return
+      // Backs off after an attempt without progress, to avoid a busy loop.
+      if (epoch === before.epoch && revision === before.revision) await clock.sleep(backoff.next(), signal)
+    } catch (error) {
+      if (signal.aborted) return
+      if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
+      wasCompacted ||= error instanceof ScopeError && error.code === 'NOT_COVERED'
+      status.failed(error)
+      failureLog.failed(recordingFailed, error)
+      const delayMs = isTransient(error) ? backoff.next() : permanentRetryMs
+      await clock.sleep(Math.max(delayMs, retryAfterMsOf(error)), signal)
+    }
+  }
+}
+
+/** Returns the retry delay that the server requested, or 0. */
+function retryAfterMsOf(error: unknown): number {
+  const retryAfterMs = error instanceof ScopeError ? error.detail?.retryAfterMs : undefined
+  return typeof retryAfterMs === 'number' ? retryAfterMs : 0
+}
+
+/** Runs one resync or one watch session, and returns the resulting cursor. */
+async function recordOnce(
+  source: RecordSource,
+  known: Cursor,
+  context: RecordingContext,
+  onProgress: () => void,
+): Promise<Cursor> {
+  const { writer, cluster, status, lastRevision } = context
+  const contact = await source.contact(context.signal)
+  const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
+  status.reached(cursor.revision, contact.headRevision)
+  if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
+  const missed = await contact.missed(cursor)
+  if (missed !== null) {
+    const divergence = await storeSnapshot(missed, cursor, context)
+    const clusterId = contact.clusterId ?? cursor.etcdClusterId ?? 'unknown'
+    return divergence === null ? writer.cursor(cluster) : openEpoch(clusterId, divergence, context)
+  }
+  const end = await session(contact, cursor, context, onProgress)
+  return end?.kind === 'restored' ? openEpoch(end.etcdClusterId, end.reason, context) : writer.cursor(cluster)
+}
+
+async function applyScopeChange(cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+  const { writer, cluster, clock, log, scope = null } = context
+  const recorded = cursor.scope ?? null
+  if (isSameScope(recorded, scope)) return cursor
+  const reason = `the scope changed from [${scopeText(recorded)}] to [${scopeText(scope)}]`
+  if (cursor.revision > 0n) log(`${cluster.name}: ${reason}, starting a new epoch`)
+  return writer.changeScope(cluster, context.ownership(), { scope, reason, atMs: clock.nowMs() })
+}
+
+/** Returns the cursor to continue from. A different cluster ID starts a new epoch. */
+async function resolveEpoch({ clusterId }: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+  const { writer, cluster } = context
+  if (clusterId === null || cursor.etcdClusterId === clusterId) return cursor
+  if (cursor.etcdClusterId !== null) {
+    return openEpoch(clusterId, `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`, context)
+  }
+  await writer.nameEpoch(cluster, context.ownership(), clusterId)
+  return writer.cursor(cluster)
+}
+
+async function session(
+  contact: SourceContact,
+  cursor: Cursor,
+  context: RecordingContext,
+  onProgress: () => void,
+): Promise<SessionEnd> {
+  const { status, failureLog, lastRevision, clock } = context
+  let throttle: BackfillThrottle | null = null
+  return recordSession(
+    (signal) => {
+      const items = contact.watch(cursor, signal)
+      return lastRevision === undefined ? items : itemsThrough(items, lastRevision)
+    },
+    context.signal,
+    cursor,
+    {
+      ...context,
+      nowMs: () => clock.nowMs(),
+      isTimeDoubted: () => clock.isDoubted?.() ?? false,
+      async pace({ through, catchingUp }) {
+        throttle = catchingUp ? (throttle ?? throttleOf(context)) : null
+        await throttle?.wait((context.members?.headRevision() ?? contact.headRevision) - through)
+      },
+      onDurable: (progress) => {
+        onProgress()
+        failureLog.succeeded(recordingFailed)
+        status.durable(progress)
+      },
+      onConnection(item) {
+        // If there are changes to catch up on, the failure is only resolved once they are stored.
+        if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.succeeded(recordingFailed)
+        status.connection(item)
+      },
+    },
+  )
+}
+
+async function openEpoch(etcdClusterId: string, reason: string, context: RecordingContext): Promise<Cursor> {
+  const { writer, cluster, log, clock } = context
+  log(`${cluster.name}: ${reason}, starting a new epoch`, 'warn')
+  return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, reason, atMs: clock.nowMs() })
+}
+
+/** Stores a keyspace snapshot. Stops and returns the reason if it contradicts the recorded history. */
+async function storeSnapshot(
+  state: KeyspaceSnapshot,
+  cursor: Cursor,
+  context: RecordingContext,
+): Promise<string | null> {
+  const { clock, log, cluster } = context
+  if (cursor.revision > 0n) {
+    const { revision, gapReason } = state
+    log(`${cluster.name}: revisions ${cursor.revision + 1n} to ${revision} are not recorded: ${gapReason}`, 'warn')
+  }
+  const write = { ...context, ownership: context.ownership(), nowMs: () => clock.nowMs() }
+  const divergence = await resync(paced(state.pages, context), state.revision, cursor, state.gapReason, write)
+  if (divergence === null) await state.onStored?.()
+  context.onBackdatedWrite?.()
+  return divergence
+}
+
+/** Throttles the pages and reports progress. A source that denies the read is never reported as backfilling. */
+async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
+  const throttle = throttleOf(context)
+  let read = 0
+  for await (const page of pages) {
+    const total = page.count === undefined ? null : read + Number(page.count)
+    read += page.kvs.length
+    context.status.resyncing({ read, total })
+    yield page
+    context.signal.throwIfAborted()
+    await throttle.wait(null)
+  }
+}
+
+function throttleOf({ members, status, clock, signal, log, cluster }: RecordingContext): BackfillThrottle {
+  return createBackfillThrottle({
+    measure: async () => (await members?.readLatency()) ?? null,
+    onThrottle: status.throttled,
+    clock,
+    signal,
+    log: (message) => log(`${cluster.name}: ${message}`),
+  })
+}

@@ -1,0 +1,54 @@
+import { type Clock, systemClock } from '../../core/clock'
+import type { KeyEvent, WatchItem } from '../../etcd'
+import { followingEvents } from './eventBatch'
+
+/**
+ * Attaches the next few events to each backfill delivery. Only later writes reveal a wrong timestamp, and a stored time
+ * is never corrected. Order is preserved, nothing is dropped, and live events are not delayed.
+ */
+
+/** How long to wait for the next batch. During a backfill, a member sends it sooner than this. */
+const lookaheadWaitMs = 500
+
+type Events = Extract<WatchItem, { kind: 'events' }>
+export type FollowedItem = Exclude<WatchItem, Events> | (Events & { readonly following?: readonly KeyEvent[] })
+
+export async function* withFollowing<OutOfBand extends { readonly kind: 'late' | 'gap' | 'after' }>(
+  items: AsyncIterable<WatchItem | OutOfBand>,
+  clock: Clock = systemClock,
+): AsyncGenerator<FollowedItem | OutOfBand> {
+  const iterator = items[Symbol.asyncIterator]()
+  let pending: Events | null = null
+  try {
+    for (;;) {
+      const next = iterator.next()
+      if (pending !== null) {
+        yield { ...pending, following: await peekEvents(next, clock) }
+        pending = null
+      }
+      const { done, value } = await next
+      if (done) return
+      if (value.kind === 'events' && value.catchingUp) pending = value
+      else yield value
+    }
+  } finally {
+    await iterator.return?.()
+  }
+}
+
+async function peekEvents(
+  next: Promise<IteratorResult<{ readonly kind: string; readonly events?: readonly KeyEvent[] }>>,
+  clock: Clock,
+): Promise<readonly KeyEvent[]> {
+  const finished = new AbortController()
+  const events = next.then(
+    ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, followingEvents) : []),
+    // The caller gets the error from the iterator, after the events that preceded it.
+    () => [],
+  )
+  try {
+    return await Promise.race([events, clock.sleep(lookaheadWaitMs, finished.signal).then(() => [])])
+  } finally {
+    finished.abort()
+  }
+}

@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest'
+import { createPeriodicWrites, writeIntervalMs } from '@/lib/collector/periodicWrites'
+import { FakeClock } from '../../support/fakeReaderClock'
+
+function running() {
+  const clock = new FakeClock()
+  const startMs = clock.nowMs()
+  const written: number[] = []
+  const write = async () => void written.push(clock.nowMs() - startMs)
+  const periodicWrites = createPeriodicWrites(clock, [write, write])
+  const end = new AbortController()
+  return { clock, written, moments: periodicWrites, end, ended: periodicWrites.run(end.signal) }
+}
+
+describe('periodic writes', () => {
+  it('runs all writers together every two seconds', async () => {
+    const { clock, written, end, ended } = running()
+    await clock.advance(2 * writeIntervalMs)
+    expect(written).toEqual([0, 0, writeIntervalMs, writeIntervalMs, 2 * writeIntervalMs, 2 * writeIntervalMs])
+    end.abort()
+    await ended
+  })
+
+  it('runs immediately on `now`, and restarts the interval', async () => {
+    const { clock, written, moments: periodicWrites, end, ended } = running()
+    await clock.advance(500)
+    periodicWrites.now()
+    await clock.advance(writeIntervalMs)
+    expect(written).toEqual([0, 0, 500, 500, 500 + writeIntervalMs, 500 + writeIntervalMs])
+    end.abort()
+    await ended
+  })
+
+  it('runs at most once per second on `soon`', async () => {
+    const { clock, written, moments: periodicWrites, end, ended } = running()
+    for (let ms = 0; ms < 2_000; ms += 100) {
+      await clock.advance(100)
+      periodicWrites.soon()
+    }
+    await clock.advance(0)
+    expect(written).toEqual([0, 0, 1_000, 1_000, 2_000, 2_000])
+    end.abort()
+    await ended
+  })
+})
