@@ -1,4 +1,4 @@
-import { nearestName } from '../config/nearestName'
+import { nearestName } from '../config/file/nearestName'
 import type { Cluster } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { CommandSpec } from './command'

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/databaseUrl'
+import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
 import { ScopeError } from '../core/errors'
 import { openReader, type StoreReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { listOf } from '../config/environment'
-import { nearestName } from '../config/nearestName'
+import { nearestName } from '../config/file/nearestName'
 import { ScopeError } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 

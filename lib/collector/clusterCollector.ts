@@ -1,5 +1,5 @@
 import type { Describer } from '../applications'
-import { clusterDefaults } from '../config/clusterDefaults'
+import { clusterDefaults } from '../config/clusters/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
 import type { ClusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'

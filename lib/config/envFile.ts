@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { badSetting } from './badSetting'
 import type { Environment } from './environment'
-import { readTextFile } from './namedFile'
+import { readTextFile } from './file/namedFile'
 
 /**
  * The `.env` file of the working directory. Only etcdscope's own variables are applied, so that a file for another

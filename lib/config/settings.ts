@@ -2,9 +2,9 @@ import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
 import type { HealthRule } from '../core/healthRule'
 import type { RecordingScope } from '../core/recordingScope'
 import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
-import type { AccessSettings } from './accessSettings'
+import type { AccessSettings } from './access/accessSettings'
 
-export type * from './accessSettings'
+export type * from './access/accessSettings'
 
 /** The TLS settings of a cluster connection or of the web server. */
 

@@ -1,5 +1,5 @@
-import type { ReadConfig } from './configFile'
-import { retentionOf } from './retentionSettings'
+import { retentionOf } from './clusters/retentionSettings'
+import type { ReadConfig } from './file/configFile'
 import type { ClusterSettings } from './settings'
 
 /** Applies the file's top-level settings to every cluster, whether the file or the environment defines it. */

@@ -1,4 +1,4 @@
-import { logFormat } from '../config/logFormat'
+import { logFormat } from '../config/server/logFormat'
 import { systemClock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'

@@ -1,4 +1,4 @@
-import { auditLogIn } from '../config/demoCluster'
+import { auditLogIn } from '../config/clusters/demoCluster'
 import { type Clock, systemClock } from '../core/clock'
 import { areFree } from '../core/freePorts'
 import { adoptObjects } from './adoptObjects'

@@ -1,4 +1,4 @@
-import { displayDatabaseUrl } from '../config/databaseUrl'
+import { displayDatabaseUrl } from '../config/server/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 
 /** The startup line for a watched cluster. Endpoints never contain credentials, so they are safe to print. */

@@ -1,5 +1,5 @@
 import { Membership } from '../collector/etcd/membership'
-import { etcdctlCluster } from '../config/etcdctlCluster'
+import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'

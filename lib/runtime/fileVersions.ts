@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
-import type { FileContents } from '../config/namedFile'
+import type { FileContents } from '../config/file/namedFile'
 
 /** A snapshot of the metadata of some files. Symlinks are followed. */
 export interface FileVersions {

@@ -1,11 +1,11 @@
 import { resolveSrv } from 'node:dns/promises'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { defaultDatabasePath } from '../config/defaultDatabase'
-import { withDiscoveredEndpoints } from '../config/discovery'
+import { withDiscoveredEndpoints } from '../config/clusters/discovery'
 import { readEnvFile } from '../config/envFile'
 import { isCheckout } from '../config/installation'
 import { loadSettings } from '../config/loadSettings'
+import { defaultDatabasePath } from '../config/server/defaultDatabase'
 import type { Settings } from '../config/settings'
 import { logLine } from '../core/log'
 

@@ -1,5 +1,5 @@
 import { readEnvFile } from '../config/envFile'
-import { logFormat } from '../config/logFormat'
+import { logFormat } from '../config/server/logFormat'
 import { ScopeError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/steadyClock'

@@ -12,7 +12,7 @@ import type {
 } from '@kubernetes/client-node'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { readConfig } from '@/lib/config/configFile'
+import { readConfig } from '@/lib/config/file/configFile'
 import { chart, helm, renderChart } from '../support/helmChart'
 import { find, type Manifest, renderOverlay } from '../support/kubernetesManifests'
 

@@ -3,7 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sampleInScope } from '@/lib/collector/etcd/sampleInScope'
-import { scopeOf } from '@/lib/config/scopeSettings'
+import { scopeOf } from '@/lib/config/clusters/scopeSettings'
 import { gapsWithin } from '@/lib/contract/gaps'
 import { systemClock } from '@/lib/core/clock'
 import { withMember } from '@/lib/etcd'

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { parseYaml } from '../../config/configFile'
+import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { printYaml } from '../../core/printYaml'

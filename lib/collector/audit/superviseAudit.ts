@@ -1,5 +1,5 @@
 import { type Attributor, createAttributor } from '../../audit/attribution/attributor'
-import { clusterDefaults } from '../../config/clusterDefaults'
+import { clusterDefaults } from '../../config/clusters/clusterDefaults'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'

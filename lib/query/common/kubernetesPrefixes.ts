@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { clusterDefaults } from '../../config/clusterDefaults'
+import { clusterDefaults } from '../../config/clusters/clusterDefaults'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from './scope'
 

@@ -1,5 +1,5 @@
 import { createDescriber, createRedactor } from '../../applications'
-import type { ClusterRedaction } from '../../config/redactSettings'
+import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { ScopeError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../store'

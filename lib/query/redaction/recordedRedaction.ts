@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ClusterRedaction, combinedRedaction } from '../../config/redactSettings'
+import { type ClusterRedaction, combinedRedaction } from '../../config/clusters/redactSettings'
 import type { ClusterSettings } from '../../config/settings'
 import { clusterSnapshot } from '../../contract'
 import { redactionDefaultNames } from '../../core/redactionRule'

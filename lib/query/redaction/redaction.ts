@@ -1,4 +1,4 @@
-import { nearestName } from '../../config/nearestName'
+import { nearestName } from '../../config/file/nearestName'
 import type { InputOf, RedactionRuleItem, ResponseOf } from '../../contract'
 import { pathText } from '../../core/jsonPath'
 import type { RedactionRule } from '../../core/redactionRule'

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/recording/describeEvents'
-import { redactOf } from '@/lib/config/redactSettings'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { endpoints, type RedactionRuleItem } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { KeyEvent } from '@/lib/etcd'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { compileSelector } from '@/lib/alerts/evaluation/changeTally'
-import { readConfig } from '@/lib/config/configFile'
+import { readConfig } from '@/lib/config/file/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
 import { diff } from '@/lib/query/values/diff'

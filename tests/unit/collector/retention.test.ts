@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type RetentionOptions, superviseRetention } from '@/lib/collector/retention'
-import { clusterDefaults } from '@/lib/config/clusterDefaults'
+import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { keepAll, type RetentionPolicy } from '@/lib/contract'
 import { openOperatorWriter } from '@/lib/store'

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkBasePath, parseBasePath, requestedBasePath } from '@/lib/config/basePathSetting'
-import { externalAddress } from '@/lib/config/externalAddress'
+import { externalAddress } from '@/lib/config/server/externalAddress'
 import { withBasePath } from '@/lib/core/basePath'
 import { removePrefix, restorePrefix } from '@/lib/http/requestPrefix'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { displayDatabaseUrl, resolveDatabaseUrl } from '@/lib/config/databaseUrl'
+import { displayDatabaseUrl, resolveDatabaseUrl } from '@/lib/config/server/databaseUrl'
 
 const directories = { cwd: '/work', dataDir: '/data' }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { defaultDatabasePath } from '@/lib/config/defaultDatabase'
+import { defaultDatabasePath } from '@/lib/config/server/defaultDatabase'
 
 type HostEnvironment = Parameters<typeof defaultDatabasePath>[0]
 

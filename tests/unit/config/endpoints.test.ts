@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { withDiscoveredEndpoints } from '@/lib/config/discovery'
-import { normaliseEndpoints } from '@/lib/config/endpoints'
+import { withDiscoveredEndpoints } from '@/lib/config/clusters/discovery'
+import { normaliseEndpoints } from '@/lib/config/clusters/endpoints'
 import { loadSettings } from '@/lib/config/loadSettings'
 
 const read = (...written: string[]) => normaliseEndpoints('ENDPOINTS', written, false)

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { readTls } from '@/lib/config/tlsFiles'
+import { readTls } from '@/lib/config/file/tlsFiles'
 import { makeCertificates } from '../../support/etcdCertificates'
 
 it('keeps the last valid TLS files during a partial update, and follows a symlink swap', async () => {

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { environmentScope } from '@/lib/config/clusters/scopeSettings'
 import { loadSettings } from '@/lib/config/loadSettings'
-import { environmentScope } from '@/lib/config/scopeSettings'
 import { scopeFilter } from '@/lib/kubernetes'
 
 it('treats order, repetition, spaces and a trailing star as the same scope', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createDescriber, createRedactor } from '@/lib/applications'
-import { redactOf } from '@/lib/config/redactSettings'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { parseKey } from '@/lib/kubernetes/decode/parseKey'
 import { recordedResource } from '@/lib/kubernetes/decode/storagePrefix'

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
-import { redactOf } from '@/lib/config/redactSettings'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { objectTypeOf } from '@/lib/kubernetes/decode/objectType'
 import { resolveTypedResource } from '@/lib/kubernetes/decode/typedResource'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
-import { redactOf } from '@/lib/config/redactSettings'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { prefixRange } from '@/lib/query/common/keyBytes'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { displayDatabaseUrl } from '@/lib/config/databaseUrl'
+import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from './database'
 import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'

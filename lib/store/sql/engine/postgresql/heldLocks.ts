@@ -1,4 +1,4 @@
-import { displayDatabaseUrl } from '@/lib/config/databaseUrl'
+import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from '../database'
 

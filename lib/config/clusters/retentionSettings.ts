@@ -1,0 +1,40 @@
+import { maxRetentionMs, minDatabaseBytes, minRetentionMs } from '../../contract'
+import { readAge, readSize } from '../../core/quantity'
+import { badSetting } from '../badSetting'
+import type { ConfigRetention } from '../schema/clusterSchema'
+import type { RetentionSettings } from '../settings'
+
+/** Parses a retention policy from the configuration file. It has the same limits as a policy set in the UI. */
+
+/** A class of changes without a setting is kept forever. `where` returns a setting's location for errors. */
+export function retentionOf(
+  written: ConfigRetention | undefined,
+  where: (...path: string[]) => string,
+): RetentionSettings | null {
+  if (written === undefined) return null
+  const age = (name: 'heartbeats' | 'events' | 'status' | 'configuration') => {
+    const read = readAge(written[name] ?? 'forever')
+    if ('fault' in read) throw badSetting(where(name), `${where(name)} ${read.fault}, or forever.`)
+    if (read.value === null) return null
+    if (read.value >= minRetentionMs && read.value <= maxRetentionMs) return Math.round(read.value)
+    throw badSetting(
+      where(name),
+      `${where(name)} must be a duration from 1h to 100y, such as 12h, 7d, 4w or 2y, or forever.`,
+    )
+  }
+  return {
+    heartbeatsMs: age('heartbeats'),
+    eventsMs: age('events'),
+    statusMs: age('status'),
+    configurationMs: age('configuration'),
+    maxDatabaseBytes: sizeOf(written.maxDatabaseSize, () => where('maxDatabaseSize')),
+  }
+}
+
+function sizeOf(text: string | undefined, where: () => string): number | null {
+  if (text === undefined) return null
+  const read = readSize(text)
+  if ('fault' in read) throw badSetting(where(), `${where()} ${read.fault}.`)
+  if (read.value >= minDatabaseBytes && read.value <= Number.MAX_SAFE_INTEGER) return read.value
+  throw badSetting(where(), `${where()} must be a size of at least 16MiB, such as 500MiB or 20GiB.`)
+}

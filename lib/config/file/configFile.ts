@@ -1,0 +1,169 @@
+import { type Document, isNode, LineCounter, parseDocument } from 'yaml'
+import type { z } from 'zod'
+import type { ScopeError } from '../../core/errors'
+import { badSetting } from '../badSetting'
+import { type ConfigFile, configFile, knownKeys } from '../schema/configSchema'
+import { nearestName } from './nearestName'
+import { lengthError, structureError, tooDeep, type YamlError } from './yamlLimits'
+
+type Path = readonly (string | number)[]
+
+/** The validated configuration file. */
+export interface ReadConfig {
+  readonly content: ConfigFile
+  /** Returns the location of a value, such as `file.yaml line 4 column 7, clusters[0].tls.caFile`. */
+  where(path: Path): string
+}
+
+/**
+ * Parses and validates the YAML text. It throws the first error with its file, line, column and path. Errors never
+ * quote values, because any value could be a misplaced password.
+ */
+export function readConfig(fileName: string, yamlText: string): ReadConfig {
+  const { document, value, lines, fault } = parseYaml(yamlText)
+  if (fault !== null) {
+    const at = `${fileName} ${fault.at}`
+    throw badSetting(at, `${at} is not valid YAML: ${fault.reason}.`)
+  }
+  const where = (path: Path) => formatLocation(fileName, document, lines, path)
+  const parsed = configFile.safeParse(value)
+  if (parsed.success) return { content: parsed.data, where }
+  const issue = parsed.error.issues[0]
+  throw issue === undefined
+    ? badSetting(fileName, `${fileName} is not a valid configuration.`)
+    : errorFromIssue(issue, where)
+}
+
+/** The document, its plain value, and its first error. The error has a position and a reason, but never quotes the text. */
+export function parseYaml(text: string) {
+  const lines = new LineCounter()
+  const tooLong = lengthError(text)
+  // The library's check for duplicate keys takes quadratic time, so `structureError` does it.
+  const options = { lineCounter: lines, prettyErrors: false, merge: true, uniqueKeys: false }
+  const document = parseDocument(tooLong === null ? text : '', options)
+  const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
+  if (tooLong !== null) return failed(located(text, tooLong))
+  // The parser reports a line that begins with % only as a warning, which causes an error further down.
+  const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
+  const fault = broken === undefined ? structureError(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
+  // A list that is indented with non-breaking spaces is parsed as one string without an error.
+  const copied = fault === null && !/^\u00a0/m.test(text) ? null : findPasteArtifact(text)
+  if (copied !== null) return failed(copied)
+  if (fault !== null) return failed(located(text, fault))
+  try {
+    const value: unknown = document.toJS({ maxAliasCount: -1 })
+    return { document, lines, value, fault: null }
+  } catch {
+    return failed(
+      located(text, { offset: Math.max(0, text.indexOf('<<')), reason: 'only mappings can be merged with <<' }),
+    )
+  }
+}
+
+function located(text: string, { offset, reason }: YamlError) {
+  const before = text.slice(0, offset)
+  return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
+}
+
+/**
+ * Finds characters that come from copying YAML out of a web page or chat. The parser reports them at the wrong line.
+ */
+function findPasteArtifact(text: string): { at: string; reason: string } | null {
+  const index = text.split('\n').findIndex((line) => /^```|^[^#'"]*[\u00a0\u200b]/.test(line))
+  if (index === -1) return null
+  const reason = text.split('\n')[index]?.startsWith('```')
+    ? 'remove the Markdown code fence (```)'
+    : 'the line contains a non-breaking or zero-width space. Replace it with a regular space'
+  return { at: `line ${index + 1}`, reason }
+}
+
+/** Converts a schema issue to an error with its location. The message does not quote values. */
+export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
+  const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
+  if (issue.code === 'unrecognized_keys') {
+    const key = issue.keys[0] ?? ''
+    // In `password:hunter2`, YAML reads the value as a part of the key.
+    const [name = '', value] = key.split(/[:=\s]/)
+    if (value !== undefined) {
+      return badSetting(where(path), `${where(path)} has an invalid key. Write a colon and a space after "${name}".`)
+    }
+    const known = knownKeys[sectionOf(path)] ?? []
+    const nearest = nearestName(key, known)
+    const advice = nearest === null ? `Valid keys: ${known.join(', ')}` : `Did you mean ${nearest}?`
+    const at = where([...path, key])
+    return badSetting(at, `${at} is not a known setting. ${advice}${nearest === null ? '.' : ''}`)
+  }
+  const at = where(path)
+  return badSetting(at, `${at} ${reasonOf(issue)}.`)
+}
+
+function reasonOf(issue: z.core.$ZodIssue): string {
+  if (issue.code === 'invalid_type') {
+    return 'input' in issue && issue.input === undefined
+      ? 'is missing'
+      : issue.message.endsWith('received undefined')
+        ? 'is missing'
+        : issue.expected === 'string' && /received (number|boolean)$/.test(issue.message)
+          ? 'must be a string. Put it in quotes'
+          : `must be ${describeType(issue.expected)}`
+  }
+  if (issue.code === 'too_small') return 'must not be empty'
+  if (issue.code === 'too_big') return `must be at most ${issue.maximum}`
+  if (issue.code === 'invalid_value') return `must be one of ${issue.values.join(', ')}`
+  if (issue.code === 'invalid_format') return `must be ${issue.message}`
+  return `is not valid: ${issue.message.replaceAll('. ', ': ')}`
+}
+
+function describeType(expected: string): string {
+  const names: Readonly<Record<string, string>> = {
+    array: 'a list',
+    object: 'a mapping',
+    string: 'a string',
+    number: 'a number',
+    int: 'an integer',
+    boolean: 'true or false',
+  }
+  return names[expected] ?? expected
+}
+
+/** Returns the last key of a path. For example, `clusters[1].tls` is in the section `tls`. */
+function sectionOf(path: Path): string {
+  return String(path.findLast((part) => typeof part === 'string') ?? '')
+}
+
+function formatLocation(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {
+  const dotted = path.reduce<string>(
+    (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
+    '',
+  )
+  // A missing value has no position, so the position of its nearest ancestor is used.
+  for (let length = path.length; length > 0; length--) {
+    const offset = offsetOf(document, path.slice(0, length))
+    if (offset === null) continue
+    const { line, col } = lines.linePos(offset)
+    return `${fileName} line ${line} column ${col}, ${dotted}`
+  }
+  return dotted === '' ? fileName : `${fileName}, ${dotted}`
+}
+
+function offsetOf(document: Document.Parsed, path: Path): number | null {
+  const node = document.getIn(path, true)
+  return isNode(node) && node.range ? node.range[0] : null
+}
+
+const yamlReasons: Readonly<Record<string, string>> = {
+  BAD_INDENT: 'the indentation is not consistent',
+  TAB_AS_INDENT: 'tabs are not allowed for indentation. Use spaces',
+  MULTIPLE_DOCS: 'a second document (---) begins here. The file must contain only one document',
+  BAD_SCALAR_START: 'strings that begin with a special character such as % or @ must be quoted',
+  BAD_DIRECTIVE: 'a line that begins with % is a YAML directive. Put the text in quotes',
+  RESOURCE_EXHAUSTION: tooDeep,
+  MISSING_CHAR: 'a character such as a colon or a closing quote is missing',
+  UNEXPECTED_TOKEN: 'unexpected token',
+  BAD_ALIAS: 'an alias is not valid',
+  BLOCK_AS_IMPLICIT_KEY: 'the line contains a second colon. Put the value in quotes',
+}
+
+function yamlReason({ code }: { readonly code: string }): string {
+  return yamlReasons[code] ?? code.toLowerCase().replaceAll('_', ' ')
+}

@@ -1,0 +1,104 @@
+import { readFileSync, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { decodeText } from '../../core/decodeText'
+import { unquoted } from '../../core/jsonPath'
+import { badSetting } from '../badSetting'
+
+/** A file that a setting refers to. The path is unresolved user input. */
+
+export interface NamedFile {
+  /** The name or location of the setting, for errors. */
+  readonly subject: string
+  readonly path: string
+}
+
+/**
+ * Resolves a path against `folder`. It handles quotes, a leading `~` or `$HOME`, and `file://` URLs, because no shell
+ * expands the values in configuration files, `.env` files or containers.
+ */
+export function localPath(input: string, folder: string, home = homedir()): string {
+  const path = unquoted(input).replace(/^(?:~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[\\/])/i, () => home)
+  if (!/^file:\/\//i.test(path)) return resolve(folder, path)
+  const rest = path.slice('file://'.length)
+  // In `file://certs/ca.crt`, the host is meant as a directory.
+  return /^(localhost)?\//i.test(rest) && URL.canParse(path) ? fileURLToPath(path) : localPath(rest, folder, home)
+}
+
+/** File contents by absolute path. Null stands for a file that could not be read. */
+export type FileContents = Map<string, Uint8Array | null>
+
+let remembered: FileContents | null = null
+
+/**
+ * While the synchronous `work` runs, files come from `contents`, and other files that it reads are added to it. Another
+ * process can then repeat the work with the same result, whatever has happened to the files since.
+ */
+export function withFileContents<T>(contents: FileContents, work: () => T): T {
+  remembered = contents
+  try {
+    return work()
+  } finally {
+    remembered = null
+  }
+}
+
+const maxFileMiB = 8
+
+function contentsOf(path: string): Buffer {
+  const known = remembered?.get(path)
+  if (known) return Buffer.from(known)
+  remembered?.set(path, null)
+  if (statSync(path).size > maxFileMiB * 2 ** 20) throw Object.assign(new RangeError(path), { code: 'EFBIG' })
+  const bytes = readFileSync(path)
+  remembered?.set(path, bytes)
+  return bytes
+}
+
+export function readNamedFile(file: NamedFile, folder: string): Buffer {
+  // The value may be the secret itself instead of a path, so errors quote it only if it looks like a path.
+  if (/-----BEGIN|[\r\n]/.test(file.path)) {
+    throw badSetting(
+      file.subject,
+      `${file.subject} must be a file path, not the file contents. Save the contents to a file and use its path.`,
+    )
+  }
+  if (/^(?!file:)[a-z][\w+.-]+:\/\//i.test(file.path.trim())) {
+    throw badSetting(file.subject, `${file.subject} must be a file path, not a URL.`)
+  }
+  try {
+    return contentsOf(localPath(file.path, folder))
+  } catch (error) {
+    const isSafeToQuote = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
+    const what = isSafeToQuote ? `${file.path}, which cannot be read` : 'a file that cannot be read'
+    throw badSetting(file.subject, `${file.subject} points to ${what}: ${reasonOf(error)}.`)
+  }
+}
+
+export function readTextFile(file: NamedFile, folder: string): string {
+  const text = decodeText(readNamedFile(file, folder))
+  if ('value' in text) return text.value
+  throw badSetting(file.subject, `${file.subject} points to ${file.path}, which ${text.fault}.`)
+}
+
+/** Reads a file that contains only a secret. It removes the trailing newline that editors and `echo` add. */
+export function readSecretFile(file: NamedFile, folder: string): string {
+  const secret = readTextFile(file, folder).replace(/\r?\n$/, '')
+  if (secret === '') throw badSetting(file.subject, `${file.subject} points to an empty file.`)
+  return secret
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: 'no such file',
+  EACCES: 'permission denied',
+  EFBIG: `it is larger than ${maxFileMiB} MiB`,
+  EISDIR: 'it is a directory',
+  ENOTDIR: 'part of the path is not a directory',
+}
+
+/** Describes a file system error without the path. */
+function reasonOf(error: unknown): string {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+  return reasons[code] ?? code
+}

@@ -1,0 +1,34 @@
+import { errorMessage } from '../../core/errors'
+
+const cacheMs = 500
+
+interface Reloaded<T> {
+  /** The last contents that were valid. */
+  readonly value: T
+  /** Why the current contents cannot be used. */
+  readonly error?: string
+}
+
+/**
+ * Reads credential files now, and again whenever they are used. Only the first read throws: a file that is missing or
+ * half-written later leaves the last valid value in place. Reading by path needs no file watcher, so symlink swaps and
+ * network file systems work too.
+ */
+export function reloading<T>(read: () => T): () => Reloaded<T> {
+  let current: Reloaded<T> = { value: read() }
+  let isCached = false
+  return () => {
+    if (isCached) return current
+    try {
+      current = { value: read() }
+    } catch (error) {
+      current = { value: current.value, error: errorMessage(error) }
+    }
+    // A timer cannot fire between reading a certificate and reading its key, so callers always get a matching pair.
+    isCached = true
+    setTimeout(() => {
+      isCached = false
+    }, cacheMs).unref()
+    return current
+  }
+}

@@ -1,0 +1,166 @@
+import { z } from 'zod'
+import { redactionDefaultNames, redactionDefaults } from '../../core/redactionRule'
+import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from '../clusters/clusterDefaults'
+import { addressRules } from '../settings'
+import { list, optionalKey, quantity, text } from './schemaParts'
+
+const tls = z.strictObject({
+  caFile: optionalKey(text, 'CA certificate used to verify the members.', 'system CAs'),
+  certFile: optionalKey(text, 'Client certificate for mTLS.'),
+  keyFile: optionalKey(text, 'Private key of the client certificate.'),
+  serverName: optionalKey(text, 'Name to verify in the server certificate, if it differs from the endpoint host.'),
+  insecureSkipVerify: optionalKey(z.boolean(), 'Disables verification of the server certificate.', 'false'),
+})
+
+const auth = z.strictObject({
+  user: text.describe('An etcd user with read permission on the entire keyspace, or on the prefixes in `scope`.'),
+  password: optionalKey(text, 'Password of the etcd user. Prefer `passwordFile` or `passwordEnv`.'),
+  passwordFile: optionalKey(text, 'File that contains the password.'),
+  passwordEnv: optionalKey(text, 'Environment variable that contains the password.'),
+})
+
+const timeouts = z.strictObject({
+  answer: optionalKey(
+    quantity,
+    'How long to wait for a member to respond to a poll.',
+    '4 times the recent latency, from 2s to 10s',
+  ),
+})
+
+const intervals = z.strictObject({
+  status: optionalKey(quantity, 'How often to poll member status.', '1s'),
+  metrics: optionalKey(quantity, 'How often to scrape member metrics.', '5s'),
+  hash: optionalKey(quantity, 'How often to compare the data hashes of the members.', '3 min'),
+  commit: optionalKey(
+    quantity,
+    'How often to commit changes while a cluster is busy. Longer saves CPU and disk writes.',
+    '500ms',
+  ),
+})
+
+const redactedPath = z.strictObject({
+  resource: optionalKey(text, 'The kind of object to redact the field in. Set this or `keyPrefix`.'),
+  keyPrefix: optionalKey(text, 'The key prefix to redact the field under. Set this or `resource`.'),
+  path: text.describe('Field path in kubectl, jq or JSON Pointer syntax.'),
+})
+
+const defaults = z.strictObject(
+  Object.fromEntries(
+    redactionDefaultNames.map((name) => [
+      name,
+      optionalKey(z.boolean(), `Redacts ${redactionDefaults[name]}.`, 'true'),
+    ]),
+  ),
+)
+
+const redact = z.strictObject({
+  defaults: optionalKey(defaults, 'Built-in rules. Set one to `false` to turn it off.'),
+  keyPrefixes: optionalKey(list, 'Redacts all values under these key prefixes.'),
+  resources: optionalKey(list, 'Redacts all objects of these kinds.'),
+  credentialConfigMaps: optionalKey(
+    z.boolean(),
+    'Redacts ConfigMaps that have an entry that looks like a credential.',
+    'false',
+  ),
+  paths: optionalKey(z.array(redactedPath).min(1).max(100), 'Individual fields to redact.'),
+})
+
+const scope = z.strictObject({
+  include: optionalKey(list, 'Records only keys under these prefixes.', 'all keys'),
+  exclude: optionalKey(list, 'Does not record keys under these prefixes.'),
+  namespaces: optionalKey(list, 'Records only Kubernetes objects in these namespaces.', 'all keys'),
+  excludeNamespaces: optionalKey(list, 'Does not record Kubernetes objects in these namespaces.'),
+})
+
+const kubernetes = z.strictObject({
+  kubeconfig: optionalKey(text, 'Path of the kubeconfig file.'),
+  context: optionalKey(text, 'The kubeconfig context to use.', 'the current context'),
+  inCluster: optionalKey(z.boolean(), 'Uses the service account of the Pod that etcdscope runs in.', 'false'),
+})
+
+const keptFor = (what: string) => optionalKey(quantity, `How long to keep ${what}, from 1h to 100y.`, 'forever')
+export const retention = z.strictObject({
+  heartbeats: keptFor('heartbeats, such as Lease renewals, Endpoints and no-op writes'),
+  events: keptFor('Kubernetes Events'),
+  status: keptFor('status changes'),
+  configuration: keptFor('configuration changes'),
+  maxDatabaseSize: optionalKey(
+    quantity,
+    'Database size limit. Above it, the oldest heartbeats are removed first, then events, status and configuration.',
+    'no limit',
+  ),
+})
+export type ConfigRetention = z.infer<typeof retention>
+
+const audit = z.strictObject({
+  logFile: optionalKey(text, 'Audit log file to follow. Log rotation is supported.'),
+  keep: optionalKey(quantity, 'How long to keep audit requests, from 1h to 100y.', '90d'),
+  addresses: optionalKey(
+    z.enum(addressRules),
+    'How much of each client IP address to store: all of it, its network (10.1.2.0/24) or nothing.',
+    'whole',
+  ),
+})
+
+/** YAML parses many label values as numbers or booleans. */
+const labelValue = z.preprocess(
+  (written) => (typeof written === 'number' || typeof written === 'boolean' ? String(written) : written),
+  z
+    .string()
+    .trim()
+    .regex(/^[^,\p{Cc}]+$/u, 'one line without a comma')
+    .max(maxLabelChars),
+)
+const labels = z.record(
+  z.string().regex(labelNamePattern, 'a name of letters, digits, ".", "_", "/" and "-", at most 63'),
+  labelValue,
+)
+
+export const configCluster = z.strictObject({
+  name: z
+    .string()
+    .regex(clusterNamePattern, `a name of ${clusterNameRule}`)
+    .describe(`Unique cluster name (${clusterNameRule} characters).`),
+  endpoints: optionalKey(
+    list,
+    'Client URLs of the members. One of `endpoints`, `discoverySrv` and `kubernetes` is required.',
+  ),
+  discoverySrv: optionalKey(text, 'Domain whose DNS SRV records list the members.'),
+  discoverySrvName: optionalKey(text, 'SRV service name suffix, for domains with several clusters.'),
+  kubernetes: optionalKey(
+    kubernetes,
+    'Connection to the Kubernetes API server. If `endpoints` is also set, it is used only to discover custom resource kinds.',
+  ),
+  tls: optionalKey(tls, 'TLS settings for https endpoints.'),
+  auth: optionalKey(auth, 'Credentials for etcd authentication.'),
+  labels: optionalKey(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
+  metricsUrls: optionalKey(list, 'Base URLs at which the members serve `/metrics`.', 'the endpoints'),
+  intervals: optionalKey(intervals, 'Polling and commit intervals.'),
+  timeouts: optionalKey(timeouts, 'Polling timeouts.'),
+  kubernetesPrefixes: optionalKey(
+    z.array(z.string().min(1).max(256)),
+    'Prefixes under which Kubernetes stores objects. Secrets under these prefixes are redacted.',
+    '/registry',
+  ),
+  scope: optionalKey(scope, 'Records only [part of the cluster](../operations/scope.md).'),
+  redact: optionalKey(redact, 'Data to redact in addition to Secret values.'),
+  retention: optionalKey(retention, 'Retention policy for this cluster. It replaces the top-level `retention`.'),
+  audit: optionalKey(audit, 'Ingestion of the API server audit log.'),
+})
+
+export type ConfigCluster = z.infer<typeof configCluster>
+
+/** The keys of each section of a cluster, for suggestions after a typing mistake. */
+export const clusterKeys = {
+  clusters: Object.keys(configCluster.shape),
+  tls: Object.keys(tls.shape),
+  auth: Object.keys(auth.shape),
+  intervals: Object.keys(intervals.shape),
+  timeouts: Object.keys(timeouts.shape),
+  scope: Object.keys(scope.shape),
+  redact: Object.keys(redact.shape),
+  defaults: Object.keys(defaults.shape),
+  kubernetes: Object.keys(kubernetes.shape),
+  paths: Object.keys(redactedPath.shape),
+  retention: Object.keys(retention.shape),
+}
