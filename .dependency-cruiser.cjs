@@ -93,7 +93,7 @@ module.exports = {
       from: { path: '^(app|lib/words)/', pathNot: '^app/api/|/route\\.ts$' },
       to: {
         path: '^lib/contract/',
-        pathNot: '^lib/contract/(plain|pages|rights|routes|words)\\.ts$',
+        pathNot: '^lib/contract/(plain|access/permissions|api/(constants|pages|routes))\\.ts$',
         dynamic: false,
         dependencyTypesNot: ['type-only'],
       },

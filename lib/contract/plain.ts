@@ -3,12 +3,12 @@
  * only as types, which keeps zod out of the browser bundle.
  */
 
-export * from './channelKinds'
-export * from './gaps'
+export * from './access/permissions'
+export * from './alerts/channelKinds'
+export * from './api/constants'
+export * from './api/pages'
+export * from './api/routes'
+export * from './clusters/quorum'
+export * from './history/gaps'
+export * from './history/presets'
 export type * from './index'
-export * from './pages'
-export * from './presets'
-export * from './quorum'
-export * from './rights'
-export * from './routes'
-export * from './words'

@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { ClusterSettings } from '../config/settings'
-import { type ConnectionStep, connectionSteps } from '../contract/words'
+import { type ConnectionStep, connectionSteps } from '../contract/api/constants'
 import { type Clock, systemClock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http'
 import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
-import { streamPositionHeader } from '../contract/words'
+import { streamPositionHeader } from '../contract/api/constants'
 import type { Log } from '../core/log'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type RequestHandler } from '../http/guardedServer'

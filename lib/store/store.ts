@@ -1,5 +1,5 @@
 import type { CollectorState, StreamTopic } from '../contract'
-import type { LeaderTransition } from '../contract/leaderTransition'
+import type { LeaderTransition } from '../contract/clusters/leaderTransition'
 import type { RecordingScope } from '../core/recordingScope'
 import type { AlertReader } from './alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './apiResources'

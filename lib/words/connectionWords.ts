@@ -1,4 +1,4 @@
-import type { ConnectionStep } from '../contract/words'
+import type { ConnectionStep } from '../contract/api/constants'
 
 /** Labels of the connection check steps, in the UI and the CLI. */
 export const connectionStepLabels: Readonly<Record<ConnectionStep, string>> = {

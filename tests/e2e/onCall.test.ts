@@ -3,7 +3,7 @@
 
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { incidentHref } from '../../lib/contract/pages'
+import { incidentHref } from '../../lib/contract/api/pages'
 import { launchBrowser } from '../support/browser'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { startHttpReceiver } from '../support/httpReceiver'

@@ -1,4 +1,4 @@
-import { openapiDocument } from '../../lib/contract/openapi'
+import { openapiDocument } from '../../lib/contract/api/openapi'
 
 /** A request that is generated only from the OpenAPI document. Most parts are valid, and a few are malformed. */
 export interface GeneratedRequest {

@@ -1,4 +1,4 @@
-import { presetNames } from '../../contract/presets'
+import { presetNames } from '../../contract/history/presets'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'

@@ -1,5 +1,5 @@
 import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
-import { isMissing } from '../../contract/gaps'
+import { isMissing } from '../../contract/history/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
 import { clusterHealth, clusterProblems, formatHealth } from '../../words/clusterHealth'

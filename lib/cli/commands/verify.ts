@@ -1,5 +1,5 @@
 import type { Cluster, ResponseOf } from '../../contract'
-import { isMissing } from '../../contract/gaps'
+import { isMissing } from '../../contract/history/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
 import { queryCommand } from '../queryCommand'

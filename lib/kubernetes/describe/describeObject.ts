@@ -1,5 +1,5 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
-import type { ChangeOp, Significance } from '../../contract/change'
+import type { ChangeOp, Significance } from '../../contract/history/change'
 import { createBoundedCache } from '../../core/boundedCache'
 import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjects'
 import { bufferOf, type JsonObject } from '../decode/decodeObject'

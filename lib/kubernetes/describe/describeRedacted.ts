@@ -3,7 +3,7 @@
  * first. Only fingerprints, Secret entry names and sizes are returned. The last-applied annotation and Helm payloads
  * are part of the value, so they are discarded too.
  */
-import type { ChangeOp, Significance } from '../../contract/change'
+import type { ChangeOp, Significance } from '../../contract/history/change'
 import { decodeValue } from '../decode/decodedObjects'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'

@@ -1,5 +1,5 @@
 /** The input and output types for describing a change. */
-import type { ChangeOp, Significance } from '../../contract/change'
+import type { ChangeOp, Significance } from '../../contract/history/change'
 import type { WriteTime } from './writeTime'
 
 export interface ChangeToDescribe {

@@ -2,7 +2,7 @@
  * Summarises and classifies the net difference between two values of a key, across any number of writes.
  * describeObject.ts does the same for a single write.
  */
-import type { Significance } from '../../contract/change'
+import type { Significance } from '../../contract/history/change'
 import { decodeValue } from '../decode/decodedObjects'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { describeReencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'

@@ -3,7 +3,7 @@
  * observe or derive. `metadata` is labels and similar fields. `heartbeat` is routine noise. `none` is a rewrite without
  * a difference. Hiding the last four leaves the changes that matter most.
  */
-import type { Significance } from '../../contract/change'
+import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import { managersOf } from './managedFields'

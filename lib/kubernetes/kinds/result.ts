@@ -1,4 +1,4 @@
-import type { WorkloadStatus } from '../../contract/workload'
+import type { WorkloadStatus } from '../../contract/kubernetes/workload'
 
 /** The kstatus result. `reason` comes from the condition that kstatus sets, and is null for a Current object. */
 export interface ObjectStatus {

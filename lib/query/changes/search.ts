@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
-import { classificationOf } from '../../contract/leaderTransition'
+import { classificationOf } from '../../contract/clusters/leaderTransition'
 import { ScopeError } from '../../core/errors'
 import { readRevision } from '../../core/typedTime'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'

@@ -1,5 +1,5 @@
 import type { InputOf, LeaderChange, ResponseOf } from '../../contract'
-import { classificationOf } from '../../contract/leaderTransition'
+import { classificationOf } from '../../contract/clusters/leaderTransition'
 import type { LeaderChangeInput } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'

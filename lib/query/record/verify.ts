@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { isMissing } from '../../contract/gaps'
+import { isMissing } from '../../contract/history/gaps'
 import { changeCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf } from '../common/keyBytes'

@@ -1,5 +1,5 @@
 import { type Cluster, hasLeader } from '../../contract'
-import { gapsWithin } from '../../contract/gaps'
+import { gapsWithin } from '../../contract/history/gaps'
 import type { Scope } from '../common/scope'
 import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'

@@ -1,4 +1,4 @@
-import { type Grant, grant } from '@/lib/contract/access'
+import { type Grant, grant } from '@/lib/contract/access/access'
 import type { UserRow } from '../access'
 import { type Models, withTimes } from './client'
 

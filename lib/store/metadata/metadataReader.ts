@@ -1,4 +1,4 @@
-import { labelMatcher } from '@/lib/contract/alertExpression'
+import { labelMatcher } from '@/lib/contract/alerts/alertExpression'
 import { nextLogEntry } from '../chain/operatorLogChain'
 import type { Channel, Silence } from '../generated/sqlite/client'
 import type { ChannelRow, SilenceRow } from '../notify'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { alertMeasure } from '@/lib/contract'
-import { channelKindNames } from '@/lib/contract/channelKinds'
+import { channelKindNames } from '@/lib/contract/alerts/channelKinds'
 import { checkSettingsRules } from '@/lib/runtime/checkSettingsRules'
 
 test('the examples in the alerting guide load, and cover every rule type and channel', () => {

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { wantedFamilies, wantedMetric } from '@/lib/collector/members/metrics/wantedMetrics'
-import { metricCatalogue } from '@/lib/contract/metricCatalogue'
+import { metricCatalogue } from '@/lib/contract/clusters/metricCatalogue'
 import { systemClock } from '@/lib/core/clock'
 import { exposedFamilies } from '@/lib/query/service/exposition'
 import { provideServerContext, serverContext } from '@/lib/query/service/serving'

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { secretNames } from '@/lib/config/alerts/configChannels'
 import { configFile } from '@/lib/config/schema/configSchema'
 import { alertRuleInput, channelInput } from '@/lib/contract'
-import { channelKindNames, fieldsOf } from '@/lib/contract/channelKinds'
+import { channelKindNames, fieldsOf } from '@/lib/contract/alerts/channelKinds'
 import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 
 interface Schema {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, endpoints } from '@/lib/contract'
-import { openapiDocument } from '@/lib/contract/openapi'
+import { openapiDocument } from '@/lib/contract/api/openapi'
 
 const app = join(import.meta.dirname, '../../../app')
 

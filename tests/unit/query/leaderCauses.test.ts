@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { classificationOf, type LeaderTransition } from '@/lib/contract/leaderTransition'
+import { classificationOf, type LeaderTransition } from '@/lib/contract/clusters/leaderTransition'
 import { rankCauses } from '@/lib/query/leaderCauses/rankCauses'
 import type {
   MemberSignals,

@@ -1,5 +1,5 @@
 import type { Cluster, LeaderChange, Member, MemberState, SeriesResponse } from '@/lib/contract'
-import { quorumOf } from '@/lib/contract/quorum'
+import { quorumOf } from '@/lib/contract/clusters/quorum'
 
 /** Fixtures for a healthy three-member cluster with b as the leader. Each builder accepts overrides. */
 

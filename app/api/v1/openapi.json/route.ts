@@ -1,5 +1,5 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { openapiDocument } from '@/lib/contract/openapi'
+import { openapiDocument } from '@/lib/contract/api/openapi'
 
 export const dynamic = 'force-dynamic'
 

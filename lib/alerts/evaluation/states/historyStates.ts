@@ -1,4 +1,4 @@
-import { gapsWithin } from '@/lib/contract/gaps'
+import { gapsWithin } from '@/lib/contract/history/gaps'
 import type { GapRow } from '@/lib/store'
 import type { RecordedState } from './state'
 

@@ -1,5 +1,5 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
-import { classificationOf } from '../../../contract/leaderTransition'
+import { classificationOf } from '../../../contract/clusters/leaderTransition'
 import { causesOf } from '../../../query/leaderCauses/causesOf'
 import { mainPrefix } from '../../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'

@@ -1,4 +1,4 @@
-import { classificationOf } from '../../../contract/leaderTransition'
+import { classificationOf } from '../../../contract/clusters/leaderTransition'
 import type { LeaderChangeInput, MemberStateInput } from '../../../store'
 import { type Disconnect, noSymptoms, type Symptoms, transitionOf } from './leaderTransition'
 import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeader, type TermLeader } from './leaderView'

@@ -1,4 +1,4 @@
-import { severities } from '@/lib/contract/words'
+import { severities } from '@/lib/contract/api/constants'
 import type { AcknowledgeableAlert, AlertInput } from '../../alerts'
 import { int, int64, json, mapped, ofTable, optional, real, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { isLeaderTransition } from '../../../contract/leaderTransition'
+import { isLeaderTransition } from '../../../contract/clusters/leaderTransition'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'

@@ -1,4 +1,4 @@
-import { recordingScope } from '@/lib/contract/cluster'
+import { recordingScope } from '@/lib/contract/clusters/cluster'
 import { ScopeError } from '@/lib/core/errors'
 import type { RecordingScope } from '@/lib/core/recordingScope'
 import type { Cursor } from '../../store'

@@ -1,0 +1,83 @@
+import { z } from 'zod'
+import { clusterName, int64, pageParams, time } from '../api/common'
+import { severity } from './alertRule'
+
+/**
+ * Schemas for active and past alerts. The alert engine sets the state, value and times and records state transitions.
+ * The notifier provides `silencedBy` and `notified`. Users set `acknowledged` through POST /alerts/{id}/acknowledge.
+ */
+
+export const alertPhase = z.enum(['pending', 'firing', 'resolved'])
+
+export const acknowledgement = z.object({ at: time, by: z.string(), note: z.string() })
+
+export const alert = z.object({
+  id: z.string().describe('Identifies this occurrence. The next alert for the same series gets a new ID.'),
+  fingerprint: z
+    .string()
+    .describe('Hash of the rule, cluster, severity and labels. It is the same for every occurrence.'),
+  rule: z.string(),
+  ruleId: z.string(),
+  severity,
+  state: alertPhase,
+  cluster: clusterName,
+  labels: z.record(z.string(), z.string()).describe('Labels of the series and the rule.'),
+  value: z.number().nullable().describe('Value at the last evaluation. Null while data is missing.'),
+  peak: z.number().nullable(),
+  threshold: z.number(),
+  comparison: z.string(),
+  unit: z.string(),
+  activeAt: time.describe('When the condition became true.'),
+  startsAt: time.describe('When the alert started firing. Equal to activeAt while the alert is pending.'),
+  endsAt: time.nullable(),
+  evaluatedAt: time,
+  summary: z.string(),
+  annotations: z.record(z.string(), z.string()),
+  runbookUrl: z.string().nullable(),
+  groupKey: z.string().describe('Alerts with the same key are sent in one notification.'),
+  silencedBy: z.string().nullable().describe('ID of the silence that mutes this alert.'),
+  supersededBy: z.string().nullable().describe('ID of the more severe alert for the same rule and series.'),
+  acknowledged: acknowledgement.nullable(),
+  notified: z.array(z.object({ channel: z.string(), at: time, state: z.enum(['sent', 'waiting', 'failed']) })),
+  leaderChangeTerm: int64.nullable().describe('For leadership alerts, the Raft term of the related leader change.'),
+})
+export type Alert = z.infer<typeof alert>
+
+export const alertsQuery = z.object({
+  state: alertPhase.optional(),
+  cluster: clusterName.optional(),
+  rule: z.string().max(120).optional(),
+  severity: severity.optional(),
+  silenced: z.enum(['true', 'false']).optional(),
+  ...pageParams,
+})
+
+/** One state transition or acknowledgement of an alert. */
+export const alertEvent = z.object({
+  id: z.string(),
+  at: time,
+  alertId: z.string(),
+  rule: z.string(),
+  cluster: clusterName,
+  severity,
+  labels: z.record(z.string(), z.string()),
+  kind: z.enum(['pending', 'firing', 'resolved', 'cancelled', 'acknowledged']),
+  value: z.number().nullable(),
+  summary: z.string(),
+  by: z.string().nullable(),
+  note: z.string().nullable(),
+})
+export type AlertEvent = z.infer<typeof alertEvent>
+
+export const alertHistoryQuery = z.object({
+  cluster: clusterName.optional(),
+  rule: z.string().max(120).optional(),
+  alert: z.string().max(100).optional(),
+  ...pageParams,
+})
+
+export const acknowledgeInput = z.strictObject({
+  note: z.string().max(2_000).default(''),
+  by: z.string().min(1).max(120).default('anonymous'),
+})
+export type AcknowledgeInput = z.input<typeof acknowledgeInput>

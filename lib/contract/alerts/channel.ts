@@ -1,0 +1,177 @@
+import { z } from 'zod'
+import { time } from '../api/common'
+import { labelMatcher } from './alertExpression'
+import { severity } from './alertRule'
+import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } from './channelKinds'
+
+/**
+ * Schemas for notification channels. Secrets are write-only. A response contains `secretSet` instead, and a PUT without
+ * the secret keeps the stored one.
+ */
+
+const text = z.string('a value is required').min(1, 'a value is required').max(200)
+/** YAML reads an unquoted ID as a number. */
+const integerAsText = (value: unknown) => (Number.isSafeInteger(value) ? String(value) : value)
+
+const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
+  url: z
+    .url({ protocol: /^https?$/, error: 'enter a URL that begins with http:// or https://' })
+    .max(2_000)
+    .describe('Destination URL. Private and link-local addresses are rejected unless the configuration allows them.'),
+  text,
+  id: z.preprocess(integerAsText, text),
+  numericId: z.preprocess(
+    integerAsText,
+    z
+      .string('a positive integer')
+      .trim()
+      .regex(/^[1-9]\d{0,14}$/, 'a positive integer'),
+  ),
+  host: z.string('a mail server host name is required').min(1, 'a mail server host name is required').max(253),
+  port: z.number().int().min(1).max(65_535).default(587),
+  encryption: z.enum(['starttls', 'implicit', 'none']).default('starttls'),
+  address: z.email('an email address is required'),
+  addresses: z
+    .array(z.email('each entry must be an email address'), 'an email address is required')
+    .min(1, 'an email address is required')
+    .max(50),
+}
+const secret = z.string().min(1).max(4_000)
+
+/** Secrets are always optional, because a PUT without one keeps the stored value. */
+function schemaOf({ type, hint, description = hint, optional, secret: isSecret }: ChannelField): z.ZodType {
+  const schema = isSecret !== undefined && type === 'text' ? secret : fieldSchemas[type]
+  const fieldSchema =
+    (optional === true && type !== 'port' && type !== 'encryption') || isSecret ? schema.optional() : schema
+  return description === undefined ? fieldSchema : fieldSchema.describe(description)
+}
+
+const kindSchemas = channelKindNames.map((kind) =>
+  z.strictObject({
+    kind: z.literal(kind),
+    ...Object.fromEntries(fieldsOf(kind).map((field) => [field.name, schemaOf(field)])),
+  }),
+)
+const [firstKind, ...otherKinds] = kindSchemas
+if (firstKind === undefined) throw new Error('No channel kinds are defined.')
+/** A union with one variant per entry of `channelKinds`. */
+export const channelTarget = z.discriminatedUnion('kind', [firstKind, ...otherKinds]) as unknown as z.ZodType<
+  ChannelTarget,
+  ChannelTarget
+>
+
+const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'HH:MM')
+export const quietHours = z.object({
+  days: z
+    .array(z.number().int().min(0).max(6))
+    .max(7)
+    .default([])
+    .describe('Days of the week, where 0 is Sunday. Empty means every day.'),
+  from: clockTime.describe('Start time as HH:MM.'),
+  to: clockTime.describe('End time as HH:MM. If it is not after `from`, the period ends on the next day.'),
+  timeZone: z
+    .string()
+    .max(60)
+    .default('UTC')
+    .refine(isTimeZone, 'a time zone such as Europe/Berlin')
+    .describe('IANA time zone, such as Europe/Berlin.'),
+  exceptCritical: z.boolean().default(true).describe('Sends critical alerts even during quiet hours.'),
+})
+
+function isTimeZone(name: string): boolean {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone: name }) !== null
+  } catch {
+    return false
+  }
+}
+
+export const channelInput = z.strictObject({
+  name: z.string().trim().min(1, 'a name is required').max(120).describe('Unique channel name.'),
+  enabled: z.boolean().default(true).describe('Whether the channel sends notifications.'),
+  target: channelTarget.describe('Where notifications are sent.'),
+  matchers: z
+    .array(labelMatcher)
+    .max(20)
+    .default([])
+    .describe('Label matchers that select the alerts to send. Empty means all alerts.'),
+  minSeverity: severity.default('warning').describe('The lowest severity to send.'),
+  groupBy: z
+    .array(z.string().max(100))
+    .max(10)
+    .default([])
+    .describe('Labels to group by, in addition to those of the rule.'),
+  groupWaitMs: z
+    .number()
+    .int()
+    .min(0)
+    .max(3_600_000)
+    .default(0)
+    .describe('How long the first notification for a group waits for more alerts, in milliseconds.'),
+  groupIntervalMs: z
+    .number()
+    .int()
+    .min(0)
+    .max(86_400_000)
+    .default(300_000)
+    .describe('Minimum time between notifications for a group, in milliseconds.'),
+  repeatIntervalMs: z
+    .number()
+    .int()
+    .min(60_000)
+    .max(2_592_000_000)
+    .default(14_400_000)
+    .describe('How often to repeat the notification while an alert is firing, in milliseconds.'),
+  sendResolved: z.boolean().default(true).describe('Whether to send a notification when an alert resolves.'),
+  quietHours: z
+    .array(quietHours)
+    .max(10)
+    .default([])
+    .describe('Periods without notifications. Delayed notifications are sent when the period ends.'),
+  template: z
+    .object({
+      title: z.string().max(1_000).optional().describe('Template for the notification title.'),
+      body: z.string().max(8_000).optional().describe('Template for the notification body.'),
+    })
+    .default({})
+    .describe('Notification templates, with the same placeholders as rule annotations.'),
+})
+export type ChannelInput = z.infer<typeof channelInput>
+
+export const channel = z.object({
+  ...channelInput.shape,
+  id: z.string(),
+  source: z.enum(['database', 'settings']),
+  readOnly: z.boolean(),
+  target: z.looseObject({ kind: z.enum(channelKindNames) }),
+  secretSet: z.boolean(),
+  health: z.object({
+    state: z.enum(['unknown', 'ok', 'failing']),
+    lastSentAt: time.nullable(),
+    lastErrorAt: time.nullable(),
+    lastError: z.string().nullable(),
+    waiting: z.number().int().describe('Number of notifications in the outbox.'),
+    failed: z.number().int().describe('Number of notifications that permanently failed in the last week.'),
+    nextTryAt: time.nullable(),
+  }),
+  createdAt: time.nullable().describe('Null if the channel is defined in the configuration file.'),
+  updatedAt: time.nullable(),
+})
+export type Channel = z.infer<typeof channel>
+
+/** Derives the ID of a channel in the configuration file from its name, which is unique in that file. */
+export function settingsChannelId(name: string): string {
+  return `settings-${name}`
+}
+
+/** The inverse of `settingsChannelId`. Any other ID is returned unchanged. */
+export function settingsChannelName(id: string): string {
+  return id.replace(/^settings-/, '')
+}
+
+export const channelTestResponse = z.object({
+  ok: z.boolean(),
+  status: z.number().int().nullable().describe('HTTP status or SMTP code returned by the receiver.'),
+  detail: z.string(),
+  tookMs: z.number(),
+})

@@ -1,0 +1,716 @@
+import { z } from 'zod'
+import {
+  apiToken,
+  createdToken,
+  createdUser,
+  linkInput,
+  passwordInput,
+  providerQuery,
+  sessionResponse,
+  signInInput,
+  tokenInput,
+  user,
+  userInput,
+  userLink,
+} from '../access/access'
+import { operatorLogQuery, operatorLogResponse } from '../access/operatorLog'
+import { acknowledgeInput, alert, alertEvent, alertHistoryQuery, alertsQuery } from '../alerts/alert'
+import {
+  alertRule,
+  alertRuleInput,
+  alertRulesQuery,
+  backtestInput,
+  backtestResponse,
+  ruleCodeInput,
+  ruleCodeResponse,
+} from '../alerts/alertRule'
+import { channel, channelInput, channelTestResponse } from '../alerts/channel'
+import { silence, silenceInput, silencesQuery } from '../alerts/silence'
+import { applicationsResponse } from '../applications/application'
+import {
+  allChangesQuery,
+  allChangesResponse,
+  overviewQuery,
+  overviewResponse,
+  searchClustersQuery,
+  searchClustersResponse,
+  storageCost,
+  storageCostsQuery,
+} from '../clusters/allClusters'
+import { cluster, health } from '../clusters/cluster'
+import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
+import { connectionInput, connectionResponse, etcdLeasesResponse, etcdUsersResponse } from '../clusters/liveEtcd'
+import { leaderChange, member, memberState } from '../clusters/member'
+import {
+  activityQuery,
+  growthQuery,
+  growthResponse,
+  ledgerRow,
+  metric,
+  seriesQuery,
+  seriesResponse,
+  topWritersQuery,
+} from '../clusters/series'
+import { blameQuery, blameResponse } from '../history/blame'
+import {
+  changesQuery,
+  changesResponse,
+  diffQuery,
+  diffResponse,
+  exportChangesQuery,
+  historyQuery,
+  historyResponse,
+  keysQuery,
+  keysResponse,
+  valueQuery,
+  valueResponse,
+  verifyQuery,
+  verifyResponse,
+} from '../history/change'
+import { compareQuery, compareResponse, exportQuery } from '../history/compare'
+import { probableCredentialsResponse, redactionResponse } from '../history/redaction'
+import { aboutResponse, retentionPolicy, retentionPreview, retentionResponse } from '../history/retention'
+import { searchQuery, searchResponse } from '../history/search'
+import {
+  auditEventsQuery,
+  auditEventsResponse,
+  authorQuery,
+  authorResponse,
+  clientsQuery,
+  clientsResponse,
+  requestsQuery,
+  requestsResponse,
+} from '../kubernetes/audit'
+import { pendingDeletion } from '../kubernetes/deletion'
+import { gitopsQuery, gitopsResponse, releaseQuery, releaseResponse, releasesResponse } from '../kubernetes/delivery'
+import { encryptionResponse } from '../kubernetes/encryption'
+import { kindItem } from '../kubernetes/kind'
+import { leaseHoldersResponse } from '../kubernetes/leaseHolder'
+import { managerConflictsQuery, managerConflictsResponse } from '../kubernetes/managerConflict'
+import { podConfigQuery, podConfigResponse } from '../kubernetes/podConfig'
+import {
+  workloadParams,
+  workloadQuery,
+  workloadResponse,
+  workloadSummaryQuery,
+  workloadSummaryResponse,
+  workloadsQuery,
+  workloadsResponse,
+} from '../kubernetes/workload'
+import { clusterName, instantParam, pageOf } from './common'
+import { type Route, routes } from './routes'
+import { streamQuery } from './stream'
+
+/**
+ * An API route with its request and response schemas. Route handlers parse requests with it, and the OpenAPI document
+ * is generated from it. A test checks that the endpoints match the route files.
+ */
+export interface Endpoint<
+  P extends z.ZodObject = z.ZodObject,
+  Q extends z.ZodObject = z.ZodObject,
+  A = z.ZodType,
+  B extends z.ZodType | undefined = z.ZodType | undefined,
+> extends Route {
+  readonly summary: string
+  readonly params: P
+  readonly query: Q
+  /** The JSON request body of a POST or PUT. */
+  readonly body?: B
+  /** The schema of the JSON response. Null if the response is not JSON. */
+  readonly response: A
+  /** The media type of the response. */
+  readonly produces: string
+  /** The pool of limited slots that a long-running request occupies. See lib/http/limits.ts. */
+  readonly slotPool?: 'costly' | 'stream'
+}
+
+const none = z.object({})
+const clusterParams = z.object({ cluster: clusterName })
+const range = { from: instantParam.default('-24h'), to: instantParam.default('now') }
+
+function jsonEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
+  route: Route,
+  summary: string,
+  query: Q,
+  response: A,
+): Endpoint<typeof none, Q, A> {
+  return { ...route, summary, params: none, query, response, produces: 'application/json' }
+}
+
+function clusterEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
+  route: Route,
+  summary: string,
+  query: Q,
+  response: A,
+): Endpoint<typeof clusterParams, Q, A> {
+  return { ...route, summary, params: clusterParams, query, response, produces: 'application/json' }
+}
+
+function textEndpoint(
+  route: Route,
+  summary: string,
+  produces = 'text/plain',
+): Endpoint<typeof none, typeof none, null> {
+  return { ...route, summary, params: none, query: none, response: null, produces }
+}
+
+const alertParams = z.object({ id: z.string().min(1).max(200) })
+const ruleParams = z.object({ id: z.string().min(1).max(200).describe('Rule ID or name.') })
+const silenceParams = z.object({ id: z.string().min(1).max(100) })
+const userParams = z.object({ id: z.string().min(1).max(100) })
+const tokenParams = z.object({ id: z.string().min(1).max(100) })
+const channelParams = z.object({ id: z.string().min(1).max(200) })
+const done = z.object({ done: z.literal(true) })
+/** Defaults for JSON endpoints without query parameters. */
+const json = { query: none, produces: 'application/json' } as const
+
+export const leaderChangesQuery = z.object(range)
+export const memberStatesQuery = z.object(range)
+
+export const endpoints = {
+  livez: textEndpoint(routes.livez, 'Check that the process is alive'),
+  readyz: textEndpoint(routes.readyz, 'Check that the database is open and migrated'),
+  exposition: textEndpoint(
+    routes.exposition,
+    'Get cluster and etcdscope metrics in the Prometheus format',
+
+    'text/plain; version=0.0.4',
+  ),
+  openapi: jsonEndpoint(routes.openapi, 'Get the OpenAPI document', none, z.record(z.string(), z.unknown())),
+  health: jsonEndpoint(routes.health, 'Get the state of the database and all collectors', none, health),
+  stream: {
+    ...routes.stream,
+    slotPool: 'stream',
+    summary: 'Stream change notifications as server-sent events',
+    params: none,
+    query: streamQuery.extend({
+      lastEventId: z
+        .string()
+        .max(40)
+        .optional()
+        .describe('Alternative to the Last-Event-ID header, for clients that cannot set it.'),
+    }),
+    response: null,
+    produces: 'text/event-stream',
+  },
+  clusters: jsonEndpoint(routes.clusters, 'List clusters', none, pageOf(cluster)),
+  overview: jsonEndpoint(
+    routes.overview,
+    'Summarize leader changes, workloads and write rates across clusters',
+    overviewQuery,
+    overviewResponse,
+  ),
+  recordCosts: {
+    ...jsonEndpoint(
+      routes.recordCosts,
+      'Estimate daily database growth by cluster and resource',
+      storageCostsQuery,
+      pageOf(storageCost),
+    ),
+    slotPool: 'costly',
+  },
+  allChanges: jsonEndpoint(
+    routes.allChanges,
+    'List changes across clusters, newest first',
+    allChangesQuery,
+    allChangesResponse,
+  ),
+  searchClusters: jsonEndpoint(
+    routes.searchClusters,
+    'Search objects, workloads, revisions and leader changes across clusters',
+    searchClustersQuery,
+    searchClustersResponse,
+  ),
+  cluster: clusterEndpoint(routes.cluster, 'Get a cluster', none, cluster),
+  renameCluster: {
+    ...routes.renameCluster,
+    ...clusterEndpoint(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
+    body: renameClusterInput,
+  },
+  archiveCluster: {
+    ...routes.archiveCluster,
+    ...clusterEndpoint(routes.archiveCluster, 'Archive a cluster that is no longer configured', none, clusterChanged),
+  },
+  deleteCluster: {
+    ...routes.deleteCluster,
+    ...clusterEndpoint(routes.deleteCluster, 'Delete a cluster and its history', deleteClusterQuery, clusterChanged),
+  },
+  members: clusterEndpoint(routes.members, 'List cluster members', none, pageOf(member)),
+  memberStates: clusterEndpoint(
+    routes.memberStates,
+    'Get the state history of each member',
+    memberStatesQuery,
+    pageOf(memberState),
+  ),
+  leaderChanges: clusterEndpoint(
+    routes.leaderChanges,
+    'List leader changes, newest first',
+    leaderChangesQuery,
+    pageOf(leaderChange),
+  ),
+  leases: {
+    ...clusterEndpoint(routes.leases, 'List current etcd leases and their keys', none, etcdLeasesResponse),
+    slotPool: 'costly',
+  },
+  leaseHolders: {
+    ...clusterEndpoint(
+      routes.leaseHolders,
+      'List leader election Leases and their holder changes',
+      z.object(range),
+      leaseHoldersResponse,
+    ),
+    slotPool: 'costly',
+  },
+  applications: {
+    ...clusterEndpoint(
+      routes.applications,
+      'List applications with their leaders, locks, instances and desired state',
+      z.object({ ...range, prefix: z.string().max(2000).optional().describe('Only applications under this prefix.') }),
+      applicationsResponse,
+    ),
+    slotPool: 'costly',
+  },
+  etcdUsers: {
+    ...clusterEndpoint(
+      routes.etcdUsers,
+      'List etcd users and roles (each call adds entries to the Raft log)',
+      none,
+      etcdUsersResponse,
+    ),
+    slotPool: 'costly',
+  },
+  kinds: clusterEndpoint(routes.kinds, 'List kinds known from API discovery', none, pageOf(kindItem)),
+  metrics: clusterEndpoint(routes.metrics, 'List collected metrics', none, pageOf(metric)),
+  series: clusterEndpoint(routes.series, 'Get one time series per member for a metric', seriesQuery, seriesResponse),
+  activity: clusterEndpoint(
+    routes.activity,
+    'Get write activity over time, grouped by label',
+    activityQuery,
+    seriesResponse,
+  ),
+  growth: {
+    ...clusterEndpoint(
+      routes.growth,
+      'Get etcd data size and growth by resource or namespace',
+      growthQuery,
+      growthResponse,
+    ),
+    slotPool: 'costly',
+  },
+  ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, pageOf(ledgerRow)),
+  search: clusterEndpoint(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchResponse),
+  changes: clusterEndpoint(routes.changes, 'List changes', changesQuery, changesResponse),
+  keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),
+  value: clusterEndpoint(routes.value, 'Get the value of a key at a point in time', valueQuery, valueResponse),
+  history: clusterEndpoint(routes.history, 'List the versions of a key, newest first', historyQuery, historyResponse),
+  diff: clusterEndpoint(routes.diff, 'Compare the value of a key at two points in time', diffQuery, diffResponse),
+  blame: clusterEndpoint(routes.blame, 'Show who last changed each line of a value', blameQuery, blameResponse),
+  compare: clusterEndpoint(
+    routes.compare,
+    'Compare the keys under a prefix at two points in time',
+    compareQuery,
+    compareResponse,
+  ),
+  export: {
+    ...routes.export,
+    slotPool: 'costly',
+    summary: 'Export the keys under a prefix at a point in time',
+    params: clusterParams,
+    query: exportQuery,
+    response: null,
+    produces: 'application/yaml',
+  },
+  exportChanges: {
+    ...routes.exportChanges,
+    slotPool: 'costly',
+    summary: 'Export every matching change with its author and its old and new values',
+    params: clusterParams,
+    query: exportChangesQuery,
+    response: null,
+    produces: 'text/csv',
+  },
+  deletions: clusterEndpoint(routes.deletions, 'List pending deletions, oldest first', none, pageOf(pendingDeletion)),
+  fights: clusterEndpoint(
+    routes.fights,
+    'List fields that keep returning to an earlier value',
+    managerConflictsQuery,
+    managerConflictsResponse,
+  ),
+  encryption: {
+    ...clusterEndpoint(routes.encryption, 'List the keys used for encryption at rest', none, encryptionResponse),
+    slotPool: 'costly',
+  },
+  podConfig: clusterEndpoint(
+    routes.podConfig,
+    'List the ConfigMaps and Secrets that running containers use, and whether they are stale',
+    podConfigQuery,
+    podConfigResponse,
+  ),
+  author: clusterEndpoint(
+    routes.author,
+    'Get the audit request behind a change, and its cause',
+    authorQuery,
+    authorResponse,
+  ),
+  requests: clusterEndpoint(
+    routes.requests,
+    'List API server requests that were denied, opened a shell or tunnel, or read Secrets',
+    requestsQuery,
+    requestsResponse,
+  ),
+  clients: clusterEndpoint(
+    routes.clients,
+    'List API server clients and their request counts',
+    clientsQuery,
+    clientsResponse,
+  ),
+  sendAuditEvents: {
+    ...routes.sendAuditEvents,
+    ...json,
+    summary: 'Receive events from the API server audit webhook',
+    params: clusterParams,
+    query: auditEventsQuery,
+    response: auditEventsResponse,
+  },
+  alerts: jsonEndpoint(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),
+  alert: { ...routes.alert, ...json, summary: 'Get an active or resolved alert', params: alertParams, response: alert },
+  alertHistory: jsonEndpoint(
+    routes.alertHistory,
+    'List alert state transitions, newest first',
+    alertHistoryQuery,
+    pageOf(alertEvent),
+  ),
+  acknowledgeAlert: {
+    ...routes.acknowledgeAlert,
+    ...json,
+    summary: 'Acknowledge an alert',
+    params: alertParams,
+    body: acknowledgeInput,
+    response: alert,
+  },
+  alertRules: jsonEndpoint(routes.alertRules, 'List alert rules by name', alertRulesQuery, pageOf(alertRule)),
+  createAlertRule: {
+    ...routes.createAlertRule,
+    ...json,
+    summary: 'Create an alert rule',
+    params: none,
+    body: alertRuleInput,
+    response: alertRule,
+  },
+  backtestAlertRule: {
+    ...routes.backtestAlertRule,
+    ...json,
+    slotPool: 'costly',
+    summary: 'Backtest a saved or draft rule against recorded data',
+    params: none,
+    body: backtestInput,
+    response: backtestResponse,
+  },
+  alertRuleFile: textEndpoint(
+    routes.alertRuleFile,
+    'Export compatible rules as a Prometheus rule file',
+
+    'application/yaml',
+  ),
+  alertRuleCode: textEndpoint(
+    routes.alertRuleCode,
+    'Export custom and edited rules in the configuration file format',
+    'application/yaml',
+  ),
+  importAlertRules: {
+    ...routes.importAlertRules,
+    ...json,
+    summary: 'Import rules atomically from the configuration file format',
+    params: none,
+    body: ruleCodeInput,
+    response: ruleCodeResponse,
+  },
+  grafanaDashboard: textEndpoint(routes.grafanaDashboard, 'Get a Grafana dashboard for /metrics', 'application/json'),
+  alertRule: {
+    ...routes.alertRule,
+    ...json,
+    summary: 'Get an alert rule',
+    params: ruleParams,
+    response: alertRule,
+  },
+  changeAlertRule: {
+    ...routes.changeAlertRule,
+    ...json,
+    summary: 'Update an alert rule (built-in rules cannot be renamed)',
+    params: ruleParams,
+    body: alertRuleInput,
+    response: alertRule,
+  },
+  deleteAlertRule: {
+    ...routes.deleteAlertRule,
+    ...json,
+    summary: 'Delete a custom rule, or reset a built-in rule and return it',
+    params: ruleParams,
+    response: z.object({ rule: alertRule.nullable() }),
+  },
+  releases: clusterEndpoint(routes.releases, 'List the revisions of Helm releases', none, releasesResponse),
+  release: clusterEndpoint(
+    routes.release,
+    'Get what a Helm install, upgrade or rollback changed',
+    releaseQuery,
+    releaseResponse,
+  ),
+  gitops: clusterEndpoint(routes.gitops, 'Get the Argo CD or Flux sync behind a change', gitopsQuery, gitopsResponse),
+  workloads: clusterEndpoint(
+    routes.workloads,
+    'List the desired and actual state of workloads at a point in time',
+    workloadsQuery,
+    workloadsResponse,
+  ),
+  workload: {
+    ...routes.workload,
+    ...json,
+    summary: 'Get the timeline, rollouts, Pods, events, configuration and ownership of a workload',
+    params: workloadParams,
+    query: workloadQuery,
+    response: workloadResponse,
+  },
+  workloadSummary: clusterEndpoint(
+    routes.workloadSummary,
+    'Summarize workload status and rollout durations by namespace or kind',
+    workloadSummaryQuery,
+    workloadSummaryResponse,
+  ),
+  silences: jsonEndpoint(routes.silences, 'List silences, latest end time first', silencesQuery, pageOf(silence)),
+  createSilence: {
+    ...routes.createSilence,
+    ...json,
+    summary: 'Create a silence',
+    params: none,
+    body: silenceInput,
+    response: silence,
+  },
+  silence: {
+    ...routes.silence,
+    ...json,
+    summary: 'Get a silence',
+    params: silenceParams,
+    response: silence,
+  },
+  changeSilence: {
+    ...routes.changeSilence,
+    ...json,
+    summary: 'Update a silence',
+    params: silenceParams,
+    body: silenceInput,
+    response: silence,
+  },
+  deleteSilence: {
+    ...routes.deleteSilence,
+    ...json,
+    summary: 'Expire and return an active silence, or delete a pending or expired one',
+    params: silenceParams,
+    response: z.object({ silence: silence.nullable() }),
+  },
+  channels: jsonEndpoint(routes.channels, 'List channels and their delivery status by name', none, pageOf(channel)),
+  createChannel: {
+    ...routes.createChannel,
+    ...json,
+    summary: 'Create a channel (secrets are encrypted and never returned)',
+    params: none,
+    body: channelInput,
+    response: channel,
+  },
+  channel: {
+    ...routes.channel,
+    ...json,
+    summary: 'Get a channel',
+    params: channelParams,
+    response: channel,
+  },
+  changeChannel: {
+    ...routes.changeChannel,
+    ...json,
+    summary: 'Update a channel (omitted secrets are kept)',
+    params: channelParams,
+    body: channelInput,
+    response: channel,
+  },
+  deleteChannel: {
+    ...routes.deleteChannel,
+    ...json,
+    summary: 'Delete a channel and its queued notifications',
+    params: channelParams,
+    response: z.object({ deleted: z.literal(true) }),
+  },
+  testChannel: {
+    ...routes.testChannel,
+    ...json,
+    summary: 'Send a test notification and return the result',
+    params: channelParams,
+    response: channelTestResponse,
+  },
+  verify: {
+    ...routes.verify,
+    ...clusterEndpoint(routes.verify, 'Verify the integrity of the recorded history', verifyQuery, verifyResponse),
+    slotPool: 'costly',
+  },
+  retention: clusterEndpoint(routes.retention, 'Get the retention policy and storage usage', none, retentionResponse),
+  setRetention: {
+    ...routes.setRetention,
+    ...clusterEndpoint(routes.setRetention, 'Set the retention policy', none, retentionResponse),
+    body: retentionPolicy,
+  },
+  previewRetention: {
+    ...routes.previewRetention,
+    slotPool: 'costly',
+    ...clusterEndpoint(
+      routes.previewRetention,
+      'Estimate the space that a retention policy would free',
+      none,
+      retentionPreview,
+    ),
+    body: retentionPolicy,
+  },
+  redaction: clusterEndpoint(
+    routes.redaction,
+    'List redaction rules and what they currently match',
+    none,
+    redactionResponse,
+  ),
+  probableCredentials: clusterEndpoint(
+    routes.probableCredentials,
+    'Find probable credentials that no rule redacts',
+    none,
+    probableCredentialsResponse,
+  ),
+  operatorLog: jsonEndpoint(
+    routes.operatorLog,
+    'List changes that users made in etcdscope, newest first',
+    operatorLogQuery,
+    operatorLogResponse,
+  ),
+  session: jsonEndpoint(routes.session, 'Get the current user and the sign-in methods', none, sessionResponse),
+  signIn: {
+    ...routes.signIn,
+    ...json,
+    summary: 'Sign in as a local user and set a session cookie',
+    params: none,
+    body: signInInput,
+    response: done,
+  },
+  signOut: {
+    ...routes.signOut,
+    ...json,
+    summary: 'Sign out of the current session',
+    params: none,
+    response: done,
+  },
+  signInWithLink: {
+    ...routes.signInWithLink,
+    ...json,
+    summary: 'Set a password with a one-time link and sign in',
+    params: none,
+    body: linkInput,
+    response: done,
+  },
+  beginSignIn: {
+    ...routes.beginSignIn,
+    summary: 'Redirect to the identity provider',
+    params: none,
+    query: providerQuery,
+    response: null,
+    produces: 'text/plain',
+  },
+  finishSignIn: {
+    ...routes.finishSignIn,
+    summary: 'Handle the callback from the identity provider',
+    params: none,
+    query: z.looseObject({}),
+    response: null,
+    produces: 'text/plain',
+  },
+  changePassword: {
+    ...routes.changePassword,
+    ...json,
+    summary: 'Change your password and end your other sessions',
+    params: none,
+    body: passwordInput,
+    response: done,
+  },
+  users: jsonEndpoint(routes.users, 'List users by name', none, pageOf(user)),
+  createUser: {
+    ...routes.createUser,
+    ...json,
+    summary: 'Create a local user and return a link for setting the password',
+    params: none,
+    body: userInput,
+    response: createdUser,
+  },
+  changeUser: {
+    ...routes.changeUser,
+    ...json,
+    summary: 'Update the name and permissions of a local user and end their sessions',
+    params: userParams,
+    body: userInput,
+    response: user,
+  },
+  deleteUser: {
+    ...routes.deleteUser,
+    ...json,
+    summary: 'Delete a user and end their sessions',
+    params: userParams,
+    response: z.object({ deleted: z.literal(true) }),
+  },
+  createUserLink: {
+    ...routes.createUserLink,
+    ...json,
+    summary: 'Create a password reset link and invalidate the previous one',
+    params: userParams,
+    response: userLink,
+  },
+  endUserSessions: {
+    ...routes.endUserSessions,
+    ...json,
+    summary: 'End all sessions of a user',
+    params: userParams,
+    response: z.object({ ended: z.number().int() }),
+  },
+  tokens: jsonEndpoint(routes.tokens, 'List API tokens by name', none, pageOf(apiToken)),
+  createToken: {
+    ...routes.createToken,
+    ...json,
+    summary: 'Create an API token (returned only once)',
+    params: none,
+    body: tokenInput,
+    response: createdToken,
+  },
+  deleteToken: {
+    ...routes.deleteToken,
+    ...json,
+    summary: 'Revoke an API token',
+    params: tokenParams,
+    response: z.object({ deleted: z.literal(true) }),
+  },
+  checkConnection: {
+    ...routes.checkConnection,
+    ...json,
+    summary: 'Test an etcd connection: DNS, TCP, TLS, authentication, permissions and version',
+    params: none,
+    body: connectionInput,
+    response: connectionResponse,
+    slotPool: 'costly',
+  },
+  configuration: jsonEndpoint(
+    routes.configuration,
+    'Get the result of the last configuration reload',
+    none,
+    configurationStatus,
+  ),
+  about: jsonEndpoint(routes.about, 'Get the etcdscope version and database location', none, aboutResponse),
+} as const satisfies Record<string, Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
+
+export type EndpointName = keyof typeof endpoints
+/** The validated input of an endpoint: its path and query parameters in one object, plus `body` if it has one. */
+export type InputOf<N extends EndpointName> = z.output<(typeof endpoints)[N]['params']> &
+  z.output<(typeof endpoints)[N]['query']> &
+  BodyOf<(typeof endpoints)[N]>
+type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.output<B> } : unknown
+export type ResponseOf<N extends EndpointName> = (typeof endpoints)[N]['response'] extends z.ZodType
+  ? z.output<(typeof endpoints)[N]['response']>
+  : never

@@ -1,0 +1,136 @@
+import { basePath } from '../../core/basePath'
+import type { Alert } from '../alerts/alert'
+
+/**
+ * URL builders for the web UI. Notifications and reports keep these links for years, so published URLs must keep
+ * working. `shared` is the query string that is preserved during navigation: range, zoom, axis and pause.
+ */
+type Search = Readonly<Record<string, string | null | undefined>>
+
+/** A page of one cluster, such as `members` or `alerts/rules`. Null and empty parameters are omitted. */
+export function screenHref(cluster: string, screen: string, params: Search = {}, shared = ''): string {
+  return `${basePath}/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, shared)}`
+}
+
+function searchOf(params: Search, shared: string): string {
+  const search = new URLSearchParams(shared)
+  for (const [name, value] of Object.entries(params)) if (value) search.set(name, value)
+  const text = search.toString()
+  return text === '' ? '' : `?${text}`
+}
+
+/** The changes of all clusters. */
+export const allHistoryPath = `${basePath}/history`
+
+export function allHistoryHref(params: Search, shared = ''): string {
+  return `${allHistoryPath}${searchOf(params, shared)}`
+}
+
+/** Identifies a key as text, or as base64 if it is not valid UTF-8. */
+export interface KeyName {
+  readonly key?: string | undefined
+  readonly keyBase64?: string | undefined
+}
+
+/** Returns the query parameter that identifies a key: either `key` or `keyBase64`. */
+export function keyParams(named: KeyName): Record<'key', string> | Record<'keyBase64', string> {
+  return named.key === undefined ? { keyBase64: named.keyBase64 ?? '' } : { key: named.key }
+}
+
+/** The version history of one key. `from` and `to` are change IDs. */
+export function objectHref(
+  cluster: string,
+  named: KeyName,
+  ends: { readonly from?: string | undefined; readonly to?: string | undefined },
+  shared = '',
+): string {
+  return screenHref(cluster, 'history/object', { ...keyParams(named), ...ends }, shared)
+}
+
+/** `namespace` is null for a cluster-scoped workload. `kind` is `Kind.group` for a custom resource. */
+export interface WorkloadName {
+  readonly kind: string
+  readonly namespace: string | null
+  readonly name: string
+}
+
+/** The kinds in these API groups are unambiguous, so URLs omit the group. */
+const builtInGroups = ['', 'apps', 'batch']
+
+/** Returns the name of a workload in URLs. Custom resources use `Kind.group`, because two groups can share a kind. */
+export function workloadName(item: WorkloadName & { readonly group: string }): WorkloadName {
+  const kind = builtInGroups.includes(item.group) ? item.kind : `${item.kind}.${item.group}`
+  return { kind, namespace: item.namespace, name: item.name }
+}
+
+const workloadScreen = ({ kind, namespace, name }: WorkloadName) =>
+  `workloads/${[kind, namespace ?? '-', name].map(encodeURIComponent).join('/')}`
+
+export function workloadHref(cluster: string, item: WorkloadName & { readonly group: string }, shared = ''): string {
+  return screenHref(cluster, workloadScreen(workloadName(item)), {}, shared)
+}
+
+/** The page of one leader change, identified by the new Raft term. */
+export function incidentHref(cluster: string, term: string, shared = ''): string {
+  return screenHref(cluster, `members/incidents/${encodeURIComponent(term)}`, {}, shared)
+}
+
+/** The page of one leader change of an application. */
+export function takeoverHref(
+  cluster: string,
+  prefix: string,
+  { epoch, revision }: { readonly epoch: number; readonly revision: string },
+): string {
+  return screenHref(cluster, `members/leases/${epoch}/${revision}`, { prefix })
+}
+
+export type AlertsTab = 'firing' | 'rules' | 'silences' | 'channels' | 'history'
+
+export function alertsHref(cluster: string, tab: AlertsTab, shared = ''): string {
+  return screenHref(cluster, tab === 'firing' ? 'alerts' : `alerts/${tab}`, {}, shared)
+}
+
+/** The page of one alert. It remains valid after the alert resolves. */
+export function alertHref({ cluster, id }: Pick<Alert, 'cluster' | 'id'>, shared = ''): string {
+  return screenHref(cluster, `alerts/firing/${encodeURIComponent(id)}`, {}, shared)
+}
+
+/** Pass `new` as the rule to open the form for a new rule. */
+export function ruleHref(cluster: string, rule: string): string {
+  return screenHref(cluster, `alerts/rules/${encodeURIComponent(rule)}`)
+}
+
+/** Opens the form with the labels of an alert as matchers. */
+export function silenceHref(cluster: string, labels: Readonly<Record<string, string>>): string {
+  return screenHref(cluster, 'alerts/silences', { new: JSON.stringify(labels) })
+}
+
+/** An empty `prefix` compares the entire keyspace. `from` defaults to the start of the page's time range. */
+export function compareHref(
+  cluster: string,
+  params: { readonly prefix?: string; readonly from?: string; readonly to?: string },
+  shared = '',
+): string {
+  return screenHref(cluster, 'compare', params, shared)
+}
+
+/** Returns a link to the page that is likely to show an alert's cause, or null if its labels suggest none. */
+export function causeHref(
+  cluster: string,
+  alert: Pick<Alert, 'labels'>,
+): { readonly href: string; readonly label: string } | null {
+  const { kind, namespace, name, prefix, resource, member, application } = alert.labels
+  if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), label: 'Leaders' }
+  if (kind !== undefined && name !== undefined) {
+    return {
+      href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })),
+      label: kind,
+    }
+  }
+  if (resource !== undefined) {
+    return { href: screenHref(cluster, 'history', { resource, namespace, name }), label: 'Changes' }
+  }
+  if (prefix !== undefined) return { href: screenHref(cluster, 'revisions'), label: 'Growth' }
+  if (member !== undefined) return { href: screenHref(cluster, 'members'), label: 'Members' }
+  return null
+}

@@ -1,0 +1,173 @@
+import { z } from 'zod'
+import { clusterName, hexId, int64, time } from '../api/common'
+
+export const backfill = z.object({
+  keys: z
+    .object({ read: z.number().int(), total: z.number().int().nullable() })
+    .nullable()
+    .describe('Progress of a full keyspace read. The total is null for an API server source.'),
+  heldBack: z
+    .object({ latencyMs: z.number(), usualMs: z.number() })
+    .nullable()
+    .describe(
+      'Set while the backfill is throttled because etcd is slow. Contains the current and the lowest read latency.',
+    ),
+})
+export type Backfill = z.infer<typeof backfill>
+
+/** The UI shows these values verbatim. An `archived` cluster was imported or is no longer configured. */
+export const collectorState = z.enum(['backfilling', 'live', 'reconnecting', 'stopped', 'archived'])
+export type CollectorState = z.infer<typeof collectorState>
+
+export const gap = z.object({
+  epoch: z.number().int(),
+  fromRevision: int64,
+  toRevision: int64,
+  reason: z.string().describe('Why these revisions were not recorded.'),
+  keyPrefixes: z
+    .array(z.string())
+    .optional()
+    .describe('Prefixes of the affected keys. If absent, all keys are affected.'),
+  at: time.describe('When the gap was detected.'),
+  from: time.nullable().describe('Time of the last recorded revision before the gap.'),
+  to: time.nullable().describe('Time of the first recorded revision after the gap.'),
+})
+
+const names = z.array(z.string()).readonly()
+export const recordingScope = z
+  .object({ include: names, exclude: names, namespaces: names, excludeNamespaces: names })
+  .describe('The key prefixes and namespaces that are recorded. Absent if the whole cluster is recorded.')
+
+export const epoch = z.object({
+  epoch: z.number().int(),
+  startedAt: time,
+  reason: z.string().nullable().describe('Why the previous epoch ended. Null for the first epoch.'),
+  scope: recordingScope.optional(),
+})
+
+export const coverage = z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })
+
+export const alarm = z.object({
+  memberId: hexId.describe('0 for a cluster-wide alarm.'),
+  type: z.enum(['NOSPACE', 'CORRUPT', 'UNKNOWN']),
+})
+
+/** Information that etcdscope cannot read from a cluster, with the reason and the command that would grant access. */
+export const restriction = z.object({ what: z.string(), remedy: z.string().nullable() })
+export type Restriction = z.infer<typeof restriction>
+
+/** An endpoint of this cluster that responds with a different cluster ID. */
+export const foreignEndpoint = z.object({ endpoint: z.string(), clusterId: hexId })
+export type ForeignEndpoint = z.infer<typeof foreignEndpoint>
+
+/** Cluster labels from the configuration, such as `environment: production`. */
+export const clusterLabels = z.record(z.string(), z.string())
+
+/** A cluster as shown in lists and the cluster switcher. Unknown values are null and are never estimated. */
+export const cluster = z.object({
+  name: clusterName,
+  clusterId: hexId.nullable(),
+  epoch: z.number().int(),
+  source: z.enum(['etcd', 'apiserver']),
+  demo: z.boolean(),
+  labels: clusterLabels.default({}).describe('Labels from the configuration.'),
+  version: z.string().nullable().describe('The lowest server version among the members.'),
+  state: collectorState,
+  error: z.string().nullable().describe('The current error, if any.'),
+  since: time.describe('When the current state began.'),
+  leader: z.object({ memberId: hexId, name: z.string(), since: time.nullable() }).nullable(),
+  raftTerm: int64.nullable(),
+  quorum: z.object({
+    state: z.enum(['available', 'lost', 'unknown']).default('unknown'),
+    voters: z.number().int(),
+    healthy: z.number().int(),
+    unknown: z.number().int().default(0).describe('Voting members whose health is unknown.'),
+    responding: z.number().int().default(0).describe('Voting members that respond, with or without a leader.'),
+    needed: z.number().int(),
+    tolerates: z
+      .number()
+      .int()
+      .describe('Number of additional member failures that quorum can survive. 0 if quorum is already lost.'),
+  }),
+  revision: int64.nullable().describe('Head revision reported by the members.'),
+  compactRevision: int64.nullable(),
+  storedRevision: int64.nullable(),
+  lagMs: z
+    .number()
+    .nullable()
+    .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
+  backfill: backfill.optional().describe('Present only while the state is backfilling.'),
+  firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
+  epochs: z
+    .array(epoch)
+    .default([])
+    .describe('Oldest first. A restore, a replacement or a change of scope starts a new epoch.'),
+  scope: recordingScope.optional(),
+  contents: z
+    .object({
+      kubernetes: z
+        .boolean()
+        .nullable()
+        .describe('Whether Kubernetes objects are recorded. Null before the first read.'),
+      applications: z.boolean().describe('Whether there are leaders, locks or instances outside Kubernetes.'),
+    })
+    .default({ kubernetes: null, applications: false }),
+  coverage: z.array(coverage),
+  gaps: z.array(gap),
+  dbSizeBytes: z.number().nullable(),
+  dbSizeInUseBytes: z.number().nullable(),
+  quotaBytes: z.number().nullable(),
+  noQuota: z
+    .boolean()
+    .default(false)
+    .describe('True if the quota is disabled. Otherwise, a null quotaBytes means that the quota is unknown.'),
+  quota: z.object({
+    fullAt: time.nullable(),
+    growthBytesPerDay: z.number().nullable(),
+    mainPrefix: z.string().nullable(),
+    reclaimableBytes: z.number().nullable(),
+  }),
+  alarms: z.array(alarm),
+  restrictions: z
+    .array(restriction)
+    .default([])
+    .describe('Information that etcdscope cannot read from this cluster, with the reasons.'),
+  alarmsKnown: z.boolean().default(true).describe('False if there may be alarms that the etcd user cannot read.'),
+  foreign: z.array(foreignEndpoint).default([]).describe('Endpoints that respond with a different cluster ID.'),
+  backup: z
+    .object({
+      lastSnapshotAt: time.nullable().describe('When a member last served a snapshot. Null if none was observed.'),
+      observedSince: time.describe('Start of the period that was searched for snapshots.'),
+    })
+    .nullable()
+    .default(null)
+    .describe('Null if no member metrics are recorded.'),
+  diverged: z
+    .array(z.object({ memberId: hexId, name: z.string() }))
+    .default([])
+    .describe('Members whose data differs from that of the other members.'),
+})
+export type Cluster = z.infer<typeof cluster>
+
+export const health = z.object({
+  status: z.enum(['ok', 'degraded']),
+  version: z.string(),
+  store: z.object({
+    engine: z.enum(['sqlite', 'postgresql']),
+    sizeBytes: z.number(),
+    error: z.string().nullable().optional().describe('Why the database cannot be written to, such as a full disk.'),
+  }),
+  collectors: z.array(
+    z.object({
+      cluster: clusterName,
+      state: collectorState,
+      storedRevision: int64.nullable(),
+      headRevision: int64.nullable(),
+      lagRevisions: int64.nullable(),
+      lagMs: z.number().nullable(),
+      eventsPerSecond: z.number().nullable().describe('Recent ingestion rate during a backfill.'),
+      error: z.string().nullable(),
+    }),
+  ),
+})
+export type Health = z.infer<typeof health>

@@ -1,0 +1,25 @@
+import { z } from 'zod'
+import { clusterName, time } from '../api/common'
+
+/** Reloading the configuration, and renaming, archiving and deleting clusters. */
+
+export const configurationStatus = z.object({
+  file: z.string().nullable().describe('Null if only environment variables are used.'),
+  loadedAt: time.describe('When the configuration in effect was read.'),
+  error: z.string().nullable().describe('Why the last reload failed. The previous configuration stays in effect.'),
+  needsRestart: z.array(z.string()).describe('Settings that changed in the file, but apply only after a restart.'),
+})
+export type ConfigurationStatus = z.infer<typeof configurationStatus>
+
+export const renameClusterInput = z.strictObject({
+  name: z.string().trim().pipe(clusterName).describe('The new name.'),
+})
+
+export const deleteClusterQuery = z.object({
+  confirm: z.string().max(100).describe('Must repeat the name of the cluster.'),
+})
+
+export const clusterChanged = z.object({
+  name: clusterName,
+  notes: z.array(z.string()).describe('What you still have to change or check.'),
+})

@@ -1,0 +1,82 @@
+import { z } from 'zod'
+import { int64, keyFields, time } from '../api/common'
+import { connectionSteps } from '../api/constants'
+
+/** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
+
+const liveReadFields = {
+  at: time,
+  problem: z.string().nullable().describe('Why etcd could not be queried. If set, the other fields contain no data.'),
+}
+
+export const lease = z.object({
+  leaseId: int64,
+  ttlSeconds: z.number().describe('Time until the lease expires, unless it is renewed.'),
+  grantedTtlSeconds: z.number().describe('TTL granted by each renewal.'),
+  keys: z.number().int().describe('Number of attached keys.'),
+  firstKeys: z.array(z.object(keyFields)),
+  holder: z
+    .string()
+    .nullable()
+    .describe('The lock holder or election leader, if the lease is used for a lock or an election.'),
+})
+export type Lease = z.infer<typeof lease>
+
+export const etcdLeasesResponse = z.object({
+  ...liveReadFields,
+  total: z.number().int().nullable().describe('Total number of leases, which can exceed the number listed.'),
+  items: z.array(lease).describe('Earliest expiry first.'),
+})
+export type EtcdLeasesResponse = z.infer<typeof etcdLeasesResponse>
+
+const permission = z.object({
+  type: z.enum(['read', 'write', 'readwrite']),
+  from: z.object(keyFields).describe('The key, or the start of the range.'),
+  to: z.object(keyFields).nullable().describe('Exclusive end of the range. Null for a single key.'),
+  prefix: z.boolean().describe('True if the range covers all keys that begin with `from`.'),
+})
+export type EtcdPermission = z.infer<typeof permission>
+
+export const etcdUsersResponse = z.object({
+  ...liveReadFields,
+  enabled: z.boolean().nullable().describe('Whether etcd authentication is enabled. Null if unknown.'),
+  users: z.array(z.object({ name: z.string(), roles: z.array(z.string()) })),
+  roles: z.array(z.object({ name: z.string(), permissions: z.array(permission) })),
+})
+export type EtcdUsersResponse = z.infer<typeof etcdUsersResponse>
+
+/** The fields correspond to etcdctl's settings, so that tested values can be copied to the configuration unchanged. */
+export const connectionInput = z.object({
+  cluster: z
+    .string()
+    .max(100)
+    .optional()
+    .describe('Name of a configured cluster. If omitted, the other fields define the connection.'),
+  endpoints: z.string().max(4000).optional().describe('URLs or host:port pairs, as in ETCDCTL_ENDPOINTS.'),
+  user: z.string().max(200).optional(),
+  password: z.string().max(1000).optional(),
+  caFile: z.string().max(1000).optional().describe('Path on the etcdscope server, as in ETCDCTL_CACERT.'),
+  certFile: z.string().max(1000).optional(),
+  keyFile: z.string().max(1000).optional(),
+})
+export type ConnectionInput = z.infer<typeof connectionInput>
+
+export const connectionResponse = z.object({
+  endpoints: z.array(
+    z.object({
+      endpoint: z.string(),
+      steps: z.array(
+        z.object({
+          step: z.enum(connectionSteps),
+          outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
+          detail: z.string(),
+          remedy: z.string().nullable().describe('How to fix the failure.'),
+        }),
+      ),
+    }),
+  ),
+  discovered: z
+    .array(z.string())
+    .describe('The advertised client URLs of the members that no tested endpoint belongs to.'),
+})
+export type ConnectionResponse = z.infer<typeof connectionResponse>

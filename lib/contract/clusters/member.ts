@@ -1,0 +1,96 @@
+import { z } from 'zod'
+import { hexId, int64, time } from '../api/common'
+import { leaderClassifications } from './leaderTransition'
+
+export const member = z.object({
+  id: hexId,
+  name: z.string(),
+  clientUrls: z.array(z.string()),
+  peerUrls: z.array(z.string()),
+  isLeader: z.boolean(),
+  isLearner: z.boolean(),
+  version: z.string().nullable(),
+  healthy: z.boolean(),
+  observed: z
+    .boolean()
+    .default(true)
+    .describe('False if the member cannot be polled directly. If healthy is also false, its health is unknown.'),
+  latencyMs: z.number().nullable().describe('Round-trip time of the last Status call.'),
+  error: z.string().nullable(),
+  raftTerm: int64.nullable(),
+  raftIndex: int64.nullable(),
+  raftAppliedIndex: int64.nullable(),
+  revision: int64.nullable(),
+  dbSizeBytes: z.number().nullable(),
+  dbSizeInUseBytes: z.number().nullable(),
+  quotaBytes: z.number().nullable(),
+  noQuota: z
+    .boolean()
+    .default(false)
+    .describe('True if the quota is disabled. Otherwise, a null quotaBytes means that the quota is unknown.'),
+  hash: z
+    .object({ revision: int64, compactRevision: int64, value: z.string(), agrees: z.boolean().nullable() })
+    .nullable()
+    .describe('HashKV result at a pinned revision. agrees is null if there is nothing to compare with.'),
+  agrees: z
+    .boolean()
+    .nullable()
+    .default(null)
+    .describe('Whether the member matches the majority by revision and, if permitted, by hash. Null if not compared.'),
+  difference: z.string().nullable().default(null).describe('How the data differs from that of the other members.'),
+  seenAt: time.nullable().describe('When the member last responded.'),
+  knownBugs: z
+    .array(
+      z.object({
+        fixedIn: z.string(),
+        title: z.string(),
+        meaning: z.string().default('').describe('Impact on this cluster and suggested workaround.'),
+        since: z
+          .string()
+          .nullable()
+          .default(null)
+          .describe('First affected version. Null if all versions before the fix are affected.'),
+        losesData: z.boolean().default(false),
+      }),
+    )
+    .describe('Known bugs in the running version, most severe first.'),
+})
+export type Member = z.infer<typeof member>
+
+/** An interval in which a member's state did not change. The member was not observed between intervals. */
+export const memberState = z.object({
+  memberId: hexId,
+  name: z.string(),
+  state: z.enum(['leader', 'follower', 'learner', 'no-leader', 'down']),
+  term: int64.nullable(),
+  from: time,
+  to: time,
+})
+export type MemberState = z.infer<typeof memberState>
+
+export const leaderChange = z.object({
+  at: time.describe('When the new leader was first seen.'),
+  term: int64,
+  fromMemberId: hexId.nullable(),
+  fromName: z.string().nullable(),
+  toMemberId: hexId,
+  toName: z.string(),
+  leaderlessMs: z
+    .number()
+    .describe(
+      'Upper bound on the time without a leader, excluding time when the collector was stalled. 0 for a planned handover.',
+    ),
+  planned: z.boolean().describe('The old leader handed over, on request or while shutting down.'),
+  classification: z
+    .enum(leaderClassifications)
+    .describe('`unknown` if the evidence cannot distinguish a handover from a failure. `planned` is then false.'),
+  elections: z
+    .number()
+    .int()
+    .describe('Number of terms that elapsed. Greater than 1 if several elections happened between two polls.'),
+  revision: int64.nullable(),
+  causes: z
+    .array(z.object({ kind: z.string(), score: z.number().min(0).max(1), evidence: z.string() }))
+    .describe('Likely causes, most likely first. Without evidence, the kind is "unknown" and the score is 0.'),
+})
+export type LeaderChange = z.infer<typeof leaderChange>

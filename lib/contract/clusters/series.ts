@@ -1,0 +1,101 @@
+import { z } from 'zod'
+import { durationParam, instantParam, int64, time } from '../api/common'
+
+export const metricKind = z.enum(['gauge', 'counter', 'histogram'])
+
+export const metric = z.object({
+  name: z.string(),
+  unit: z.enum(['bytes', 'bytes/s', 'seconds', '1/s', 'count', 'ratio']),
+  kind: metricKind,
+  help: z.string(),
+})
+export type Metric = z.infer<typeof metric>
+
+/** `[epoch ms, value]`. The value is null if nothing was measured. */
+export const point = z.tuple([z.number(), z.number().nullable()])
+
+export const seriesResponse = z.object({
+  metric: z.string(),
+  unit: z.string(),
+  stepMs: z.number().int(),
+  series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
+  total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
+})
+export type SeriesResponse = z.infer<typeof seriesResponse>
+
+const rangeParams = { from: instantParam.default('-1h'), to: instantParam.default('now') }
+/** The server increases the step if the response would exceed 2,000 points. */
+const stepParam = durationParam.optional()
+
+export const seriesQuery = z.object({
+  metric: z.string().min(1).max(200),
+  ...rangeParams,
+  step: stepParam,
+  agg: z
+    .enum(['avg', 'min', 'max', 'last', 'sum', 'rate', 'p50', 'p90', 'p99'])
+    .optional()
+    .describe('Defaults to rate for counters, p99 for histograms and max for gauges.'),
+  match: z
+    .string()
+    .max(1000)
+    .regex(/^\w+=[^,]+(,\w+=[^,]+)*$/, 'a list such as grpc_type=unary,grpc_code=Internal|Unavailable')
+    .optional()
+    .describe('Label filters, separated by commas. A label must have one of the values that are separated by "|".'),
+  by: z
+    .enum(['member'])
+    .optional()
+    .describe('Adds up the series of each member. Histograms are merged before a quantile is taken.'),
+})
+
+export const activityBy = z.enum(['resource', 'namespace', 'manager', 'op', 'key', 'significance'])
+export const activityQuery = z.object({
+  metric: z.enum(['changes', 'bytes']).default('changes'),
+  by: activityBy.default('resource'),
+  ...rangeParams,
+  step: stepParam,
+  top: z.coerce.number().int().min(1).max(25).default(8),
+})
+
+export const topWritersQuery = z.object({
+  by: z.enum(['resource', 'namespace', 'manager', 'key']).default('resource'),
+  ...rangeParams,
+  limit: z.coerce.number().int().min(1).max(1000).default(100),
+})
+
+export const ledgerRow = z.object({
+  label: z.string(),
+  changes: z.number().int(),
+  bytes: z.number(),
+  bytesPerDay: z.number(),
+  share: z.number().describe('Fraction of all bytes written in the range, from 0 to 1.'),
+  meaningless: z.number().int().describe('Number of changes whose significance is heartbeat or none.'),
+})
+export type LedgerRow = z.infer<typeof ledgerRow>
+
+export const growthQuery = z.object({
+  from: instantParam.default('-24h'),
+  to: instantParam.default('now'),
+  by: z.enum(['resource', 'namespace']).default('resource'),
+  limit: z.coerce.number().int().min(1).max(1000).default(100),
+})
+
+const growthPoint = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
+
+export const growthResponse = z.object({
+  from: growthPoint.describe('Later than requested if the earlier state is unknown.'),
+  to: growthPoint,
+  items: z
+    .array(
+      z.object({
+        label: z.string().describe('Empty for keys without a namespace or resource.'),
+        keys: z.number().int(),
+        bytes: z.number().describe('Total size of the values that exist at the end of the range.'),
+        keysBefore: z.number().int(),
+        bytesBefore: z.number(),
+        grownBytes: z.number().describe('Negative if the size decreased.'),
+      }),
+    )
+    .describe('Largest growth first.'),
+  total: z.number().int().describe('Total number of labels.'),
+})
+export type GrowthResponse = z.infer<typeof growthResponse>

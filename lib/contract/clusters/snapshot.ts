@@ -1,0 +1,48 @@
+import { z } from 'zod'
+import { int64, time } from '../api/common'
+import { profile } from '../applications/profile'
+import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, restriction } from './cluster'
+import { member } from './member'
+
+const urls = z.array(z.string()).readonly()
+
+/** What the collector needs to find the cluster again after a restart. */
+const storedMembership = z.object({
+  configured: urls,
+  clusterId: z.string().nullable(),
+  members: z
+    .array(z.object({ id: z.string(), name: z.string(), peerUrls: urls, clientUrls: urls, isLearner: z.boolean() }))
+    .readonly(),
+  reached: z.record(z.string(), z.string().nullable()),
+})
+export type StoredMembership = z.infer<typeof storedMembership>
+
+/** The collector's view of a cluster, written at least every two seconds for the web processes. */
+export const clusterSnapshot = z.object({
+  state: collectorState,
+  since: time,
+  error: z.string().nullable(),
+  version: z.string().nullable(),
+  clusterId: z.string().nullable(),
+  leader: z.object({ memberId: z.string(), name: z.string(), since: time.nullable() }).nullable(),
+  raftTerm: int64.nullable(),
+  revision: int64.nullable(),
+  compactRevision: int64.nullable(),
+  storedRevision: int64.nullable(),
+  lagMs: z.number().nullable(),
+  backfill: backfill.optional(),
+  eventsPerSecond: z.number().nullable(),
+  healthy: z.boolean().nullable().describe('Whether a linearizable read succeeded. Null if unknown.'),
+  members: z.array(member),
+  foreign: z.array(foreignEndpoint).optional(),
+  alarms: z.array(alarm),
+  alarmsKnown: z.boolean().default(true),
+  endpoint: z.string().nullable().describe('The endpoint that the watch reads from.'),
+  // Snapshots written by earlier versions lack this field.
+  restrictions: z.array(restriction).default([]),
+  membership: storedMembership.optional(),
+  /** The user's profiles, so that every reader interprets the keys as the collector did. */
+  profiles: z.array(profile).readonly().optional(),
+  labels: clusterLabels.default({}),
+})
+export type ClusterSnapshot = z.infer<typeof clusterSnapshot>

@@ -1,0 +1,282 @@
+import { z } from 'zod'
+import { readTime } from '../../core/typedTime'
+import {
+  atParam,
+  clusterName,
+  instantParam,
+  int64,
+  keyFields,
+  meant,
+  pageOf,
+  pageParams,
+  parsableString,
+  revisionParam,
+  time,
+} from '../api/common'
+import { presetNames } from './presets'
+import { removedChanges, thinned } from './retention'
+
+export const changeOp = z.enum(['create', 'update', 'delete'])
+export type ChangeOp = z.infer<typeof changeOp>
+
+export const significance = z.enum(['spec', 'status', 'metadata', 'heartbeat', 'none'])
+export type Significance = z.infer<typeof significance>
+
+/** One stored change of one key. */
+export const change = z.object({
+  revision: int64,
+  ordinal: z.number().int().describe('Zero-based position within the revision.'),
+  epoch: z.number().int(),
+  at: time,
+  atSource: z
+    .enum(['observed', 'bound'])
+    .describe(
+      'observed: the change was seen live. bound: the change was backfilled or a clock was wrong, so the time ' +
+        'is the latest one known up to this revision.',
+    ),
+  origin: z
+    .enum(['watch', 'resync'])
+    .describe('"resync" means that the change was reconstructed from the keyspace after a gap.'),
+  op: changeOp,
+  ...keyFields,
+  resource: z.string().nullable(),
+  kind: z.string().optional().describe('Kind of a custom resource, if known from API discovery.'),
+  namespace: z.string().nullable(),
+  name: z.string().nullable(),
+  manager: z.string().nullable(),
+  significance,
+  version: int64.describe(
+    'Number of writes since the key was created. 0 for deletions, or if the API server did not expose it.',
+  ),
+  createRevision: int64.describe('0 for deletions, or if the creation was not seen through the API server.'),
+  leaseId: int64.nullable(),
+  valueBytes: z.number().int(),
+  redacted: z.boolean(),
+  summary: z.string(),
+  by: z
+    .object({
+      user: z.string(),
+      actingAs: z.string().nullable().describe('The impersonated user.'),
+      tool: z.string(),
+      certainty: z.enum(['exact', 'likely', 'oneOf']),
+      alternatives: z
+        .array(z.object({ user: z.string(), actingAs: z.string().nullable(), tool: z.string() }))
+        .optional()
+        .describe(
+          'If certainty is oneOf, the other users who can have made the change. None is more likely than another.',
+        ),
+    })
+    .optional()
+    .describe('The user who made the request, if known from the audit log.'),
+})
+export type Change = z.infer<typeof change>
+
+export const changesResponse = pageOf(change).extend({ thinned, meant })
+export const historyResponse = pageOf(change).extend({
+  meant,
+  removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
+})
+
+const list = <T extends string>(item: z.ZodType<T, string>) =>
+  z
+    .string()
+    .max(2000)
+    .transform((s) => s.split(',').filter((p) => p !== ''))
+    .pipe(z.array(item))
+    .optional()
+
+export const changesQuery = z.object({
+  prefix: z.string().max(2000).optional(),
+  key: z.string().max(2000).optional(),
+  keyBase64: z.string().max(3000).optional(),
+  resource: list(z.string()).describe('Comma-separated resources. A leading minus excludes one, as in -pods.'),
+  namespace: list(z.string()),
+  name: z.string().max(300).optional(),
+  manager: list(z.string()),
+  user: z.string().max(200).optional().describe('Substring of the user, client or source IP address in the audit log.'),
+  op: list(changeOp),
+  significance: list(significance),
+  q: z.string().max(200).optional(),
+  from: instantParam.optional(),
+  to: instantParam.optional(),
+  fromRevision: revisionParam.optional(),
+  toRevision: revisionParam.optional(),
+  epoch: z.coerce.number().int().min(1).optional(),
+  order: z.enum(['asc', 'desc']).default('desc'),
+  ...pageParams,
+})
+
+/** The epoch of a revision in `at`, `from` or `to`. Defaults to the newest. Times do not need an epoch. */
+const epochParam = z.coerce.number().int().min(1).optional()
+
+export const keysQuery = z.object({
+  prefix: z.string().max(2000).default(''),
+  prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
+  at: atParam.default('now'),
+  delimiter: z.string().length(1).optional(),
+  epoch: epochParam,
+  ...pageParams,
+})
+
+/** A key that exists at the requested time or, if a delimiter is set, a branch of the key tree. */
+export const keyItem = z.union([
+  z.object({
+    ...keyFields,
+    modRevision: int64,
+    createRevision: int64,
+    version: int64,
+    leaseId: int64.nullable(),
+    valueBytes: z.number().int(),
+    unknown: z
+      .boolean()
+      .optional()
+      .describe('True if retention removed the version at this time. The other fields describe an earlier version.'),
+  }),
+  z.object({
+    prefix: z.string().describe('Bytes that are not valid UTF-8 appear as replacement characters.'),
+    prefixBase64: z.string().optional().describe('The exact bytes of a prefix that is not valid UTF-8.'),
+    count: z.number().int(),
+    valueBytes: z.number(),
+  }),
+])
+export type KeyItem = z.infer<typeof keyItem>
+export const keysResponse = pageOf(keyItem).extend({ thinned, meant })
+
+/** `key` as text, or `keyBase64` for a key that is not UTF-8. */
+const oneKey = { key: z.string().min(1).max(2000).optional(), keyBase64: z.string().min(1).max(3000).optional() }
+
+export const valueQuery = z.object({
+  ...oneKey,
+  at: atParam.default('now'),
+  epoch: epochParam,
+  raw: z.enum(['true', 'false']).optional().describe('Also returns the stored bytes as base64.'),
+})
+
+export const valueResponse = z.object({
+  meant,
+  ...keyFields,
+  modRevision: int64,
+  createRevision: int64,
+  version: int64,
+  leaseId: int64.nullable(),
+  at: time,
+  encoding: z.enum(['text', 'json', 'kubernetes', 'encrypted', 'binary']),
+  redacted: z
+    .object({
+      fingerprint: z.string().describe('Keyed HMAC. Equal values have equal fingerprints.'),
+      valueBytes: z.number().int(),
+      entries: z
+        .array(z.object({ name: z.string(), valueBytes: z.number().int(), fingerprint: z.string() }))
+        .nullable()
+        .describe('The entries of a Secret, with fingerprints instead of values. Null if the entries are unknown.'),
+    })
+    .nullable(),
+  valueBytes: z.number().int(),
+  object: z.unknown().optional(),
+  text: z.string().optional(),
+  base64: z.string().optional(),
+  truncated: z.boolean().describe('True if text or base64 was truncated at 2 MiB.'),
+  note: z.string().nullable().describe('Why the value could not be fully decoded or shown.'),
+  status: z.object({ status: z.string(), reason: z.string().nullable(), message: z.string().nullable() }).nullable(),
+})
+
+export const historyQuery = z.object({ ...oneKey, ...pageParams })
+
+export const diffQuery = z.object({
+  ...oneKey,
+  from: atParam.describe('A revision, a time, or "now".'),
+  to: atParam.default('now'),
+  with: clusterName
+    .optional()
+    .describe('A second cluster in which to resolve `to`. Values are compared as in the compare endpoint.'),
+  epoch: epochParam,
+})
+
+export const diffResponse = z.object({
+  meant,
+  from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
+  to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
+  unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
+  before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
+  after: z.string(),
+  language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
+  truncated: z.boolean().optional().describe('True if `changes` stops at 2,000 entries or a text stops at 2 MiB.'),
+  changes: z.array(
+    z.object({
+      path: z.string(),
+      op: z.enum(['add', 'remove', 'replace']),
+      before: z.unknown().optional(),
+      after: z.unknown().optional(),
+    }),
+  ),
+})
+export type DiffResponse = z.infer<typeof diffResponse>
+
+export const chainHash = z.string().regex(/^[0-9a-f]{64}$/, '64 hex digits')
+
+export const verifyQuery = z.object({
+  head: chainHash.optional().describe('A previously saved head hash to look for in the hash chain.'),
+  from: parsableString((text) => (text === 'start' ? { value: text } : readTime(text, { nowMs: 0, zone: 'utc' })))
+    .optional()
+    .describe('Also checks for missing changes from this time on. Use "start" for the entire history.'),
+  to: instantParam.default('now').describe('End of the range to check. Used with `from`.'),
+})
+
+export const verifyResponse = z.object({
+  ok: z.boolean(),
+  checkedChanges: z.number().int(),
+  checkedValues: z.number().int(),
+  firstBad: z
+    .object({
+      epoch: z.number().int(),
+      revision: int64,
+      toRevision: int64.describe('Differs from revision if the problem can only be located within a range.'),
+      ...keyFields,
+      reason: z.string(),
+    })
+    .nullable(),
+  chain: z.object({
+    links: z.number().int(),
+    head: chainHash
+      .or(z.literal(''))
+      .describe('Hash of the newest link. Save it to verify the history up to this point later.'),
+    holdsHead: z
+      .boolean()
+      .nullable()
+      .describe('Whether the chain contains the requested head hash. Null if none was requested.'),
+  }),
+  purged: z
+    .object({ changes: z.number().int(), lastAt: time })
+    .optional()
+    .describe('Present if a purge has replaced the values or summaries of changes.'),
+  audit: z
+    .object({
+      pages: z.number().int().describe('Number of verified pages of audit requests.'),
+      head: chainHash.or(z.literal('')),
+      firstBad: z.number().int().nullable().describe('The first page that was modified or deleted.'),
+    })
+    .optional()
+    .describe('Result for the audit log, if one was ingested.'),
+  coverage: z.array(z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })),
+  gaps: z.number().int(),
+  range: z
+    .object({
+      from: time,
+      to: time,
+      missing: z
+        .array(z.object({ from: time, to: time, reason: z.string() }))
+        .describe('Intervals in which not every change was recorded. Empty if nothing is missing.'),
+      epochs: z.array(z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })),
+      thinned,
+    })
+    .optional()
+    .describe('Present if `from` was set.'),
+  checkedAt: time,
+  tookMs: z.number(),
+})
+export type VerifyResponse = z.infer<typeof verifyResponse>
+
+export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
+  format: z.enum(['csv', 'ndjson']).default('csv'),
+  preset: z.enum(presetNames).optional().describe('Selects the RBAC, Secret or admission resources.'),
+})

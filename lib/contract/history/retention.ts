@@ -1,0 +1,148 @@
+import { z } from 'zod'
+import { int64, time } from '../api/common'
+
+/** The classes of changes that retention distinguishes, least important first. The size limit prunes in this order. */
+export const retentionClass = z
+  .enum(['heartbeats', 'events', 'status', 'configuration'])
+  .describe(
+    'heartbeats: leases, endpoints and no-op writes. events: Kubernetes Events. status: state reported or ' +
+      'derived by controllers. configuration: everything else.',
+  )
+export type RetentionClass = z.infer<typeof retentionClass>
+
+const hourMs = 3_600_000
+/** A shorter period would remove changes that users are still viewing. */
+export const minRetentionMs = hourMs
+export const maxRetentionMs = 100 * 366 * 24 * hourMs
+/** With a lower limit, only the newest versions of any real cluster would remain. */
+export const minDatabaseBytes = 16 * 1024 * 1024
+
+const retentionPeriod = z
+  .number()
+  .int()
+  .min(minRetentionMs, 'must be at least an hour')
+  .max(maxRetentionMs, 'must be at most 100 years')
+  .nullable()
+  .describe('Retention period in milliseconds. Null means forever.')
+
+/** The retention period of each class. The newest version of an existing key is never removed. */
+export const retentionPolicy = z.strictObject({
+  heartbeatsMs: retentionPeriod,
+  eventsMs: retentionPeriod,
+  statusMs: retentionPeriod,
+  configurationMs: retentionPeriod,
+  maxDatabaseBytes: z
+    .number()
+    .int()
+    .min(minDatabaseBytes, 'must be at least 16 MiB')
+    .max(Number.MAX_SAFE_INTEGER)
+    .nullable()
+    .describe(
+      'Limit on used database space. Above it, the oldest changes in the least important class are removed first.',
+    ),
+})
+export type RetentionPolicy = z.infer<typeof retentionPolicy>
+
+export const keepAll: RetentionPolicy = {
+  heartbeatsMs: null,
+  eventsMs: null,
+  statusMs: null,
+  configurationMs: null,
+  maxDatabaseBytes: null,
+}
+
+const classUsage = z.object({
+  class: retentionClass,
+  changes: z.number().int(),
+  bytes: z.number().describe('Estimated from a sample of changes. Includes indexes.'),
+})
+
+/** How far a class was pruned. At or below `revision`, only the versions current at that revision are guaranteed. */
+export const retentionHorizon = z.object({
+  epoch: z.number().int(),
+  class: retentionClass,
+  revision: int64,
+  at: time,
+})
+export type RetentionHorizon = z.infer<typeof retentionHorizon>
+
+/** Tells clients which part of a result retention may have removed. Empty if nothing was pruned. */
+export const thinned = z
+  .array(retentionHorizon)
+  .describe(
+    'Retention classes that were pruned in the requested period. If any are listed, the result may be incomplete.',
+  )
+
+/** A range of one key's changes that retention removed, between two retained changes. */
+export const removedChanges = z.object({
+  epoch: z.number().int(),
+  fromRevision: int64,
+  toRevision: int64,
+  beforeRevision: int64.describe(
+    'Revision of the next retained change. The state of the key is known again from this revision.',
+  ),
+  changes: z.number().int(),
+})
+export type RemovedChanges = z.infer<typeof removedChanges>
+
+export const retentionRun = z.object({
+  startedAt: time,
+  endedAt: time.nullable().describe('Null while the run is in progress.'),
+  removedChanges: z.number().int(),
+  removedKeys: z.number().int().describe('Number of deleted keys whose entire history was removed.'),
+  freedBytes: z.number().describe('Space freed for reuse inside the database file.'),
+  problem: z.string().nullable().describe('Why the run stopped early or did not reach its target.'),
+})
+
+const tellsFreed = z.boolean().optional().describe('False if the database cannot estimate its free space.')
+
+export const retentionResponse = z.object({
+  policy: retentionPolicy,
+  source: z
+    .enum(['file', 'screen', 'default'])
+    .describe('Where the policy is set. A policy from the configuration file can only be changed there.'),
+  setAt: time.nullable().describe('When the policy was set in the UI.'),
+  archived: z
+    .boolean()
+    .describe('True for a cluster imported from snapshots. Only a policy set for it in the UI applies.'),
+  classes: z.array(classUsage.extend({ oldest: time.nullable() })).describe('Least important class first.'),
+  horizons: z.array(retentionHorizon),
+  databaseBytes: z.number().describe('Size of the database, including all clusters.'),
+  usedBytes: z.number().describe('Space in use. The remainder is reused for new data.'),
+  tellsFreed,
+  lastRun: retentionRun.nullable(),
+})
+export type RetentionResponse = z.infer<typeof retentionResponse>
+
+export const retentionPreview = z.object({
+  classes: z.array(
+    classUsage.extend({
+      oldestKept: time.nullable().describe('All changes in this class are kept from this time on.'),
+    }),
+  ),
+  changes: z.number().int(),
+  bytes: z.number().describe('Estimated size.'),
+  note: z.string().nullable(),
+})
+export type RetentionPreview = z.infer<typeof retentionPreview>
+
+/** The version of the running server, its database and its clusters. */
+export const aboutResponse = z.object({
+  version: z.string(),
+  node: z.string(),
+  startedAt: time,
+  store: z.object({
+    engine: z.enum(['sqlite', 'postgresql']),
+    location: z.string().describe('Credentials are removed.'),
+    databaseBytes: z.number(),
+    usedBytes: z.number(),
+    tellsFreed,
+  }),
+  clusters: z.array(
+    z.object({
+      name: z.string(),
+      endpoints: z.array(z.string()).describe('Credentials are removed.'),
+      tls: z.boolean(),
+    }),
+  ),
+})

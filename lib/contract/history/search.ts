@@ -1,0 +1,44 @@
+import { z } from 'zod'
+import { int64, keyFields, time } from '../api/common'
+import { leaderClassifications } from '../clusters/leaderTransition'
+import { change } from './change'
+
+/** Searches by name, key, revision or Raft term. */
+export const searchQuery = z.object({
+  q: z
+    .string()
+    .trim()
+    .min(1)
+    .max(200)
+    .describe('Search terms. A key must contain all of them. A kind also matches its resource.'),
+  limit: z.coerce.number().int().min(1).max(100).default(20),
+})
+
+export const searchResponse = z.object({
+  objects: z
+    .array(
+      z.object({
+        ...keyFields,
+        resource: z.string().nullable(),
+        kind: z.string().optional().describe('Kind of a custom resource, if known from API discovery.'),
+        namespace: z.string().nullable(),
+        name: z.string().nullable(),
+        isLive: z.boolean().describe('False if the object was deleted or belongs to an earlier epoch.'),
+      }),
+    )
+    .describe('Existing objects first, then by relevance.'),
+  changes: z.array(change).describe('If q is a revision, the changes in that revision.'),
+  incidents: z
+    .array(
+      z.object({
+        term: int64,
+        at: time,
+        fromName: z.string().nullable(),
+        toName: z.string(),
+        planned: z.boolean(),
+        classification: z.enum(leaderClassifications),
+      }),
+    )
+    .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
+})
+export type SearchResponse = z.infer<typeof searchResponse>

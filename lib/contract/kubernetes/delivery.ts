@@ -1,0 +1,90 @@
+import { z } from 'zod'
+import { int64, time } from '../api/common'
+import { change } from '../history/change'
+import { rollout, workloadItem } from './workload'
+
+/** Schemas for changes deployed by Helm, Argo CD or Flux. */
+
+export const releaseRevision = z.object({
+  namespace: z.string(),
+  name: z.string(),
+  version: z.number().int().describe('The revision number that `helm history` shows.'),
+  status: z
+    .string()
+    .nullable()
+    .describe('The Helm status, such as deployed or failed. Null if the labels were not recorded.'),
+  outcome: z
+    .string()
+    .nullable()
+    .describe('The status with which the operation ended. A later upgrade does not change it.'),
+  epoch: z.number().int(),
+  fromRevision: int64,
+  toRevision: int64.nullable().describe('Null while the operation is running.'),
+  startedAt: time,
+  endedAt: time.nullable(),
+  complete: z
+    .boolean()
+    .describe('False if the start of the operation was not recorded, so that its changes are unknown.'),
+  deleted: z.boolean().describe('True if Helm has deleted this revision, for example in an uninstall.'),
+  manager: z.string().nullable(),
+  by: change.shape.by,
+})
+export type ReleaseRevision = z.infer<typeof releaseRevision>
+
+export const releasesResponse = z.object({
+  items: z.array(releaseRevision).describe('Newest first.'),
+  truncated: z.boolean().describe('True if only the newest 5,000 writes to release Secrets were examined.'),
+})
+
+export const releaseQuery = z.object({
+  namespace: z.string().min(1).max(300),
+  name: z.string().min(1).max(300),
+  version: z.coerce.number().int().min(1).optional().describe('Defaults to the newest revision.'),
+  revision: int64.optional().describe('The fromRevision of the operation, if a reinstall has reused its version.'),
+})
+
+export const releaseResponse = releaseRevision.extend({
+  changes: z
+    .array(change)
+    .describe('Changes to the objects and hooks of the release during the operation, oldest first.'),
+  truncated: z.boolean().describe('True if only the first 1,000 changes during the operation were examined.'),
+  workloads: z.array(
+    z.object({
+      item: workloadItem.describe('The state before the next operation on the release, or the current state.'),
+      rollout: rollout.nullable(),
+    }),
+  ),
+  convergedMs: z
+    .number()
+    .int()
+    .nullable()
+    .describe('Time from the start until all rollouts had converged. Null if one did not, or if there was none.'),
+})
+export type ReleaseResponse = z.infer<typeof releaseResponse>
+
+export const gitopsQuery = z.object({
+  revision: int64,
+  epoch: z.coerce.number().int().min(1).optional(),
+  key: z.string().max(2000).optional().describe('Needed only if the revision changed several keys.'),
+})
+
+export const gitopsResponse = z.object({
+  source: z
+    .object({
+      tool: z.enum(['Argo CD', 'Flux']),
+      kind: z.string(),
+      name: z.string(),
+      key: z.string().nullable().describe('Null if it is not in this cluster.'),
+    })
+    .nullable()
+    .describe('What manages the changed object. Null if nothing does.'),
+  sync: z
+    .object({ commit: z.string(), url: z.string().nullable() })
+    .nullable()
+    .describe('The commit that was being synced. It is the head of the branch, and need not have touched this object.'),
+  manual: z
+    .object({ revertedAt: time.nullable(), revertedRevision: int64.nullable() })
+    .nullable()
+    .describe('Set if another field manager changed the object.'),
+})
+export type GitopsResponse = z.infer<typeof gitopsResponse>
