@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { type EndpointName, type endpoints, type ResponseOf, type Route, routes } from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
-import { parseExactJson } from '@/lib/core/exactJson'
+import { parseExactJson } from '@/lib/core/json/exactJson'
 import { problemOf, unreachable } from './apiProblem'
 import { connectivity } from './live/contact'
 

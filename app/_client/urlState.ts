@@ -5,7 +5,7 @@
  */
 
 import type { Cluster } from '@/lib/contract'
-import { readDuration } from '@/lib/core/quantity'
+import { readDuration } from '@/lib/core/parse/quantity'
 
 export type Axis = 'time' | 'revision'
 

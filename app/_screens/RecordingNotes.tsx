@@ -1,7 +1,7 @@
 import { Status } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { v2InUseMessage } from '@/lib/contract/plain'
-import { scopeText } from '@/lib/core/recordingScope'
+import { scopeText } from '@/lib/core/cluster/recordingScope'
 
 /** Explains why some or all keys of a cluster are missing from its history. */
 export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {

@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react'
-import { csvLine } from '@/lib/core/csv'
+import { csvLine } from '@/lib/core/text/csv'
 
 /** The pure logic of DataTable: sorting, stable rows during live updates, and CSV export. */
 

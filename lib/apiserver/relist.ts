@@ -1,7 +1,7 @@
-import type { Backoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import { minBigInt } from '../core/int64'
+import type { Backoff } from '../core/time/backoff'
 import type { ApiClient } from './apiClient'
 import { namespacedPrefix, type ObjectEvent } from './apiEvent'
 import { rolledBackError } from './callFailure'

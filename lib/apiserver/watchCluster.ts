@@ -1,7 +1,7 @@
-import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import { minBigInt } from '../core/int64'
+import { createBackoff } from '../core/time/backoff'
 import type { ApiClient } from './apiClient'
 import { type ObjectEvent, resourceName } from './apiEvent'
 import { rolledBackError } from './callFailure'

@@ -1,6 +1,6 @@
-import type { Backoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import type { Backoff } from '../core/time/backoff'
 import { type ApiClient, RetryLater } from './apiClient'
 import { type ObjectEvent, pathOf } from './apiEvent'
 import { transportFailure } from './callFailure'

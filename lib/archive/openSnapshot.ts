@@ -6,7 +6,7 @@ import { Transform } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createUnzip } from 'node:zlib'
 import { errorMessage, ScopeError } from '../core/errors'
-import { findProgram } from '../core/findProgram'
+import { findProgram } from '../core/system/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
 

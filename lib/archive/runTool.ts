@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { basename } from 'node:path'
 import { ScopeError } from '../core/errors'
-import { withoutEtcdVariables } from '../core/withoutEtcdVariables'
+import { withoutEtcdVariables } from '../core/system/withoutEtcdVariables'
 
 const keptOutputBytes = 64 * 1024
 

@@ -1,4 +1,4 @@
-import { measureJson } from '../core/measureJson'
+import { measureJson } from '../core/json/measureJson'
 
 /** Reads JSON from other programs. A field that is missing or has the wrong type is returned as empty. */
 

@@ -1,7 +1,7 @@
 import type { Change, Cluster } from '../contract'
-import { createBackoff } from '../core/backoff'
 import { systemClock } from '../core/clock'
 import { isTransient } from '../core/errors'
+import { createBackoff } from '../core/time/backoff'
 import type { ChangeNotification, Parameters, Source } from './source/source'
 
 /** Everything up to this revision of this epoch has been seen. */

@@ -1,5 +1,5 @@
 import { ScopeError } from '../core/errors'
-import { readRevision, readTime } from '../core/typedTime'
+import { readRevision, readTime } from '../core/parse/readTime'
 
 /**
  * Converts a time option to an API parameter. The CLI uses local time, but the API reads a time without a zone as UTC.

@@ -1,4 +1,4 @@
-import { byteText } from '../core/byteText'
+import { byteText } from '../core/text/byteText'
 import { type KeyEvent, type MemberConnection, readKeyspace } from '../etcd'
 import type { ClusterRef, KeyAtRow, StoreReader } from '../store'
 

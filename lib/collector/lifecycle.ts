@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
+import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
-import { FailureLog } from '../core/troubles'
 import type { ClusterLifecycleWriter, ClusterList } from '../store'
 
 /** Archives the clusters that left the configuration, and erases those that an admin deleted (ADR 0029). */

@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock'
-import type { FailureLog } from '../core/troubles'
+import type { FailureLog } from '../core/failureLog'
 import type { ClusterList, StoreWriter } from '../store'
 
 /**

@@ -1,4 +1,4 @@
-import { readDuration } from '../core/quantity'
+import { readDuration } from '../core/parse/quantity'
 import { badSetting } from './badSetting'
 
 /** Parses a configured duration to milliseconds and checks its bounds. `where` returns its location for errors. */

@@ -1,4 +1,4 @@
-import { unquoted } from '../core/jsonPath'
+import { unquoted } from '../core/json/jsonPath'
 import { badSetting } from './badSetting'
 
 export type Environment = Readonly<Record<string, string | undefined>>

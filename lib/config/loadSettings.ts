@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path'
-import { isLoopback } from '../core/loopback'
+import { isLoopback } from '../core/system/loopback'
 import { configAccess } from './access/configAccess'
 import { configAlerts } from './alerts/configAlerts'
 import { badSetting } from './badSetting'

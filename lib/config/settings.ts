@@ -1,7 +1,7 @@
 import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
-import type { HealthRule } from '../core/healthRule'
-import type { RecordingScope } from '../core/recordingScope'
-import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
+import type { HealthRule } from '../core/cluster/healthRule'
+import type { RecordingScope } from '../core/cluster/recordingScope'
+import type { RedactionDefault, RedactionRule } from '../core/cluster/redactionRule'
 import type { AccessSettings } from './access/accessSettings'
 
 export type * from './access/accessSettings'

@@ -1,6 +1,6 @@
 import { auditLogIn } from '../config/clusters/demoCluster'
 import { type Clock, systemClock } from '../core/clock'
-import { areFree } from '../core/freePorts'
+import { areFree } from '../core/system/freePorts'
 import { adoptObjects } from './adoptObjects'
 import { type AuditLog, openAuditLog } from './audit/auditLog'
 import { createReaders } from './audit/readers'

@@ -2,7 +2,7 @@ import { compareVersions, hasFix } from './serverVersion'
 
 /**
  * Known etcd bugs that affect data, upgrades, reads, watches or access control. `fixedIn` lists one release per minor
- * version, from etcd's changelogs. Update `lib/core/knownBugsDate.ts` after checking the list against them.
+ * version, from etcd's changelogs. Update `lib/core/cluster/knownBugsDate.ts` after checking the list against them.
  */
 interface ServerBug {
   readonly title: string

@@ -1,7 +1,7 @@
 import type { ClusterSettings } from '../config/settings'
-import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { createBackoff } from '../core/time/backoff'
 import { foreignCluster, mostSpecific } from './callFailure'
 import { parseEndpoint } from './endpoint'
 import { defaultFragmentPlan, noFragments, planAfterFailure } from './fragments'

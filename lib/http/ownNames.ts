@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { isLoopback } from '../core/loopback'
+import { isLoopback } from '../core/system/loopback'
 
 /** Decides which Host and Origin headers belong to this server. */
 export interface HostPolicy {

@@ -4,9 +4,9 @@ import { ExportResultCode, W3CTraceContextPropagator } from '@opentelemetry/core
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base'
 import { ScopeError } from '../core/errors'
+import { FailureLog } from '../core/failureLog'
 import { type LoggingProcess, logLine } from '../core/log'
 import { type SpanOptions, setTracer } from '../core/tracing'
-import { FailureLog } from '../core/troubles'
 
 type Protocol = 'http/protobuf' | 'http/json' | 'grpc'
 

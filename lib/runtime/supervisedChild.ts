@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
-import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
+import { createBackoff } from '../core/time/backoff'
 import { type ChildReport, childReport } from './messages'
 
 export interface ChildOptions {

@@ -1,5 +1,5 @@
 import type { ChangeOp, Significance } from '../contract'
-import type { RecordingScope } from '../core/recordingScope'
+import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
 

@@ -1,6 +1,6 @@
 import type { CollectorState, StreamTopic } from '../contract'
 import type { LeaderTransition } from '../contract/clusters/leaderTransition'
-import type { RecordingScope } from '../core/recordingScope'
+import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { AlertReader } from './alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './apiResources'
 import type { AuditReader } from './audit'

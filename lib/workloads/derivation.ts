@@ -1,4 +1,4 @@
-import { type HealthRule, needsAttention } from '../core/healthRule'
+import { type HealthRule, needsAttention } from '../core/cluster/healthRule'
 import { maxBigInt } from '../core/int64'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import { hasRollouts } from '../kubernetes/kinds/kinds'

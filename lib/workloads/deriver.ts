@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
-import type { HealthRule } from '../core/healthRule'
+import type { HealthRule } from '../core/cluster/healthRule'
+import { FailureLog } from '../core/failureLog'
 import { maxBigInt, minBigInt } from '../core/int64'
-import { FailureLog } from '../core/troubles'
 import { noisyResources, workloadResources } from '../kubernetes/kinds/kinds'
 import type {
   ClusterRef,

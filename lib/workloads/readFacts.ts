@@ -1,4 +1,4 @@
-import type { HealthRule } from '../core/healthRule'
+import type { HealthRule } from '../core/cluster/healthRule'
 import { decodeValue } from '../kubernetes/decode/decodedObjects'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
 import { assessment } from '../kubernetes/kinds/health/verdict'

@@ -1,5 +1,5 @@
 import type { WorkloadStatus } from '../contract'
-import { needsAttention } from '../core/healthRule'
+import { needsAttention } from '../core/cluster/healthRule'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
 import { effectiveReplicaCounts, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'

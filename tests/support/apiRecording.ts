@@ -9,7 +9,7 @@ import { type CollectorStatus, createCollectorStatus } from '../../lib/collector
 import { superviseRecording } from '../../lib/collector/recording/superviseRecording'
 import type { KubernetesSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
-import { FailureLog } from '../../lib/core/troubles'
+import { FailureLog } from '../../lib/core/failureLog'
 import { type ClusterRef, openReader, openWriter, type StoreReader, type StoreWriter } from '../../lib/store'
 import { clusterSettings, testClusterName } from './collectorHarness'
 import { until } from './until'

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { isExecutable } from '../../lib/core/findProgram.ts'
+import { isExecutable } from '../../lib/core/system/findProgram.ts'
 import { findAll, outputOf } from './programs.ts'
 
 export const supportedEtcdVersions = ['3.4', '3.5', '3.6'] as const

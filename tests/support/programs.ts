@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
-import { isExecutable } from '../../lib/core/findProgram.ts'
+import { isExecutable } from '../../lib/core/system/findProgram.ts'
 
 /** Finds the external programs that tests run against. Nothing here installs or downloads anything. */
 

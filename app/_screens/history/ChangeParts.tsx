@@ -2,7 +2,7 @@ import { exactTimestamp } from '@/app/_client/format'
 import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
-import { isKubernetesObject } from '@/lib/core/resourceLabel'
+import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
 import { objectNameParts } from './objectWords'
 

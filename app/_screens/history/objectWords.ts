@@ -1,6 +1,6 @@
 import { keyText, showLine } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
-import { isKubernetesObject } from '@/lib/core/resourceLabel'
+import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 
 /** Display names for objects, such as "Deployment checkout shop". A plain key is displayed as it is. */
 

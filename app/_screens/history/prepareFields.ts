@@ -1,5 +1,5 @@
 import type { DiffResponse } from '@/lib/contract'
-import { stringifyExactJson } from '@/lib/core/exactJson'
+import { stringifyExactJson } from '@/lib/core/json/exactJson'
 import { type WordPart, wordDiff } from './wordDiff'
 
 /** Prepares the changed fields for the side panel, with limits on their number and length. */

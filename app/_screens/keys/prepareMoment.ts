@@ -1,6 +1,6 @@
 import { formatTimestamp, timeZone } from '@/app/_client/format'
 import type { Cluster, Problem } from '@/lib/contract'
-import { readRevision, readTime } from '@/lib/core/typedTime'
+import { readRevision, readTime } from '@/lib/core/parse/readTime'
 
 /** A point in history at which the keyspace is shown. */
 export type PointInTime =

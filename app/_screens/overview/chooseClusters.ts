@@ -1,5 +1,5 @@
 import type { Cluster } from '@/lib/contract'
-import { hasLabels, labelText } from '@/lib/core/clusterLabels'
+import { hasLabels, labelText } from '@/lib/core/cluster/clusterLabels'
 
 /** Filters and groups the clusters of the overview by their labels. */
 

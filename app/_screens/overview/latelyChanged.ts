@@ -1,5 +1,5 @@
 import type { Change } from '@/lib/contract'
-import { isApplicationResource } from '@/lib/core/resourceLabel'
+import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 
 /** Selects the changes that are configuration made by users, as opposed to derived objects or application data. */
 

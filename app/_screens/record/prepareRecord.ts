@@ -2,7 +2,7 @@ import { exactNumber, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Cluster, VerifyResponse } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
-import { scopeText } from '@/lib/core/recordingScope'
+import { scopeText } from '@/lib/core/cluster/recordingScope'
 
 export interface StatusMessage {
   readonly tone: StatusTone

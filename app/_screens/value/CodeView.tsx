@@ -3,7 +3,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useMemo, useRef } from 'react'
 import { showText } from '@/app/_client/keyName'
-import type { CodeLine } from '@/lib/core/codeLine'
+import type { CodeLine } from '@/lib/core/text/codeLine'
 
 const LINE_PX = 18
 

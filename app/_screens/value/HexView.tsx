@@ -2,7 +2,7 @@
 
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { useRef } from 'react'
-import { hexRow, hexRowCount } from '@/lib/core/hexRows'
+import { hexRow, hexRowCount } from '@/lib/core/text/hexRows'
 
 const LINE_PX = 18
 

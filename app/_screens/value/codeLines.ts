@@ -1,4 +1,4 @@
-import type { CodeLine, Token } from '@/lib/core/codeLine'
+import type { CodeLine, Token } from '@/lib/core/text/codeLine'
 
 export function textLines(text: string): readonly CodeLine[] {
   return text.split('\n').map((line) => ({ indent: 0, tokens: line === '' ? [] : [['plain', line]] }))

@@ -1,5 +1,5 @@
 import type { Query } from '@/app/_client/api'
-import { healthStatuses } from '@/lib/core/healthRule'
+import { healthStatuses } from '@/lib/core/cluster/healthRule'
 
 /** Converts workload filters to and from URL parameters. Invalid values are ignored. */
 

@@ -1,7 +1,7 @@
 import { formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
-import { needsAttention } from '@/lib/core/healthRule'
+import { needsAttention } from '@/lib/core/cluster/healthRule'
 
 /** Labels and tones for the state of a workload. */
 

@@ -1,6 +1,6 @@
 import type { Problem } from '@/lib/contract'
 import { ScopeError } from '@/lib/core/errors'
-import { stringifyExactJson } from '@/lib/core/exactJson'
+import { stringifyExactJson } from '@/lib/core/json/exactJson'
 import { problemOf, retryAfterOf } from '@/lib/http/problem'
 
 const noStore = { 'cache-control': 'no-store' }

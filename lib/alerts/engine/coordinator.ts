@@ -1,5 +1,5 @@
 import { errorMessage, ScopeError } from '../../core/errors'
-import type { FailureLog } from '../../core/troubles'
+import type { FailureLog } from '../../core/failureLog'
 import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
 import { endedAlert, transitionRow } from './alertRows'

@@ -1,4 +1,4 @@
-import { FailureLog } from '../../core/troubles'
+import { FailureLog } from '../../core/failureLog'
 import type { EvaluationReport } from '../../store'
 import { ClusterShare } from './clusterShare'
 import { evaluationFailure, runCoordinator } from './coordinator'

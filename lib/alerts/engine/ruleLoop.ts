@@ -1,6 +1,6 @@
 import type { StreamTopic } from '../../contract'
 import { errorMessage, ScopeError } from '../../core/errors'
-import type { FailureLog } from '../../core/troubles'
+import type { FailureLog } from '../../core/failureLog'
 import { maxStepOf } from '../evaluation/stateMachine'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { ClusterRules } from './clusterRules'

@@ -1,6 +1,6 @@
 import type { ChangeSelector } from '../../contract'
+import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { ScopeError } from '../../core/errors'
-import { isApplicationResource } from '../../core/resourceLabel'
 import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 

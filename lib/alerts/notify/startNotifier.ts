@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
+import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
-import { FailureLog } from '../../core/troubles'
 import type { NotifyWriter, Ownership, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { ChannelWorker } from './channelWorker'

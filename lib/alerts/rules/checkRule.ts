@@ -1,6 +1,6 @@
 import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { regexError } from '../../core/linearRegex'
+import { regexError } from '../../core/parse/linearRegex'
 import { windowedStates } from './describeExpression'
 import { expressionOf } from './expressionOf'
 import { unknownPlaceholder } from './template'

@@ -1,5 +1,5 @@
 import type { AlertRuleInput } from '../../contract'
-import { printYaml } from '../../core/printYaml'
+import { printYaml } from '../../core/text/printYaml'
 import { durationText } from './durationText'
 import { etcdLabelsOf, metricsIn } from './etcdLabels'
 import { expressionOf } from './expressionOf'

@@ -1,4 +1,4 @@
-import { isApplicationResource } from '../../core/resourceLabel'
+import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow } from '../../store'
 import type { Interval } from './interval'

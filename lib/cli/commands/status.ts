@@ -1,7 +1,7 @@
 import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
+import { scopeText } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
-import { scopeText } from '../../core/recordingScope'
 import { clusterHealth, clusterProblems, formatHealth } from '../../words/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus } from '../../words/clusterWords'
 import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../words/format'

@@ -1,7 +1,7 @@
 import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
+import { scopeText } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
-import { scopeText } from '../../core/recordingScope'
 import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'

@@ -1,10 +1,10 @@
 import { EventSourceParserStream } from 'eventsource-parser/stream'
 import type { z } from 'zod'
 import { changedFrame, endpoints, problem, type ResponseOf } from '../../contract'
-import { createBackoff } from '../../core/backoff'
 import { systemClock } from '../../core/clock'
 import { type ErrorCode, errorCodes, isTransient, ScopeError } from '../../core/errors'
-import { parseExactJson } from '../../core/exactJson'
+import { parseExactJson } from '../../core/json/exactJson'
+import { createBackoff } from '../../core/time/backoff'
 import { checkedInput } from './parameters'
 import type { ChangeNotification, Download, Parameters, QueryEndpoint, Source } from './source'
 

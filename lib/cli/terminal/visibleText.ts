@@ -1,4 +1,4 @@
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 
 /**
  * Keys and values are untrusted. On a terminal, control characters can move the cursor, rename the window or hide text.

@@ -1,8 +1,8 @@
 import { type ApiLimits, apiLimits, createApiClient, discover } from '../../apiserver'
 import type { KubernetesSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
+import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
-import { FailureLog } from '../../core/troubles'
 import { recordedResource } from '../../kubernetes'
 import type { ClusterRef, Ownership, StoreWriter } from '../../store'
 

@@ -2,8 +2,8 @@ import { type Attributor, createAttributor } from '../../audit/attribution/attri
 import { clusterDefaults } from '../../config/clusters/clusterDefaults'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
+import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
-import { FailureLog } from '../../core/troubles'
 import type { AsyncReader, AuditStore, ClusterRef } from '../../store'
 import { followLog } from './followLog'
 

@@ -1,7 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
+import { earlierScope } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
-import { earlierScope } from '../../core/recordingScope'
 import {
   connectMember,
   findCompactRevision,

@@ -1,4 +1,4 @@
-import type { FailureLog } from '../../core/troubles'
+import type { FailureLog } from '../../core/failureLog'
 import type { ClusterRef, LeaderChangeInput, MemberStateInput, StoreWriter } from '../../store'
 
 /**

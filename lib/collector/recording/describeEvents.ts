@@ -1,6 +1,6 @@
 import type { Describer } from '../../applications'
-import { byteText } from '../../core/byteText'
-import { isKubernetesObject } from '../../core/resourceLabel'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
 import type { Described } from '../../kubernetes'
 import type { ChangeInput, ClusterRef, StoreWriter } from '../../store'

@@ -1,5 +1,5 @@
 import type { Describer } from '../../applications'
-import { isKubernetesObject } from '../../core/resourceLabel'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { traced } from '../../core/tracing'
 import type { KeyEvent, WatchItem } from '../../etcd'
 import { decodedEventBytes } from '../../etcd/limits'

@@ -1,5 +1,5 @@
 import type { Describer } from '../../applications'
-import { byteText } from '../../core/byteText'
+import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
 import type { ChangeInput, ClusterRef, Cursor, KeyVersion, Ownership, StoreWriter } from '../../store'
 import { contradictionInSnapshot } from './contradictions'

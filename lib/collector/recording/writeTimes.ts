@@ -1,4 +1,4 @@
-import { timesInOrder } from '../../core/timesInOrder'
+import { timesInOrder } from '../../core/time/timesInOrder'
 import type { Described } from '../../kubernetes'
 
 /**

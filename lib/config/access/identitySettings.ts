@@ -1,5 +1,5 @@
 import { isPublicIssuer } from '../../core/knownIssuers'
-import { isLoopback } from '../../core/loopback'
+import { isLoopback } from '../../core/system/loopback'
 import { badSetting } from '../badSetting'
 import { type Environment, readChoice, readText } from '../environment'
 import type { ReadConfig } from '../file/configFile'

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { maxRetentionMs, minRetentionMs } from '../../contract'
-import { readAge } from '../../core/quantity'
+import { readAge } from '../../core/parse/quantity'
 import { badSetting } from '../badSetting'
 import { boundedDurationMs } from '../durations'
 import type { Environment } from '../environment'

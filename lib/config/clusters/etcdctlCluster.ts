@@ -1,4 +1,4 @@
-import { readDuration } from '../../core/quantity'
+import { readDuration } from '../../core/parse/quantity'
 import { badSetting } from '../badSetting'
 import { type Environment, readFlag, readText } from '../environment'
 import type { NamedFile } from '../file/namedFile'

@@ -1,5 +1,5 @@
 import { maxRetentionMs, minDatabaseBytes, minRetentionMs } from '../../contract'
-import { readAge, readSize } from '../../core/quantity'
+import { readAge, readSize } from '../../core/parse/quantity'
 import { badSetting } from '../badSetting'
 import type { ConfigRetention } from '../schema/clusterSchema'
 import type { RetentionSettings } from '../settings'

@@ -1,4 +1,4 @@
-import { type RecordingScope, scopeLists } from '../../core/recordingScope'
+import { type RecordingScope, scopeLists } from '../../core/cluster/recordingScope'
 import { badSetting } from '../badSetting'
 import { type Environment, readText } from '../environment'
 

@@ -2,8 +2,8 @@ import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { decodeText } from '../../core/decodeText'
-import { unquoted } from '../../core/jsonPath'
+import { unquoted } from '../../core/json/jsonPath'
+import { decodeText } from '../../core/text/decodeText'
 import { badSetting } from '../badSetting'
 
 /** A file that a setting refers to. The path is unresolved user input. */

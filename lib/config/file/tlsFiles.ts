@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { decodeText } from '../../core/decodeText'
+import { decodeText } from '../../core/text/decodeText'
 import { badSetting } from '../badSetting'
 import type { TlsSettings } from '../settings'
 import { type NamedFile, readNamedFile } from './namedFile'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { redactionDefaultNames, redactionDefaults } from '../../core/redactionRule'
+import { redactionDefaultNames, redactionDefaults } from '../../core/cluster/redactionRule'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from '../clusters/clusterDefaults'
 import { addressRules } from '../settings'
 import { list, optionalKey, quantity, text } from './schemaParts'

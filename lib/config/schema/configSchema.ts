@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { alertRuleInput, channelInput, keyRule, profile, quietHours } from '../../contract'
-import { healthStatuses } from '../../core/healthRule'
+import { healthStatuses } from '../../core/cluster/healthRule'
 import { access, accessKeys } from './accessSchema'
 import { clusterKeys, configCluster, retention } from './clusterSchema'
 import { list, optionalKey, quantity, text } from './schemaParts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { regexError } from '../../core/linearRegex'
+import { regexError } from '../../core/parse/linearRegex'
 import { alertStates, changeGroupNames, comparisons } from '../api/constants'
 
 /**

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { type ParseResult, readDuration } from '../../core/quantity'
-import { readRevision, readTime } from '../../core/typedTime'
+import { type ParseResult, readDuration } from '../../core/parse/quantity'
+import { readRevision, readTime } from '../../core/parse/readTime'
 
 /**
  * API conventions: int64 values are decimal strings, IDs are lowercase hex, and times are RFC 3339 UTC with

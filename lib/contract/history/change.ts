@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { readTime } from '../../core/typedTime'
+import { readTime } from '../../core/parse/readTime'
 import {
   atParam,
   clusterName,

@@ -1,4 +1,4 @@
-import { earlierScope } from '../../core/recordingScope'
+import { earlierScope } from '../../core/cluster/recordingScope'
 
 interface Gap {
   readonly reason: string

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { healthStatuses } from '../../core/healthRule'
+import { healthStatuses } from '../../core/cluster/healthRule'
 import { atParam, clusterName, instantParam, int64, pageParams, time } from '../api/common'
 import { point } from '../clusters/series'
 import { change } from '../history/change'

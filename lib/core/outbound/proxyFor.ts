@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net'
 import { unescape as percentDecoded } from 'node:querystring'
-import { unquoted } from '../jsonPath'
-import { isLoopback } from '../loopback'
+import { unquoted } from '../json/jsonPath'
+import { isLoopback } from '../system/loopback'
 
 type Environment = Readonly<Record<string, string | undefined>>
 

@@ -1,5 +1,5 @@
 import { ScopeError } from '../../core/errors'
-import { findProgram, isExecutable } from '../../core/findProgram'
+import { findProgram, isExecutable } from '../../core/system/findProgram'
 
 /** Returns the etcd from ETCD_BIN or PATH, or null if there is none. The demo never installs one. */
 export function findEtcd(env: Readonly<Record<string, string | undefined>>): string | null {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '../../core/clock'
-import { withoutEtcdVariables } from '../../core/withoutEtcdVariables'
+import { withoutEtcdVariables } from '../../core/system/withoutEtcdVariables'
 import { quotaBytes, retentionMinutes } from './localCluster'
 
 export interface MemberAddress {

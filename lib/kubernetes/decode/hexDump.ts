@@ -1,4 +1,4 @@
-import { hexRow, hexRowCount } from '../../core/hexRows'
+import { hexRow, hexRowCount } from '../../core/text/hexRows'
 
 /** A dump is about five times the size of its input, and a longer one is impractical to read. */
 const maxBytes = 64 * 1024

@@ -1,8 +1,9 @@
 /** Decodes and prints a stored value for display. Neither function throws on any input. */
-import { codeText } from '../../core/codeLine'
-import { stringifyExactJson } from '../../core/exactJson'
-import { printJson } from '../../core/printJson'
-import { printYaml } from '../../core/printYaml'
+
+import { stringifyExactJson } from '../../core/json/exactJson'
+import { printJson } from '../../core/json/printJson'
+import { codeText } from '../../core/text/codeLine'
+import { printYaml } from '../../core/text/printYaml'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { hexDump } from './hexDump'
 import { plainText } from './plainText'

@@ -1,5 +1,5 @@
 /** Detects a value's encoding from its bytes, and never throws. `note` explains any incomplete decoding. */
-import { parseExactJson } from '../../core/exactJson'
+import { parseExactJson } from '../../core/json/exactJson'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { encryptionOf } from './encryptionAtRest'
 import { plainText } from './plainText'

@@ -1,4 +1,4 @@
-import type { RecordingScope } from '../../core/recordingScope'
+import type { RecordingScope } from '../../core/cluster/recordingScope'
 import { bufferOf } from './decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from './parseKey'
 

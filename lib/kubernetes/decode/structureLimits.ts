@@ -1,4 +1,4 @@
-import { measureJson } from '../../core/measureJson'
+import { measureJson } from '../../core/json/measureJson'
 
 /** Printing, comparing and blaming a value are recursive, and need memory for each field and line. */
 

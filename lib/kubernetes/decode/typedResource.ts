@@ -3,7 +3,7 @@
  * object's apiVersion and kind. A name without a group matches in every group. Plurals follow the regular naming rules,
  * so a kind with an irregular plural matches only through the object's kind.
  */
-import { parseResource, type ResourceSelector } from '../../core/typedNames'
+import { parseResource, type ResourceSelector } from '../../core/parse/selectors'
 import type { ObjectType } from './objectType'
 import { isBuiltIn } from './storagePrefix'
 

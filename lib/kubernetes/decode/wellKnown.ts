@@ -2,7 +2,7 @@
  * Readers for messages with a custom JSON form, such as times, quantities and raw JSON. Each reader consumes the bytes
  * up to `end` and returns the value that the API server prints.
  */
-import { parseExactJson } from '../../core/exactJson'
+import { parseExactJson } from '../../core/json/exactJson'
 import { goDuration } from './goDuration'
 import { internText } from './internText'
 import { type Cursor, WireError } from './wire'

@@ -3,7 +3,7 @@
  * are matched by name instead of by index, so inserting a container is one difference. The search stops after `limit`
  * differences, which is enough to classify and summarise a change.
  */
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isSameQuantity } from './quantity'
 

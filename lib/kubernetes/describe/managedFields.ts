@@ -2,7 +2,7 @@
  * Determines from metadata.managedFields which manager wrote a version. Its timestamps have one-second precision, so
  * writes within the same second are resolved by who owns the changed fields.
  */
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 

@@ -1,4 +1,4 @@
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'

@@ -1,4 +1,4 @@
-import type { HealthRule } from '../../core/healthRule'
+import type { HealthRule } from '../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Condition, conditionsOf, integerAt, objectAt, textAt } from './fields'
 import { builtInHealth } from './health/builtInHealth'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { writeJson } from '../../core/writeJson'
+import { writeJson } from '../../core/json/writeJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from './fields'
 

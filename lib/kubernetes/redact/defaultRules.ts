@@ -1,4 +1,4 @@
-import type { RedactionDefault } from '../../core/redactionRule'
+import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { Subject } from './subject'
 

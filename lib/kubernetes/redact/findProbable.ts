@@ -1,4 +1,4 @@
-import { type PathStep, pathText } from '../../core/jsonPath'
+import { type PathStep, pathText } from '../../core/json/jsonPath'
 import { isJsonObject } from '../decode/decodeObject'
 import { recogniseValue } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'

@@ -7,7 +7,7 @@
  */
 
 import { createHmac } from 'node:crypto'
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import type { JsonObject } from '../decode/decodeObject'
 import { type Encryption, encryptionOf, readEncryption, writeEncryption } from '../decode/encryptionAtRest'
 import { readEntries, type SecretEntry, secretEntries, writeEntries } from './secretEntries'

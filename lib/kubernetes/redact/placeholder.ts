@@ -1,4 +1,4 @@
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { fingerprintOfEntry } from './fingerprint'
 
 /** The text that replaces a redacted part of a value. Equal parts get equal texts, so a rotation stays visible. */

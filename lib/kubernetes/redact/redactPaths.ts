@@ -2,8 +2,8 @@
  * Replaces the parts of a decoded value that match a path. Matching is lenient: it ignores case, accepts unquoted dots
  * in names, descends through lists, and matches a string that could contain the rest of the path.
  */
-import { parseExactJson, stringifyExactJson } from '../../core/exactJson'
-import type { PathStep } from '../../core/jsonPath'
+import { parseExactJson, stringifyExactJson } from '../../core/json/exactJson'
+import type { PathStep } from '../../core/json/jsonPath'
 import { isJsonObject } from '../decode/decodeObject'
 import { recogniseValue } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'

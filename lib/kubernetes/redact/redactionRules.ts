@@ -2,7 +2,7 @@
  * Compiles the configured redaction rules. Matches by resource and kind are cached, so each change costs only a few
  * comparisons. An ambiguous rule covers both interpretations.
  */
-import type { RedactionDefault, RedactionRule } from '../../core/redactionRule'
+import type { RedactionDefault, RedactionRule } from '../../core/cluster/redactionRule'
 import { decodeValue } from '../decode/decodedObjects'
 import { isJsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'

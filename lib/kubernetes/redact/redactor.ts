@@ -1,4 +1,4 @@
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { bufferOf, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
 import {

@@ -1,4 +1,4 @@
-import { hasLabels } from '../../core/clusterLabels'
+import { hasLabels } from '../../core/cluster/clusterLabels'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'

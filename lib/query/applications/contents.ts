@@ -1,5 +1,5 @@
 import type { Cluster } from '../../contract'
-import { isApplicationResource } from '../../core/resourceLabel'
+import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { applicationResources } from './discover'

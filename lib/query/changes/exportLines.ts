@@ -1,5 +1,5 @@
-import { stringifyExactJson } from '../../core/exactJson'
-import { printYaml } from '../../core/printYaml'
+import { stringifyExactJson } from '../../core/json/exactJson'
+import { printYaml } from '../../core/text/printYaml'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { obstaclesOf } from '../../kubernetes/restore/obstacles'

@@ -1,6 +1,6 @@
 import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
-import { stringifyExactJson } from '../../core/exactJson'
-import { isKubernetesObject } from '../../core/resourceLabel'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'

@@ -1,7 +1,7 @@
 import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
 import { classificationOf } from '../../contract/clusters/leaderTransition'
 import { ScopeError } from '../../core/errors'
-import { readRevision } from '../../core/typedTime'
+import { readRevision } from '../../core/parse/readTime'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ClusterRow, FoundKey } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'

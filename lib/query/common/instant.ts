@@ -1,6 +1,6 @@
 import { ScopeError } from '../../core/errors'
-import { readDuration } from '../../core/quantity'
-import { readTime } from '../../core/typedTime'
+import { readDuration } from '../../core/parse/quantity'
+import { readTime } from '../../core/parse/readTime'
 
 /** Parses the times and durations in requests to milliseconds. A time without a zone is UTC, as in all responses. */
 

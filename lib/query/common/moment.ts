@@ -1,6 +1,6 @@
+import { earlierScope } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
-import { earlierScope } from '../../core/recordingScope'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
 import { parseInstant, timeOrNull } from './instant'

@@ -1,5 +1,5 @@
+import { mayRecordUnder, scopeText } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
-import { mayRecordUnder, scopeText } from '../../core/recordingScope'
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
 import { type KeyRange, textOfBytes } from './keyBytes'

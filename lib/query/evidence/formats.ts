@@ -1,6 +1,6 @@
 import type { Change } from '../../contract'
-import { csvLine } from '../../core/csv'
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
+import { csvLine } from '../../core/text/csv'
 import type { ChangedFields } from './changedFields'
 import type { limitationsOf } from './limitations'
 

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { isKubernetesObject } from '../../core/resourceLabel'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
 import type { ChangeRow } from '../../store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'

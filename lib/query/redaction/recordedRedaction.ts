@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { type ClusterRedaction, combinedRedaction } from '../../config/clusters/redactSettings'
 import type { ClusterSettings } from '../../config/settings'
 import { clusterSnapshot } from '../../contract'
-import { redactionDefaultNames } from '../../core/redactionRule'
+import { redactionDefaultNames } from '../../core/cluster/redactionRule'
 import type { StoreReader } from '../../store'
 
 const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])

@@ -1,6 +1,6 @@
 import { typeOf } from '../../applications/describePlain'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { ScopeError } from '../../core/errors'
-import { isKubernetesObject } from '../../core/resourceLabel'
 import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
 import { recognizeVersions } from '../applications/withoutNoise'

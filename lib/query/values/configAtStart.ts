@@ -1,5 +1,5 @@
 import type { PodConfigItem } from '../../contract'
-import { stringifyExactJson } from '../../core/exactJson'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'

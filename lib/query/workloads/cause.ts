@@ -1,5 +1,5 @@
 import type { Change, WorkloadCause } from '../../contract'
-import { needsAttention } from '../../core/healthRule'
+import { needsAttention } from '../../core/cluster/healthRule'
 import { objectAt } from '../../kubernetes/kinds/fields'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import type { StoredInsight, TrackedRow } from '../../store/workloadStore'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { HealthCounts, InputOf, ResponseOf, StatusCounts, WorkloadHealth, WorkloadStatus } from '../../contract'
+import { healthStatuses } from '../../core/cluster/healthRule'
 import { ScopeError } from '../../core/errors'
-import { healthStatuses } from '../../core/healthRule'
 import type { ClusterRow } from '../../store/store'
 import type { TrackedRow } from '../../store/workloadStore'
 import { parseInstant, timeOf } from '../common/instant'

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf, WorkloadGroup } from '../../contract'
-import { needsAttention } from '../../core/healthRule'
+import { needsAttention } from '../../core/cluster/healthRule'
 import type { RolloutRow, StatusStepRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'

@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import { isOwnerGone } from '@/lib/core/ownerName'
+import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { ClusterOperator } from '../clusterLifecycle'
 import type { ClusterRef } from '../identity'
 import { type Models, nameTaken } from './client'

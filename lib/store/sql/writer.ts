@@ -1,6 +1,6 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
-import { isOwnerGone } from '../../core/ownerName'
+import { isOwnerGone } from '../../core/system/ownerName'
 import type { ClusterRef, SnapshotInput, StoreWriter } from '../store'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'

@@ -1,6 +1,6 @@
 import { deserialize, serialize } from 'node:v8'
 import { parentPort, workerData } from 'node:worker_threads'
-import { steadyClock } from '../../core/steadyClock'
+import { steadyClock } from '../../core/time/steadyClock'
 import { openAccessStore } from '../metadata/accessStore'
 import { openOperatorWriter } from '../metadata/operatorWriter'
 import type { OperatorWriter } from '../operator'

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
-import { ownerName } from '@/lib/core/ownerName'
+import { ownerName } from '@/lib/core/system/ownerName'
 import type { AlertStore } from '@/lib/store'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { change } from '../store/recordFixture'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { MemberRecorder } from '@/lib/collector/members/memberRecorder'
 import { ScopeError } from '@/lib/core/errors'
-import { FailureLog } from '@/lib/core/troubles'
+import { FailureLog } from '@/lib/core/failureLog'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 import { createFakeWriter } from '../../support/fakeWriter'
 

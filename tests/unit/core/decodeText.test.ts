@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { decodeText } from '@/lib/core/decodeText'
+import { decodeText } from '@/lib/core/text/decodeText'
 
 const text = "auth: { user: viewer, password: 'Grüße 7' }\n"
 const little = Buffer.from(text, 'utf16le')

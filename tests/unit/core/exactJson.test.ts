@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { stringifyExactJson } from '@/lib/core/exactJson'
-import { measureJson } from '@/lib/core/measureJson'
+import { stringifyExactJson } from '@/lib/core/json/exactJson'
+import { measureJson } from '@/lib/core/json/measureJson'
 
 it('writes a value that is too deep for JSON.stringify', () => {
   const inner = { text: 'a"\n', list: [1, null, true, [], {}], omitted: undefined, long: 9_007_199_254_740_993n }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseJsonPath, pathText } from '@/lib/core/jsonPath'
+import { parseJsonPath, pathText } from '@/lib/core/json/jsonPath'
 
 const every = { every: true }
 

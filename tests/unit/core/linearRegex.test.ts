@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compileLinearRegex, regexError } from '@/lib/core/linearRegex'
+import { compileLinearRegex, regexError } from '@/lib/core/parse/linearRegex'
 import { seededRandom } from '../../support/seededRandom'
 
 describe('linear regular expressions', () => {

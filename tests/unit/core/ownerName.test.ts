@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { isOwnerGone, ownerName } from '@/lib/core/ownerName'
+import { isOwnerGone, ownerName } from '@/lib/core/system/ownerName'
 
 describe('lease owner names', () => {
   it('generates a different name each time', () => {

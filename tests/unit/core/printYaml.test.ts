@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { Document, parse } from 'yaml'
-import { printYaml, yamlLines } from '@/lib/core/printYaml'
+import { printYaml, yamlLines } from '@/lib/core/text/printYaml'
 
 const objects = 'tests/fixtures/kubernetes/objects.json.gz'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readAge, readDuration, readSize } from '@/lib/core/quantity'
+import { readAge, readDuration, readSize } from '@/lib/core/parse/quantity'
 
 const s = 1000
 const min = 60 * s

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createSteadyClock } from '@/lib/core/steadyClock'
+import { createSteadyClock } from '@/lib/core/time/steadyClock'
 
 /** A fake machine whose time can pass, be suspended and be set. */
 function fakeMachine(startMs = Date.parse('2026-12-17T12:00:00Z')) {

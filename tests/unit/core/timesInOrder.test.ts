@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { timesInOrder } from '@/lib/core/timesInOrder'
+import { timesInOrder } from '@/lib/core/time/timesInOrder'
 
 type Row = number | null | readonly [ms: number, weight: number]
 

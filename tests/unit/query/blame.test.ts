@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { printYaml } from '@/lib/core/printYaml'
+import { printYaml } from '@/lib/core/text/printYaml'
 import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { blame } from '@/lib/query/values/blame'
 import { plainLines, printedLines } from '@/lib/query/values/blamePrinted'

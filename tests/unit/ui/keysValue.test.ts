@@ -13,9 +13,9 @@ import {
 } from '@/app/_screens/value/prepareValue'
 import type { ResponseOf } from '@/lib/contract/plain'
 import { objectHref } from '@/lib/contract/plain'
-import { codeText, lineText } from '@/lib/core/codeLine'
-import { hexRow, hexRowCount } from '@/lib/core/hexRows'
-import { printJson } from '@/lib/core/printJson'
+import { printJson } from '@/lib/core/json/printJson'
+import { codeText, lineText } from '@/lib/core/text/codeLine'
+import { hexRow, hexRowCount } from '@/lib/core/text/hexRows'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)
 

@@ -1,7 +1,7 @@
 import type { Input } from '@/app/_client/api'
 import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from '@/lib/contract'
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
-import { readDuration } from '@/lib/core/quantity'
+import { readDuration } from '@/lib/core/parse/quantity'
 
 /** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
 

@@ -1,5 +1,5 @@
 import { formatMetric } from '@/app/_client/format'
-import { type ParseResult, readDuration, readSize } from '@/lib/core/quantity'
+import { type ParseResult, readDuration, readSize } from '@/lib/core/parse/quantity'
 
 /**
  * Parses and formats thresholds such as "500 ms", "8 GiB", "95 %" and "5". Values are kept in the API's unit: seconds,

@@ -1,5 +1,5 @@
+import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { ScopeError } from '@/lib/core/errors'
-import { needsAttention } from '@/lib/core/healthRule'
 import { insightMessage, insightsAt } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/refusals'
 import type {

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../../contract'
-import type { FailureLog } from '../../../core/troubles'
+import type { FailureLog } from '../../../core/failureLog'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'

@@ -1,4 +1,4 @@
-import type { HealthRule } from '../../../core/healthRule'
+import type { HealthRule } from '../../../core/cluster/healthRule'
 
 /** Where well-known operators differ from the general conventions. Each entry follows the operator's API reference. */
 export const builtInHealthRules: readonly HealthRule[] = [

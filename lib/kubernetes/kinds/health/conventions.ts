@@ -1,4 +1,4 @@
-import type { HealthStatus } from '../../../core/healthRule'
+import type { HealthStatus } from '../../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../fields'
 import type { PodCounts } from '../kind'

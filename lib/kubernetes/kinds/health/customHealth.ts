@@ -1,4 +1,4 @@
-import type { HealthCheck, HealthRule } from '../../../core/healthRule'
+import type { HealthCheck, HealthRule } from '../../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { daemonSetCounts } from '../daemonSet'
 import { integerAt, objectAt, textAt } from '../fields'

@@ -1,5 +1,5 @@
 import type { InsightKind } from '../../../contract'
-import type { HealthStatus } from '../../../core/healthRule'
+import type { HealthStatus } from '../../../core/cluster/healthRule'
 
 export interface HealthAssessment {
   readonly health: HealthStatus

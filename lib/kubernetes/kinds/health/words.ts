@@ -1,4 +1,4 @@
-import type { HealthStatus } from '../../../core/healthRule'
+import type { HealthStatus } from '../../../core/cluster/healthRule'
 
 /** Infers health from common keywords in phases, condition types and reasons. */
 

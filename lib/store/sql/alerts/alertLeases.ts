@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { isOwnerGone } from '@/lib/core/ownerName'
+import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertWriter } from '../../alerts'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, text } from '../engine/columns'

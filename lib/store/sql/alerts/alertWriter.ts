@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import { isOwnerGone } from '@/lib/core/ownerName'
+import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertLease, AlertWriter } from '../../alerts'
 import type { Ownership } from '../../identity'
 import type { OperatorParts } from '../access/operatorParts'

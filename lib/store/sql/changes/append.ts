@@ -1,5 +1,5 @@
-import { byteText } from '@/lib/core/byteText'
 import { ScopeError } from '@/lib/core/errors'
+import { byteText } from '@/lib/core/text/byteText'
 import type { AppendBatch, AppendResult, ChangeInput } from '../../store'
 import type { ChainWriter } from '../chain/chainWriter'
 import type { EpochState, EpochTable } from '../clusters/epochs'

@@ -1,4 +1,4 @@
-import { isApplicationResource } from '@/lib/core/resourceLabel'
+import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 import { codeOf, opCodes, significanceCodes } from '../../codes'
 import type { ChangeFilter, ChangeRow } from '../../store'
 import { matchingAuthorIdsSql } from '../audit/pages'

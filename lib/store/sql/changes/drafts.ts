@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import { type TimeClaim, timesInOrder } from '@/lib/core/timesInOrder'
+import { type TimeClaim, timesInOrder } from '@/lib/core/time/timesInOrder'
 import type { GapInput } from '../../store'
 import { endOfRevision } from '../chain/chainRows'
 import type { EpochState } from '../clusters/epochs'

@@ -1,5 +1,5 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
-import { byteText } from '@/lib/core/byteText'
+import { byteText } from '@/lib/core/text/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
 import { blob, int, ofTable, type RowOf, text } from '../engine/columns'

@@ -1,4 +1,4 @@
-import { byteText } from '@/lib/core/byteText'
+import { byteText } from '@/lib/core/text/byteText'
 import { codeOf, significanceCodes } from '../../codes'
 import { packFilter } from '../../summary/textFilter'
 import { blob, int, int64, type RowOf } from '../engine/columns'

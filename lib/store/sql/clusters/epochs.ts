@@ -1,6 +1,6 @@
 import { recordingScope } from '@/lib/contract/clusters/cluster'
+import type { RecordingScope } from '@/lib/core/cluster/recordingScope'
 import { ScopeError } from '@/lib/core/errors'
-import type { RecordingScope } from '@/lib/core/recordingScope'
 import type { Cursor } from '../../store'
 import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'

@@ -11,7 +11,7 @@ import { annotationsOf, type NotifiedAlert } from '@/lib/alerts/notify/notificat
 import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
-import { FailureLog } from '@/lib/core/troubles'
+import { FailureLog } from '@/lib/core/failureLog'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakeReader'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
 import { fakeChannel, minuteMs } from './notifyFixture'

@@ -1,4 +1,4 @@
-import type { CodeLine, Token } from './codeLine'
+import type { CodeLine, Token } from '../text/codeLine'
 
 /**
  * Indents JSON by two spaces without parsing it, which preserves numbers above 2^53, duplicate keys and key order. The

@@ -1,4 +1,4 @@
-import type { ParseResult } from './quantity'
+import type { ParseResult } from '../parse/quantity'
 
 /** Detects UTF-16 from a byte-order mark or from the positions of zero bytes, which UTF-8 text does not contain. */
 function detectUtf16(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {

@@ -1,4 +1,4 @@
-import { maxInt64 } from './int64'
+import { maxInt64 } from '../int64'
 import { normalizeSpaces, type ParseResult, readDuration } from './quantity'
 
 /** Parses user-entered times and revisions. */

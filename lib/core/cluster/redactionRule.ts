@@ -1,5 +1,5 @@
-import type { PathStep } from './jsonPath'
-import type { ResourceSelector } from './typedNames'
+import type { PathStep } from '../json/jsonPath'
+import type { ResourceSelector } from '../parse/selectors'
 
 /** A rule for data to redact in addition to Secrets. It applies to either a resource or a key prefix. */
 export interface RedactionRule {

@@ -1,5 +1,5 @@
 import { uptime } from 'node:os'
-import { type Clock, systemClock } from './clock'
+import { type Clock, systemClock } from '../clock'
 
 /**
  * A clock that ignores temporary jumps of the system clock, such as after a VM migration or an operator error. Recorded

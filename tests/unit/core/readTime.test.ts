@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readRevision, readTime } from '@/lib/core/typedTime'
+import { readRevision, readTime } from '@/lib/core/parse/readTime'
 
 const nowMs = Date.parse('2026-03-01T12:00:00.000Z')
 const utc = { nowMs, zone: 'utc' } as const

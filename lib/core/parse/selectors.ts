@@ -2,7 +2,7 @@
  * Parses user-entered resource names and key prefixes. A resource can be written as in kubectl, an API path, a manifest
  * or an error message. Only the syntax is checked here. lib/kubernetes resolves the names to kinds.
  */
-import { unquoted } from './jsonPath'
+import { unquoted } from '../json/jsonPath'
 
 export interface ResourceSelector {
   /** The plural, kind or short name in lower case. `*` matches all resources. */

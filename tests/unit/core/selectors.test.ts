@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseKeyPrefix, parseResource } from '@/lib/core/typedNames'
+import { parseKeyPrefix, parseResource } from '@/lib/core/parse/selectors'
 
 describe('parseResource', () => {
   it.each([

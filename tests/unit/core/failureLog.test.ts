@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
-import { FailureLog } from '@/lib/core/troubles'
+import { FailureLog } from '@/lib/core/failureLog'
 
 const full = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
 const unreachable = new ScopeError('UNREACHABLE', 'm1 does not answer.')
