@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../kube/objects'
 import { stableSuffix } from '../random'
 import { setCondition } from './conditions'
-import { imageBehaviour } from './imageFate'
+import { imageBehaviour } from './imageBehaviour'
 import { isFinished, isReady, isTerminating } from './podState'
 import { type Controller, managers, type World } from './world'
 

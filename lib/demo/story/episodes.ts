@@ -1,4 +1,4 @@
-import { badTags } from '../controllers/imageFate'
+import { badTags } from '../controllers/imageBehaviour'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
 import type { Deployment } from '../kube/objects'
