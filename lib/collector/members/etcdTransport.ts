@@ -11,7 +11,7 @@ import {
   type StatusResponse,
   scrapeMetrics,
 } from '../../etcd'
-import { connectionEnd } from '../../etcd/connectionEnd'
+import { connectionEnd } from '../../etcd/connection/connectionEnd'
 import type { MemberHeader, MemberSource, MemberStatus, MemberTransport } from './memberTransport'
 import { sparseFamilies, wantedFamilies } from './metrics/wantedMetrics'
 import { vitalFamilies } from './polling/vitals'

@@ -1,5 +1,5 @@
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
-import type { ConnectionEnd } from '../../etcd/connectionEnd'
+import type { ConnectionEnd } from '../../etcd/connection/connectionEnd'
 
 /** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 

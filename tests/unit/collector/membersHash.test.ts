@@ -9,7 +9,7 @@ import {
 import { HashChecker } from '@/lib/collector/members/consistency/hashChecker'
 import { ScopeError } from '@/lib/core/errors'
 import { RevisionCompactedError } from '@/lib/etcd'
-import { parseEndpoint } from '@/lib/etcd/endpoint'
+import { parseEndpoint } from '@/lib/etcd/connection/endpoint'
 
 const hashOf = (memberId: string, hash: number, compactRevision = 5n, revision = 10n) => ({
   memberId,

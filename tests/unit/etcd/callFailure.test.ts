@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { status } from '@grpc/grpc-js'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { explainFailure, isStaleToken, RevisionCompactedError } from '@/lib/etcd/callFailure'
-import { parseEndpoint } from '@/lib/etcd/endpoint'
+import { explainFailure, isStaleToken, RevisionCompactedError } from '@/lib/etcd/connection/callFailure'
+import { parseEndpoint } from '@/lib/etcd/connection/endpoint'
 import { clusterSettings } from '../../support/etcdSettings'
 
 const endpoint = parseEndpoint('http://10.0.4.13:2379')

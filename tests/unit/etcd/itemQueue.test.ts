@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { ItemQueue } from '@/lib/etcd/itemQueue'
+import { ItemQueue } from '@/lib/etcd/watch/itemQueue'
 
 async function drainAll<T>(queue: ItemQueue<T>): Promise<T[]> {
   const items: T[] = []

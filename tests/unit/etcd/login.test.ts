@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
-import { createLogin, type LoginConnection, loginOf } from '@/lib/etcd/login'
+import { createLogin, type LoginConnection, loginOf } from '@/lib/etcd/connection/login'
 import { clusterSettings } from '../../support/etcdSettings'
 import { FakeClock } from '../../support/fakeReaderClock'
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { parseMetricsText } from '@/lib/etcd/metricsText'
+import { parseMetricsText } from '@/lib/etcd/metrics/metricsText'
 
 const fixture = (name: string) =>
   gunzipSync(readFileSync(path.resolve(import.meta.dirname, `../../fixtures/metrics/${name}.txt.gz`))).toString('utf8')

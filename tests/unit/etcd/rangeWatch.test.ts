@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { wholeKeyspace } from '@/lib/etcd/keyRanges'
-import { mergeWatches } from '@/lib/etcd/mergeWatches'
-import { RangeWatcher } from '@/lib/etcd/rangeWatcher'
+import { wholeKeyspace } from '@/lib/etcd/reads/keyRanges'
+import { mergeWatches } from '@/lib/etcd/watch/mergeWatches'
+import { RangeWatcher } from '@/lib/etcd/watch/rangeWatcher'
 import { seededRandom } from '../../support/seededRandom'
 
 const event = (revision: number, key = 'k') => ({ modRevision: BigInt(revision), key })

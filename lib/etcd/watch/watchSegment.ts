@@ -1,5 +1,5 @@
-import type { KeyEvent } from './wire/keyValue'
-import type { WatchResponse } from './wire/watch'
+import type { KeyEvent } from '../wire/keyValue'
+import type { WatchResponse } from '../wire/watch'
 
 /** A sequence of complete revisions that were received together. */
 export interface Run {

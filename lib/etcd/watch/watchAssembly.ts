@@ -1,10 +1,10 @@
-import { maxBigInt } from '../core/int64'
+import { maxBigInt } from '../../core/int64'
+import { decodedEventBytes } from '../limits'
+import { wholeKeyspace } from '../reads/keyRanges'
+import type { WatchRequest, WatchResponse } from '../wire/watch'
 import { hasManySmallEvents, maxUnfragmentedBytes, maxUnfragmentedRevisions } from './fragments'
-import { wholeKeyspace } from './keyRanges'
-import { decodedEventBytes } from './limits'
 import type { WatchLimits } from './watchLimits'
 import { type Run, WatchSegment } from './watchSegment'
-import type { WatchRequest, WatchResponse } from './wire/watch'
 
 /**
  * Combines the watchers of one stream into one ordered sequence, without timers or I/O. etcd sends a lagging watcher at

@@ -1,10 +1,10 @@
-import type { ClusterSettings } from '../config/settings'
-import { ScopeError } from '../core/errors'
-import { historyLimitBytes } from './limits'
-import type { CallOptions, MemberConnection } from './memberConnection'
-import { readKeyspace } from './readKeyspace'
-import { scrapeMetrics } from './scrapeMetrics'
-import type { StatusResponse } from './wire/status'
+import type { ClusterSettings } from '../../config/settings'
+import { ScopeError } from '../../core/errors'
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
+import { historyLimitBytes } from '../limits'
+import { scrapeMetrics } from '../metrics/scrapeMetrics'
+import { readKeyspace } from '../reads/readKeyspace'
+import type { StatusResponse } from '../wire/status'
 
 /**
  * Estimates whether a backfill could exhaust etcd's memory. etcd loads a watcher's entire backlog into memory, and does

@@ -1,4 +1,4 @@
-import type { ClusterSettings } from '../config/settings'
+import type { ClusterSettings } from '../../config/settings'
 
 export interface KeyRange {
   readonly key: Uint8Array

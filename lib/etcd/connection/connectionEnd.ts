@@ -1,8 +1,8 @@
 import { connect, constants } from 'node:http2'
-import type { TlsSettings } from '../config/settings'
-import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import type { TlsSettings } from '../../config/settings'
+import { tlsIdentity } from '../../core/outbound/tlsIdentity'
+import { secureOptions } from '../metrics/scrapeMetrics'
 import { parseEndpoint } from './endpoint'
-import { secureOptions } from './scrapeMetrics'
 
 /** The end is `announced` if the server sent a graceful GOAWAY, and `failed` if no connection was established. */
 export type ConnectionEnd = 'announced' | 'closed' | 'failed'

@@ -1,9 +1,9 @@
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
-import type { TlsSettings } from '../config/settings'
-import { ScopeError } from '../core/errors'
-import { grpcCredentials } from '../core/outbound/grpcCredentials'
+import type { TlsSettings } from '../../config/settings'
+import { ScopeError } from '../../core/errors'
+import { grpcCredentials } from '../../core/outbound/grpcCredentials'
+import { flowControlWindowBytes, keepaliveIntervalMs, keepaliveTimeoutMs, receiveLimitBytes } from '../limits'
 import type { Endpoint } from './endpoint'
-import { flowControlWindowBytes, keepaliveIntervalMs, keepaliveTimeoutMs, receiveLimitBytes } from './limits'
 
 /** Throws BAD_SETTING if the certificate, key or CA is not valid. */
 export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null): ChannelCredentials {

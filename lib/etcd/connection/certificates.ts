@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate } from 'node:tls'
-import type { TlsSettings } from '../config/settings'
-import type { Clock } from '../core/clock'
+import type { TlsSettings } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import { probeDeadlineMs } from '../limits'
 import { parseEndpoint } from './endpoint'
-import { probeDeadlineMs } from './limits'
 
 export const expiryMs = (certificate: X509Certificate): number => Date.parse(certificate.validTo)
 

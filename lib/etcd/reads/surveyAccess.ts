@@ -1,6 +1,6 @@
-import { ScopeError } from '../core/errors'
-import type { KeyPermission } from './etcd3Responses'
-import type { CallOptions, MemberConnection } from './memberConnection'
+import { ScopeError } from '../../core/errors'
+import type { KeyPermission } from '../connection/etcd3Responses'
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 
 export interface AccessSurvey {
   /** Whether authentication is enabled. Null if this etcd version does not report it. */

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { ScopeError } from '../../core/errors'
 
 /** A parsed client URL of a member. */
 export interface Endpoint {

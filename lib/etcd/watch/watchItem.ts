@@ -1,5 +1,5 @@
-import type { ScopeError } from '../core/errors'
-import type { KeyEvent } from './wire/keyValue'
+import type { ScopeError } from '../../core/errors'
+import type { KeyEvent } from '../wire/keyValue'
 
 /** The items of a watch session, in order. `missing`, `compacted` and `restored` end the session. */
 export type WatchItem =

@@ -1,5 +1,5 @@
-import type { LeaseTimeToLive } from './etcd3Responses'
-import type { CallOptions, MemberConnection } from './memberConnection'
+import type { LeaseTimeToLive } from '../connection/etcd3Responses'
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 
 export interface LeaseSurvey {
   /** The number of all leases. `leases` contains only the first ones, up to the limit. */

@@ -1,6 +1,6 @@
 import type { IAlarmResponse, ILeaseTimeToLiveResponse, IMemberListResponse, IPermission, IResponseHeader } from 'etcd3'
-import { hexOfId } from '../core/int64'
-import { emptyHeader, type ResponseHeader } from './wire/header'
+import { hexOfId } from '../../core/int64'
+import { emptyHeader, type ResponseHeader } from '../wire/header'
 
 /** Converts etcd3's responses. It returns 64-bit integers as decimal strings; we use hex IDs and bigint revisions. */
 

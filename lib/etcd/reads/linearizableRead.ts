@@ -1,6 +1,6 @@
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
+import type { ResponseHeader } from '../wire/header'
 import { probeOf } from './keyRanges'
-import type { CallOptions, MemberConnection } from './memberConnection'
-import type { ResponseHeader } from './wire/header'
 
 /**
  * Checks health with a read that needs a leader and a quorum. A partitioned member fails it, but still serves Status.

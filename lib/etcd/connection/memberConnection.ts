@@ -1,8 +1,14 @@
 import { Client, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type { Etcd3 } from 'etcd3'
-import type { ClusterSettings } from '../config/settings'
-import { type Clock, systemClock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import type { ClusterSettings } from '../../config/settings'
+import { type Clock, systemClock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
+import { callDeadlineMs } from '../limits'
+import { type KeyRanges, rangesOf } from '../reads/keyRanges'
+import { openWatchStream, type WatchHandlers, type WatchStream } from '../watch/watchStream'
+import { decodeHashKvResponse, encodeHashKvRequest, type HashKvResponse } from '../wire/maintenance'
+import { decodeRangeResponse, encodeRangeRequest, type RangeRequest, type RangeResponse } from '../wire/range'
+import { decodeStatusResponse, type StatusResponse } from '../wire/status'
 import { explainFailure, isStaleToken, needsNoLogin, noResponseError } from './callFailure'
 import { channelCredentials, channelOptions } from './credentials'
 import { parseEndpoint } from './endpoint'
@@ -17,13 +23,7 @@ import {
   toMemberList,
   toPermission,
 } from './etcd3Responses'
-import { type KeyRanges, rangesOf } from './keyRanges'
-import { callDeadlineMs } from './limits'
 import { loginOf } from './login'
-import { openWatchStream, type WatchHandlers, type WatchStream } from './watchStream'
-import { decodeHashKvResponse, encodeHashKvRequest, type HashKvResponse } from './wire/maintenance'
-import { decodeRangeResponse, encodeRangeRequest, type RangeRequest, type RangeResponse } from './wire/range'
-import { decodeStatusResponse, type StatusResponse } from './wire/status'
 
 /**
  * A dedicated gRPC channel to one member. Every failure is a ScopeError with a one-sentence message. A rejected token

@@ -1,4 +1,4 @@
-import { minBigInt } from '../core/int64'
+import { minBigInt } from '../../core/int64'
 import type { WatchItem } from './watchItem'
 
 type Events = Extract<WatchItem, { kind: 'events' }>

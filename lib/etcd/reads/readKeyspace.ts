@@ -1,9 +1,9 @@
-import { ScopeError } from '../core/errors'
+import { ScopeError } from '../../core/errors'
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
+import { pageBytes as defaultPageBytes } from '../limits'
+import type { KeyEvent } from '../wire/keyValue'
+import type { RangeResponse } from '../wire/range'
 import type { KeyRange } from './keyRanges'
-import { pageBytes as defaultPageBytes } from './limits'
-import type { CallOptions, MemberConnection } from './memberConnection'
-import type { KeyEvent } from './wire/keyValue'
-import type { RangeResponse } from './wire/range'
 
 /**
  * A page of the connection's ranges at one revision, in key order. Every read is linearizable, because a load balancer

@@ -1,12 +1,12 @@
 import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
-import type { TlsSettings } from '../config/settings'
-import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
-import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import type { TlsSettings } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
+import { tlsIdentity } from '../../core/outbound/tlsIdentity'
+import { probeDeadlineMs } from '../limits'
 import { expiryMs, parseCertificates } from './certificates'
 import type { Endpoint } from './endpoint'
-import { probeDeadlineMs } from './limits'
 
 // gRPC reports UNAVAILABLE for a wrong CA, a wrong host name, a missing client certificate and plain HTTP alike.
 // These probes open a separate socket to the endpoint to find out which one applies.

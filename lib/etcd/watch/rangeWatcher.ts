@@ -1,7 +1,7 @@
-import type { KeyRange } from './keyRanges'
+import type { KeyRange } from '../reads/keyRanges'
+import type { KeyEvent } from '../wire/keyValue'
+import type { WatchResponse } from '../wire/watch'
 import type { AssemblyOutput } from './watchAssembly'
-import type { KeyEvent } from './wire/keyValue'
-import type { WatchResponse } from './wire/watch'
 
 export interface RangeOutput extends Pick<AssemblyOutput, 'send' | 'deliver' | 'compacted' | 'refused'> {
   progress(through: bigint): void

@@ -1,5 +1,5 @@
-import type { ScopeError } from '../core/errors'
-import type { WatchResponse } from './wire/watch'
+import type { ScopeError } from '../../core/errors'
+import type { WatchResponse } from '../wire/watch'
 
 /**
  * Decides when a watch requests fragmented responses. Fragments bound the message size for large values. However, etcd

@@ -1,6 +1,6 @@
-import type { ClusterSettings } from '../config/settings'
-import type { Clock } from '../core/clock'
-import { isTransient } from '../core/errors'
+import type { ClusterSettings } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import { isTransient } from '../../core/errors'
 
 /**
  * The auth token that all connections to a cluster share. etcd appends each login to its Raft log, and every member

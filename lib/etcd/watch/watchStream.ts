@@ -1,8 +1,8 @@
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream'
 import type { Client, Metadata, ServiceError } from '@grpc/grpc-js'
 import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
-import { ScopeError } from '../core/errors'
-import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from './wire/watch'
+import { ScopeError } from '../../core/errors'
+import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from '../wire/watch'
 
 /** The callbacks of a raw watch stream to one member. */
 

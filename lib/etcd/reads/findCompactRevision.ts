@@ -1,8 +1,8 @@
-import { ScopeError } from '../core/errors'
-import { RevisionCompactedError } from './callFailure'
+import { ScopeError } from '../../core/errors'
+import { RevisionCompactedError } from '../connection/callFailure'
+import type { CallOptions, MemberConnection } from '../connection/memberConnection'
+import { watchOpenDeadlineMs } from '../limits'
 import { probeOf } from './keyRanges'
-import { watchOpenDeadlineMs } from './limits'
-import type { CallOptions, MemberConnection } from './memberConnection'
 
 /**
  * Returns the compact revision, or 0n if the cluster was never compacted. etcd has no call for it. A read at revision 1

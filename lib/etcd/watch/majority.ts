@@ -1,10 +1,10 @@
-import type { ClusterSettings } from '../config/settings'
-import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
-import { parseEndpoint } from './endpoint'
-import { linearizableRead } from './linearizableRead'
-import { connectMember } from './memberConnection'
-import type { ResponseHeader } from './wire/header'
+import type { ClusterSettings } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
+import { parseEndpoint } from '../connection/endpoint'
+import { connectMember } from '../connection/memberConnection'
+import { linearizableRead } from '../reads/linearizableRead'
+import type { ResponseHeader } from '../wire/header'
 
 /**
  * Determines the cluster's head when members differ: the newest revision that more than half of the responding voters

@@ -1,7 +1,7 @@
 import { status as code, type ServiceError } from '@grpc/grpc-js'
-import type { ClusterSettings } from '../config/settings'
-import { type Clock, systemClock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import type { ClusterSettings } from '../../config/settings'
+import { type Clock, systemClock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
 
