@@ -1,8 +1,8 @@
 import { RateLimiterMemory } from 'rate-limiter-flexible'
 import type { Endpoint } from '../contract'
+import { ConcurrencyLimiter } from './concurrencyLimiter'
 import { type Limits, limits as ordinaryLimits } from './limits'
-import { ConcurrencyLimiter } from './places'
-import { consumeRateLimit } from './tooMany'
+import { consumeRateLimit } from './rateLimit'
 
 /** Rate and concurrency limits for authenticated callers. */
 export class Admission {

@@ -3,12 +3,12 @@ import type { Socket } from 'node:net'
 import { RateLimiterMemory } from 'rate-limiter-flexible'
 import type { Problem } from '../contract'
 import { ScopeError } from '../core/errors'
+import type { HostPolicy } from './hostPolicy'
 import { type Limits, limits as ordinaryLimits } from './limits'
-import type { HostPolicy } from './ownNames'
 import { methodProblem, problemOf, requestProblem, retryAfterOf } from './problem'
+import { consumeRateLimit } from './rateLimit'
 import { contentSecurityPolicy, securityHeaders } from './securityHeaders'
 import { createTlsServer, type TlsOptions } from './tlsServer'
-import { consumeRateLimit } from './tooMany'
 
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 

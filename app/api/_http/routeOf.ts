@@ -9,7 +9,7 @@ import {
   type ResponseOf,
 } from '@/lib/contract'
 import { traced } from '@/lib/core/tracing'
-import { loopbackHostPolicy } from '@/lib/http/ownNames'
+import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
 import { methodProblem, requestProblem } from '@/lib/http/problem'
 import type { WriteScope } from '@/lib/query/common/scope'
 import {

@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { HostPolicy } from '@/lib/http/ownNames'
+import type { HostPolicy } from '@/lib/http/hostPolicy'
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 

@@ -4,7 +4,7 @@ import type { ConfigurationStatus, Grant, RetentionPolicy } from '../../contract
 import { ScopeError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
 import { Admission } from '../../http/admission'
-import type { HostPolicy } from '../../http/ownNames'
+import type { HostPolicy } from '../../http/hostPolicy'
 import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
-import { createHostPolicy } from '@/lib/http/ownNames'
+import { createHostPolicy } from '@/lib/http/hostPolicy'
 import { provideServerContext } from '@/lib/query/service/serving'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'

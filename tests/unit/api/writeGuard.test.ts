@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkWrite } from '@/app/api/_http/writeGuard'
-import { loopbackHostPolicy } from '@/lib/http/ownNames'
+import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
 
 const host = 'localhost:3000'
 const json = 'application/json'

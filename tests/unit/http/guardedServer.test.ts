@@ -3,8 +3,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { problem } from '@/lib/contract'
 import { createForwardedHeaders } from '@/lib/http/forwardedHeaders'
 import { createGuardedServer, type RequestHandler } from '@/lib/http/guardedServer'
+import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
 import { type Limits, limits } from '@/lib/http/limits'
-import { loopbackHostPolicy } from '@/lib/http/ownNames'
 
 let stop = () => {}
 afterEach(() => stop())

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ConcurrencyLimiter } from '@/lib/http/places'
+import { ConcurrencyLimiter } from '@/lib/http/concurrencyLimiter'
 
 it('limits slots per caller and in total, and releases each slot only once', () => {
   const limiter = new ConcurrencyLimiter('exports', { perCaller: 2, total: 3 })

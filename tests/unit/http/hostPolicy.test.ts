@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createHostPolicy, type ListenOptions } from '@/lib/http/ownNames'
+import { createHostPolicy, type ListenOptions } from '@/lib/http/hostPolicy'
 
 const policyOf = (options: Partial<ListenOptions>) =>
   createHostPolicy({ host: '127.0.0.1', insecure: false, machineName: 'Box', externalUrls: [], ...options })

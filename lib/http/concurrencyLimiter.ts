@@ -1,4 +1,4 @@
-import { tooManyRequests } from './tooMany'
+import { tooManyRequests } from './rateLimit'
 
 /** Limits concurrent long-running work, per caller and in total. */
 export class ConcurrencyLimiter {
