@@ -1,6 +1,6 @@
+import { assessment, degradingInsights, type HealthAssessment, healthy } from '../kubernetes/kinds/health/assessment'
 import { countHealth } from '../kubernetes/kinds/health/conventions'
 import { noStatus } from '../kubernetes/kinds/health/customHealth'
-import { assessment, degradingInsights, type HealthAssessment, healthy } from '../kubernetes/kinds/health/verdict'
 import type { PodCounts } from '../kubernetes/kinds/kind'
 import type { StoredInsight } from '../store'
 import { type Entry, podsUnder, type WorkloadModel } from './model'

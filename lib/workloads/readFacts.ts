@@ -1,8 +1,8 @@
 import type { HealthRule } from '../core/cluster/healthRule'
-import { decodeValue } from '../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../kubernetes/decode/decodedObjectCache'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
-import { assessment } from '../kubernetes/kinds/health/verdict'
-import { unknown } from '../kubernetes/kinds/result'
+import { assessment } from '../kubernetes/kinds/health/assessment'
+import { unknown } from '../kubernetes/kinds/objectStatus'
 import type { ObjectRow } from '../store'
 
 /**

@@ -7,7 +7,7 @@
  * workloads at random revisions, and read 30 days of one workload with 10,000 changes.
  */
 import { endpoints } from '../../lib/contract'
-import { decodeValue } from '../../lib/kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../lib/kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../lib/kubernetes/kinds/statusOf'
 import { workload } from '../../lib/query/workloads/detail'
 import { workloads } from '../../lib/query/workloads/list'

@@ -1,5 +1,5 @@
 import { createBoundedCache } from '../../core/boundedCache'
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { managersOf } from '../../kubernetes/describe/managedFields'
 import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'

@@ -1,7 +1,7 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { createBoundedCache } from '../../core/boundedCache'
-import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjects'
+import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjectCache'
 import { bufferOf, type JsonObject } from '../decode/decodeObject'
 import { describeReencryption, encryptionOf, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'

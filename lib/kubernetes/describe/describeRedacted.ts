@@ -4,7 +4,7 @@
  * are part of the value, so they are discarded too.
  */
 import type { ChangeOp, Significance } from '../../contract/history/change'
-import { decodeValue } from '../decode/decodedObjects'
+import { decodeValue } from '../decode/decodedObjectCache'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'

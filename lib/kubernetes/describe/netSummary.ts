@@ -3,7 +3,7 @@
  * describeObject.ts does the same for a single write.
  */
 import type { Significance } from '../../contract/history/change'
-import { decodeValue } from '../decode/decodedObjects'
+import { decodeValue } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { describeReencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'

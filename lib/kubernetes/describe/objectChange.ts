@@ -1,5 +1,5 @@
 /** The differences between two versions of a Kubernetes object, grouped into desired state, metadata and status. */
-import type { DecodedValue } from '../decode/decodedObjects'
+import type { DecodedValue } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Difference, differences } from './differences'
 

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, textAt } from './fields'
 import type { Kind } from './kind'
-import { current, inProgress, type ObjectStatus } from './result'
+import { current, inProgress, type ObjectStatus } from './objectStatus'
 
 export const claim: Kind = {
   kind: 'PersistentVolumeClaim',

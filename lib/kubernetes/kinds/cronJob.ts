@@ -3,7 +3,7 @@ import { isDueAt, isTimeZone, nextRunMs } from './cronSchedule'
 import { integerAt, objectsAt, textAt } from './fields'
 import { metadataOf, timeAt } from './identity'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
-import { alwaysReady } from './result'
+import { alwaysReady } from './objectStatus'
 
 /** `cronSchedule.ts` computes the next run. */
 export const cronJob: Kind = {

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt } from './fields'
 import type { Kind, PodCounts } from './kind'
-import { current, inProgress, type ObjectStatus } from './result'
+import { current, inProgress, type ObjectStatus } from './objectStatus'
 
 export const daemonSet: Kind = {
   kind: 'DaemonSet',

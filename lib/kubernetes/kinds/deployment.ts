@@ -1,8 +1,8 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt } from './fields'
 import type { Kind } from './kind'
-import { podCountsOf } from './replicated'
-import { current, failed, inProgress, type ObjectStatus } from './result'
+import { current, failed, inProgress, type ObjectStatus } from './objectStatus'
+import { podCountsOf } from './podCounts'
 
 export const deployment: Kind = {
   kind: 'Deployment',

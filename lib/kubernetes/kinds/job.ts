@@ -2,7 +2,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields'
 import { timeAt } from './identity'
 import { type JobFacts, type Kind, noPodCounts } from './kind'
-import { current, failed, inProgress, type ObjectStatus } from './result'
+import { current, failed, inProgress, type ObjectStatus } from './objectStatus'
 
 export const job: Kind = {
   kind: 'Job',

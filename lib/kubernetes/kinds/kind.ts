@@ -1,8 +1,8 @@
 import type { JsonObject } from '../decode/decodeObject'
 import type { Condition } from './fields'
 import type { Labels } from './identity'
+import type { ObjectStatus } from './objectStatus'
 import type { PodState } from './podState'
-import type { ObjectStatus } from './result'
 
 /** Defines how a built-in kind is interpreted. Each kind has its own file and is listed in `kinds.ts`. */
 export interface Kind {

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, objectAt, objectsAt, textAt } from './fields'
 import type { Kind, KindFacts } from './kind'
-import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './result'
+import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './objectStatus'
 
 /** Defines a kind that has a kstatus rule but is not a workload. */
 const plain = (kind: string, resource: string, group: string, status: NonNullable<Kind['status']>): Kind => ({

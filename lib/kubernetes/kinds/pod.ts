@@ -2,8 +2,8 @@ import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, objectAt, objectsAt, textAt } from './fields'
 import { labelsIn, metadataOf } from './identity'
 import { type Kind, noPodCounts, type PodFacts } from './kind'
+import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'
 import { podStateOf } from './podState'
-import { current, failed, inProgress, type ObjectStatus, unknown } from './result'
 
 export const pod: Kind = {
   kind: 'Pod',

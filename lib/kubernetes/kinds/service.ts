@@ -2,7 +2,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from './fields'
 import { labelsIn } from './identity'
 import type { Kind, ServiceFacts } from './kind'
-import { current, inProgress, type ObjectStatus } from './result'
+import { current, inProgress, type ObjectStatus } from './objectStatus'
 
 export const service: Kind = {
   kind: 'Service',

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt, textAt } from './fields'
 import type { Kind } from './kind'
-import { podCountsOf } from './replicated'
-import { current, inProgress, type ObjectStatus } from './result'
+import { current, inProgress, type ObjectStatus } from './objectStatus'
+import { podCountsOf } from './podCounts'
 
 export const statefulSet: Kind = {
   kind: 'StatefulSet',

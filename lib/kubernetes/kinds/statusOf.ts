@@ -8,9 +8,9 @@ import { type Condition, conditionsOf, integerAt, objectAt } from './fields'
 import { groupOf } from './identity'
 import type { StatusRule } from './kind'
 import { kindOfObject } from './kinds'
-import { current, failed, inProgress, type ObjectStatus, unknown } from './result'
+import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'
 
-export type { ObjectStatus } from './result'
+export type { ObjectStatus } from './objectStatus'
 
 /** `nowMs` is the time of the version in epoch milliseconds. It affects only the 15 s scheduling window of a Pod. */
 export function statusOf(object: JsonObject, nowMs: number): ObjectStatus {

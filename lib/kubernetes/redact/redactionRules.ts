@@ -3,7 +3,7 @@
  * comparisons. An ambiguous rule covers both interpretations.
  */
 import type { RedactionDefault, RedactionRule } from '../../core/cluster/redactionRule'
-import { decodeValue } from '../decode/decodedObjects'
+import { decodeValue } from '../decode/decodedObjectCache'
 import { isJsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'
 import { matchesObjectType, matchesResource } from '../decode/typedResource'

@@ -3,7 +3,7 @@
  * object predates an upgrade or because the storage version must be readable by the previous release.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { convertCrd, preservingUnknownFields } from './definitionOfToday'
+import { convertCrd, preservingUnknownFields } from './convertCrd'
 import {
   convertDisruptionBudget,
   convertEndpointSlice,
@@ -14,7 +14,7 @@ import {
   convertResourceSlice,
   convertWebhooks,
   specConverter,
-} from './formsOfToday'
+} from './versionConversions'
 
 export interface Served {
   readonly object: JsonObject

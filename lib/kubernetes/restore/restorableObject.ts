@@ -7,7 +7,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
 import { asServed } from './asServed'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
-import { immutableFieldsRemark } from './lockedFields'
+import { immutableFieldsRemark } from './immutableFields'
 import { restorableService } from './restorableService'
 
 export interface Restorable {

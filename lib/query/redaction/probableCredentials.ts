@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
-import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
+import { findProbableCredentials } from '../../kubernetes/redact/findProbableCredentials'
 import type { ChangeRow } from '../../store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'

@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
-import { requiredObjectsOf } from '../../kubernetes/restore/needs'
+import { requiredObjectsOf } from '../../kubernetes/restore/requiredObjects'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ValueRow } from '../../store/store'

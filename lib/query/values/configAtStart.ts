@@ -1,6 +1,6 @@
 import type { PodConfigItem } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'

@@ -1,5 +1,5 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { timeAt } from '../../kubernetes/kinds/identity'

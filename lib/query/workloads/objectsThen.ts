@@ -1,4 +1,4 @@
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'

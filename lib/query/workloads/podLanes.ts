@@ -1,5 +1,5 @@
 import type { WorkloadPod } from '../../contract'
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { ClusterRow } from '../../store/store'
 import type { OwnedRow, PodStepRow } from '../../store/workloadStore'

@@ -1,5 +1,5 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { labelsIn, metadataOf, selects } from '../../kubernetes/kinds/identity'

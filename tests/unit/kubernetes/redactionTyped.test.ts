@@ -5,7 +5,7 @@ import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { objectTypeOf } from '@/lib/kubernetes/decode/objectType'
 import { resolveTypedResource } from '@/lib/kubernetes/decode/typedResource'
-import { containsSecret } from '@/lib/kubernetes/redact/holdsSecret'
+import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
 import { readRecordedHistory } from '../../support/recordedHistory'
 
 const canary = 'hunter2-canary'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ResponseOf } from '@/lib/contract'
 import { endpoints } from '@/lib/contract'
-import { decodeValue } from '@/lib/kubernetes/decode/decodedObjects'
+import { decodeValue } from '@/lib/kubernetes/decode/decodedObjectCache'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
 import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'

@@ -1,9 +1,9 @@
 import type { JsonObject } from '../../decode/decodeObject'
 import { conditionsOf, integerAt, objectAt, textAt } from '../fields'
 import type { PodCounts } from '../kind'
-import type { ObjectStatus } from '../result'
+import type { ObjectStatus } from '../objectStatus'
+import { assessment, type HealthAssessment, healthy } from './assessment'
 import { countHealth } from './conventions'
-import { assessment, type HealthAssessment, healthy } from './verdict'
 
 export const healthOfStatus = {
   Current: 'Healthy',

@@ -2,8 +2,8 @@ import type { HealthStatus } from '../../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../fields'
 import type { PodCounts } from '../kind'
-import { assessment, type HealthAssessment, healthy } from './verdict'
-import { healthFromKeywords } from './words'
+import { assessment, type HealthAssessment, healthy } from './assessment'
+import { healthFromKeywords } from './keywords'
 
 /** Reads the status of a custom resource by the conventions that most operators follow. */
 

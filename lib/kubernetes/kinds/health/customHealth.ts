@@ -4,9 +4,9 @@ import { daemonSetCounts } from '../daemonSet'
 import { integerAt, objectAt, textAt } from '../fields'
 import { groupOf, metadataOf } from '../identity'
 import type { PodCounts } from '../kind'
+import { assessment, type HealthAssessment } from './assessment'
 import { builtInHealthRules } from './builtInRules'
 import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
-import { assessment, type HealthAssessment } from './verdict'
 
 /** The health of a custom resource: the user's rules, then the built-in rules, then the general conventions. */
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { immutableFieldsRemark } from '@/lib/kubernetes/restore/lockedFields'
+import { immutableFieldsRemark } from '@/lib/kubernetes/restore/immutableFields'
 
 it.each<[string, object, object, RegExp | null]>([
   ['RoleBinding', { roleRef: { name: 'view' } }, { roleRef: { name: 'edit' } }, /^roleRef cannot .*replace --force/],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { requiredObjectsOf } from '@/lib/kubernetes/restore/needs'
+import { requiredObjectsOf } from '@/lib/kubernetes/restore/requiredObjects'
 
 const pod = {
   serviceAccountName: 'runner',

@@ -3,7 +3,7 @@
  * copies in annotations, and manifest files in ConfigMaps or under plain keys. A reference to a Secret does not match,
  * because it has neither data nor metadata.
  */
-import { decodeValue } from '../decode/decodedObjects'
+import { decodeValue } from '../decode/decodedObjectCache'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
 import type { ObjectType } from '../decode/objectType'
 import { parseContainer } from '../decode/recogniseValue'
