@@ -1,5 +1,5 @@
 import { exposition } from '@/lib/query/service/exposition'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 import { textResponse } from '../api/_http/answers'
 import { rawRouteOf } from '../api/_http/routeOf'
 

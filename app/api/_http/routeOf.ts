@@ -18,7 +18,7 @@ import {
   scopeOf,
   serverContext,
   serverContextIfProvided,
-} from '@/lib/query/service/serving'
+} from '@/lib/query/service/serverContext'
 import { errorResponse, jsonResponse, problemResponse } from './answers'
 import { releaseWhenSent } from './heldPlace'
 import { parseBody } from './parseBody'

@@ -4,12 +4,12 @@ import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow } from '../../
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
 import { changeItem } from '../common/changeItem'
-import { resolvePrefix } from '../common/eitherSlash'
 import { kindNames } from '../common/kinds'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { prunedSince } from '../common/pruned'
 import type { Scope } from '../common/scope'
-import { prunedSince } from '../common/thinned'
-import { selectClusters } from './clustersAsked'
+import { resolvePrefix } from '../common/slashFallback'
+import { selectClusters } from './selectClusters'
 
 /**
  * The time of the previous page's last change, and the position in each cluster that has contributed a change. Other

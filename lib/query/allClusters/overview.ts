@@ -5,7 +5,7 @@ import { activity } from '../changes/activity'
 import type { Scope } from '../common/scope'
 import { leaderChangeItem } from '../members/leaderChanges'
 import { workloadCounts } from '../workloads/list'
-import { ifAllowed, selectClusters } from './clustersAsked'
+import { ifAllowed, selectClusters } from './selectClusters'
 
 const dayMs = 86_400_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])

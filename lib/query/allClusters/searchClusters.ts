@@ -4,7 +4,7 @@ import { search } from '../changes/search'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { workloads } from '../workloads/list'
-import { selectClusters } from './clustersAsked'
+import { selectClusters } from './selectClusters'
 
 /** A single letter would match almost every workload. */
 const minWorkloadQueryLength = 2

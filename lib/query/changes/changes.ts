@@ -8,8 +8,8 @@ import { parseInstant } from '../common/instant'
 import { keyIfGiven, prefixRange } from '../common/keyBytes'
 import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
+import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
-import { prunedSince } from '../common/thinned'
 
 /** Lists the changes that match all of the given filters. */
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {

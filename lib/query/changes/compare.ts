@@ -6,11 +6,11 @@ import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../sto
 import { profilesOf } from '../applications/profilesOf'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { resolveCoveredPoint } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-import { prunedAt } from '../common/thinned'
 import { isOfApp } from '../restore/recordedObject'
 import { compareClusters } from './compareClusters'
 

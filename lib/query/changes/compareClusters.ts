@@ -5,14 +5,14 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { resolveCoveredPoint } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-import { prunedAt } from '../common/thinned'
+import { readRow } from '../restore/exportTarget'
 import { isOfApp, recordedObject } from '../restore/recordedObject'
-import { readRow } from '../restore/rowsThen'
-import { userSpecifiedFields } from '../restore/writtenObject'
+import { userSpecifiedFields } from '../restore/withoutServerFields'
 
 /**
  * Compares two clusters, each at its own point in history, by merging their keys in key order. UIDs, addresses and

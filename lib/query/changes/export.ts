@@ -2,13 +2,19 @@ import type { InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { resolveCoveredPoint } from '../common/moment'
 import { scopeNotice } from '../common/recordedScope'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { type AppMembers, appMembersOf, isSelected } from '../restore/appMembers'
+import {
+  type ExportSelection,
+  type ExportTarget,
+  listKeysIn,
+  namespaceSelections,
+  readRow,
+} from '../restore/exportTarget'
 import { planRollback } from '../restore/plainRollback'
 import { restoreFile } from '../restore/restoreFile'
-import { type ExportSelection, type ExportTarget, listKeysIn, namespaceSelections, readRow } from '../restore/rowsThen'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { versionAt } from '../values/value'
 import { ndjsonLine, unknownLine } from './exportLines'

@@ -2,8 +2,8 @@ import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow, RevisionAt } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseRange, timeOrNull } from '../common/instant'
-import { resolveCoveredPoint } from '../common/moment'
 import { snapshotOf } from '../common/recordedSnapshot'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 
 /**

@@ -6,8 +6,8 @@ import { changeItem } from '../common/changeItem'
 import { keyOf } from '../common/keyBytes'
 import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
+import { removedOf } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
-import { removedOf } from '../common/thinned'
 
 /** Lists the versions of one key across all epochs, newest first. Rejects with NOT_FOUND if there are none. */
 export async function history(scope: Scope, input: InputOf<'history'>): Promise<ResponseOf<'history'>> {

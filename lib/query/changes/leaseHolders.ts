@@ -6,8 +6,8 @@ import type { ClusterRow, RevisionAt, ValueRow } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { keyFieldsOf, prefixRange } from '../common/keyBytes'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
+import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
-import { prunedSince } from '../common/thinned'
 
 const leasesLimit = 200
 const changesLimit = 1_000

@@ -1,10 +1,10 @@
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
+import { prunedSince } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
-import { prunedSince } from '../common/thinned'
 
 /** A live collector confirms its position every few seconds. */
 const currentWithinMs = 10_000

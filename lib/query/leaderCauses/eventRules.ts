@@ -1,5 +1,5 @@
+import { andListText, millisecondsText, percentText, roundedCountText } from './evidenceText'
 import { leaderOf, type MemberSignals, type Signals, type Span } from './signals'
-import { andListText, millisecondsText, percentText, roundedCountText } from './words'
 
 /**
  * Causes that follow from what happened to members. `find` returns null without evidence. The texts use durations

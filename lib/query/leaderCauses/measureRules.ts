@@ -1,5 +1,5 @@
+import { percentText, plural, roundedCountText, secondsText } from './evidenceText'
 import type { Reading, SignalName } from './signals'
-import { percentText, plural, roundedCountText, secondsText } from './words'
 
 /**
  * Scores a metric from the minute before a leader was lost as a possible cause. A reading is not a cause if it is below

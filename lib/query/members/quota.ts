@@ -1,7 +1,7 @@
 import type { Cluster } from '../../contract'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { timeOf } from '../common/instant'
-import { prefixOfKey } from '../common/mainPrefix'
+import { prefixOfKey } from '../common/prefixOfKey'
 
 /** Forecasts when the database reaches its quota with a linear fit of recent sizes, and finds the busiest prefix. */
 

@@ -11,9 +11,9 @@ import { ScopeError } from '../../core/errors'
 import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/retention'
 import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
+import { horizonItem } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'
-import { horizonItem } from '../common/thinned'
 
 const noCutoffs: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 

@@ -4,7 +4,7 @@ import { changeCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { checkRangeCoverage } from './provenRange'
+import { checkRangeCoverage } from './rangeCoverage'
 
 /** Verifies the hash chain, every value, and that no revision is missing outside a gap. Slow on a large history. */
 export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<ResponseOf<'verify'>> {

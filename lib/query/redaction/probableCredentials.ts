@@ -4,7 +4,7 @@ import { findProbableCredentials } from '../../kubernetes/redact/findProbableCre
 import type { ChangeRow } from '../../store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { listKeysIn } from '../restore/rowsThen'
+import { listKeysIn } from '../restore/exportTarget'
 
 /** These resources are copies, bookkeeping or schemas. A rule for a Pod template also covers its copies. */
 const skipped =

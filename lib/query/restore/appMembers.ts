@@ -4,8 +4,8 @@ import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ValueRow } from '../../store/store'
 import type { Scope } from '../common/scope'
+import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
 import { isOfApp, recordedObject } from './recordedObject'
-import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './rowsThen'
 
 /** The objects of an application, as `resource/name`. Null means that all objects are selected. */
 export type AppMembers = ReadonlySet<string> | null

@@ -4,12 +4,12 @@ import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/rest
 import type { KeyAtRow, ValueRow } from '../../store/store'
 import { comment, restorePart, unknownPart } from '../changes/exportLines'
 import { timeOf } from '../common/instant'
+import { prunedAt } from '../common/pruned'
 import { recordedIn, scopeNotice } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
-import { prunedAt } from '../common/thinned'
 import { appMembersOf, isSelected } from './appMembers'
+import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
 import { isOfApp, recordedObject } from './recordedObject'
-import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './rowsThen'
 
 /** The maximum number of objects listed as created after the target revision. */
 const maxLaterObjects = 500

@@ -2,7 +2,7 @@ import { canAccessCluster } from '../../access'
 import type { ResponseOf } from '../../contract'
 import { timeOf } from '../common/instant'
 import type { WriteScope } from '../common/scope'
-import type { ServerContextInput } from './serving'
+import type { ServerContextInput } from './serverContext'
 
 export function configurationStatus({ configuration, startedAtMs }: ServerContextInput): ResponseOf<'configuration'> {
   return configuration?.() ?? { file: null, loadedAt: timeOf(startedAtMs), error: null, needsRestart: [] }

@@ -6,7 +6,7 @@ import { listClusters } from './clusters'
 import { eventFamilies } from './eventFamilies'
 import { health } from './health'
 import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
-import { loopSampleMs, type ServerContext } from './serving'
+import { loopSampleMs, type ServerContext } from './serverContext'
 
 /** Renders cluster and etcdscope metrics in the Prometheus text format. Unknown values are omitted instead of 0. */
 export async function exposition(scope: Scope, context: ServerContext): Promise<string> {

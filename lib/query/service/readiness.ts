@@ -1,5 +1,5 @@
 import { errorMessage } from '../../core/errors'
-import { serverContextIfProvided } from './serving'
+import { serverContextIfProvided } from './serverContext'
 
 /**
  * The process is ready once the database is open and migrated, and responds to a read. A failed collector does not

@@ -6,7 +6,7 @@ import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/without
 import { timeOf } from '../common/instant'
 import { keyOf, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import { withoutServerFields } from '../restore/writtenObject'
+import { withoutServerFields } from '../restore/withoutServerFields'
 import { redactedEntries, redactedText } from './redactedText'
 import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'

@@ -3,9 +3,9 @@ import { encryptionOf } from '../../kubernetes/decode/encryptionAtRest'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRef, ValueRow } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
-import { resolveCoveredPoint } from '../common/moment'
+import { readInBatches } from '../common/readInBatches'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-import { readInBatches } from '../common/sideBySide'
 
 /** Reports the key that encrypts each object, so that users know when an old encryption key can be removed. */
 

@@ -3,10 +3,10 @@ import type { InputOf, KeyItem, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { KeyAtRow } from '../../store/store'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
-import { resolveCoveredPoint } from '../common/moment'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
+import { prunedAt } from '../common/pruned'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-import { prunedAt } from '../common/thinned'
 
 type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
 

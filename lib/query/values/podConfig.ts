@@ -1,9 +1,9 @@
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
-import { type ResolvedPoint, resolveCoveredPoint } from '../common/moment'
+import { readInBatches } from '../common/readInBatches'
+import { type ResolvedPoint, resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
-import { readInBatches } from '../common/sideBySide'
 import { ConfigVersions, configItemsOf } from './configAtStart'
 
 /** Limits on the Pods examined and the items returned. Filtering by namespace helps to stay within them. */

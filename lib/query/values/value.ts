@@ -8,7 +8,7 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf, keyOf, keyRange } from '../common/keyBytes'
-import { resolvePoint } from '../common/moment'
+import { resolvePoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */

@@ -7,7 +7,7 @@ import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
-import { descendantsOf } from './belongings'
+import { descendantsOf } from './descendants'
 import { identityOf } from './items'
 import type { Span } from './span'
 

@@ -8,7 +8,7 @@ import type { KeyName, ObjectRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
-import type { Descendants } from './belongings'
+import type { Descendants } from './descendants'
 import type { Span } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */

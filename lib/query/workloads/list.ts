@@ -9,7 +9,7 @@ import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
 import { insightsAt } from './insightItems'
 import { shownStatus, workloadItems } from './items'
-import { withPodRejections } from './refusals'
+import { withPodRejections } from './podRejections'
 import { resolveTimedPoint } from './span'
 
 /** Lists the workloads of a cluster at any point in history, unhealthy ones first. */

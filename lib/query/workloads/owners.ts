@@ -4,8 +4,8 @@ import type { ClusterRow } from '../../store/store'
 import type { KeyName } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { textOfKey } from './belongings'
-import type { ObjectCache } from './objectsThen'
+import { textOfKey } from './descendants'
+import type { ObjectCache } from './objectCache'
 import type { Span } from './span'
 
 /** Follows an object's controller references at the end of a range, nearest owner first. */

@@ -3,8 +3,8 @@ import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ClusterRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseInstant } from '../common/instant'
-import { type ResolvedPoint, resolveCoveredPoint, resolvePoint } from '../common/moment'
 import { snapshotOf } from '../common/recordedSnapshot'
+import { type ResolvedPoint, resolveCoveredPoint, resolvePoint } from '../common/resolvePoint'
 import type { Scope } from '../common/scope'
 
 /** A point in history with its time. Workload state can depend on both the revision and the time. */

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { type Alert, type AlertRule, type BacktestResponse, type EndpointName, endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import {
   type AlertInput,
   type AlertStore,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { deletions } from '@/lib/query/changes/deletions'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { StoreReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'

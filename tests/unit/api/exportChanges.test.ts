@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { systemClock } from '@/lib/core/clock'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openAuditStore } from '@/lib/store'
 import { configMapRequest } from '../../support/auditEvents'
 import { runCli } from '../../support/commandLine'

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { limits } from '@/lib/http/limits'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 import { callRoute } from './routes'

@@ -3,7 +3,7 @@ import { wantedFamilies, wantedMetric } from '@/lib/collector/members/metrics/wa
 import { metricCatalogue } from '@/lib/contract/clusters/metricCatalogue'
 import { systemClock } from '@/lib/core/clock'
 import { exposedFamilies } from '@/lib/query/service/exposition'
-import { provideServerContext, serverContext } from '@/lib/query/service/serving'
+import { provideServerContext, serverContext } from '@/lib/query/service/serverContext'
 import { openWriter } from '@/lib/store'
 import { sampleLevels } from '@/lib/store/sql/samples/rollups'
 import { noChannels, openToAll } from '../../support/fakeOperator'

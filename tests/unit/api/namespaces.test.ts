@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Caller } from '@/lib/access'
 import { type EndpointName, endpoints } from '@/lib/contract'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createAccess } from '@/lib/access/access'
 import { systemClock } from '@/lib/core/clock'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
 import { type IdentityProvider, startIdentityProvider } from '../../support/identityProvider'

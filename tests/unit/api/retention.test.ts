@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { endpoints, keepAll, type ResponseOf, type RetentionPolicy } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { changedFrame, resyncFrame } from '@/lib/contract'
 import { eventStream, LiveHub } from '@/lib/live'
-import { provideServerContext } from '@/lib/query/service/serving'
+import { provideServerContext } from '@/lib/query/service/serverContext'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { clusterRow, emptyRecord, type FakeRecord, fakeReader } from '../../support/fakeReader'
 import { FakeClock } from '../../support/fakeReaderClock'

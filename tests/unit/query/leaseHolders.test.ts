@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
-import { etcdUsers, leases } from '@/lib/query/members/etcdNow'
+import { etcdUsers, leases } from '@/lib/query/members/liveEtcd'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 import { eventsOf, recordPlain } from '../../support/plainHistory'
 

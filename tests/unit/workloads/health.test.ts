@@ -5,7 +5,7 @@ import { workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workl
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { factsOf } from '@/lib/kubernetes/kinds/facts'
-import { listManagerConflicts } from '@/lib/query/changes/fights'
+import { listManagerConflicts } from '@/lib/query/changes/managerConflicts'
 import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import { releases } from '@/lib/query/delivery/releases'

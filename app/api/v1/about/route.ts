@@ -1,7 +1,7 @@
 import { jsonResponse } from '@/app/api/_http/answers'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { about } from '@/lib/query/service/about'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('about', async (context, _input, request) =>

@@ -1,6 +1,6 @@
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { alertRuleCode, importAlertRules } from '@/lib/alerts/handlers/ruleCode'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

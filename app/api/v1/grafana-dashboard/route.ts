@@ -1,7 +1,7 @@
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { exposedFamilies } from '@/lib/query/service/exposition'
 import { grafanaDashboard } from '@/lib/query/service/grafanaDashboard'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('grafanaDashboard', async (context, _input, request) => {

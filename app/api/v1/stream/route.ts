@@ -2,7 +2,7 @@ import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { canAccessCluster } from '@/lib/access'
 import { eventStream } from '@/lib/live'
 import { clusterOf } from '@/lib/query/common/scope'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 

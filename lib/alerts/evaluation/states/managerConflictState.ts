@@ -1,4 +1,4 @@
-import { contestedFieldsWithin, summarizeReversions } from '@/lib/query/changes/fights'
+import { contestedFieldsWithin, summarizeReversions } from '@/lib/query/changes/managerConflicts'
 import type { RecordedState } from './state'
 
 const cacheTtlMs = 60_000

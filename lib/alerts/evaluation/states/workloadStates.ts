@@ -1,7 +1,7 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { ScopeError } from '@/lib/core/errors'
 import { insightMessage, insightsAt } from '@/lib/query/workloads/insightItems'
-import { withPodRejections } from '@/lib/query/workloads/refusals'
+import { withPodRejections } from '@/lib/query/workloads/podRejections'
 import type {
   ClusterRef,
   RolloutRow,

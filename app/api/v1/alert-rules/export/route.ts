@@ -1,6 +1,6 @@
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { alertRuleFile } from '@/lib/alerts/handlers/backtestAlertRule'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('alertRuleFile', async (context, _input, request) => {

@@ -2,9 +2,9 @@ import { jsonResponse } from '@/app/api/_http/answers'
 import { readText } from '@/app/api/_http/parseBody'
 import { onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { auditBatchBytes } from '@/lib/http/rejectedBatches'
-import { ingestAuditEvents } from '@/lib/query/audit/takeEvents'
+import { ingestAuditEvents } from '@/lib/query/audit/ingestAuditEvents'
 import { clusterOf } from '@/lib/query/common/scope'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({

@@ -1,5 +1,5 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { withSlashFallback } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/slashFallback'
 import { blame } from '@/lib/query/values/blame'
 
 export const dynamic = 'force-dynamic'

@@ -1,7 +1,7 @@
 import { downloadResponse } from '@/app/api/_http/pieceStream'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { exportKeys } from '@/lib/query/changes/export'
-import { scopeOf } from '@/lib/query/service/serving'
+import { scopeOf } from '@/lib/query/service/serverContext'
 
 export const dynamic = 'force-dynamic'
 

@@ -1,5 +1,5 @@
 import { routeOf } from '@/app/api/_http/routeOf'
-import { withSlashFallback } from '@/lib/query/common/eitherSlash'
+import { withSlashFallback } from '@/lib/query/common/slashFallback'
 import { keys } from '@/lib/query/values/keys'
 
 export const dynamic = 'force-dynamic'

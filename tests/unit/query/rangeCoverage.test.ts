@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkRangeCoverage } from '@/lib/query/record/provenRange'
+import { checkRangeCoverage } from '@/lib/query/record/rangeCoverage'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const at = (seconds: number) => seconds * 1000

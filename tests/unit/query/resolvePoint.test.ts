@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { prefixRange } from '@/lib/query/common/keyBytes'
-import { resolveCoveredPoint, resolvePoint } from '@/lib/query/common/moment'
+import { resolveCoveredPoint, resolvePoint } from '@/lib/query/common/resolvePoint'
 import type { Scope } from '@/lib/query/common/scope'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 

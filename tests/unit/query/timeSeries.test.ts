@@ -5,7 +5,7 @@ import { pointLimit, timeGrid } from '@/lib/query/common/timeGrid'
 import { fullAt, growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import { onGrid, series } from '@/lib/query/members/series'
 import { upSeries } from '@/lib/query/members/upSeries'
-import { topWriters } from '@/lib/query/record/ledger'
+import { topWriters } from '@/lib/query/record/topWriters'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const hour = 3_600_000

@@ -2,9 +2,9 @@ import type { VerifyResponse } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { parseRange, timeOf } from '../common/instant'
+import { prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
-import { prunedSince } from '../common/thinned'
 
 type RangeCoverage = NonNullable<VerifyResponse['range']>
 

@@ -2,7 +2,7 @@ import type { InputOf, ResponseOf, StorageCost } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { selectClusters } from './clustersAsked'
+import { selectClusters } from './selectClusters'
 
 const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */

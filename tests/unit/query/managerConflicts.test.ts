@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { listManagerConflicts } from '@/lib/query/changes/fights'
+import { listManagerConflicts } from '@/lib/query/changes/managerConflicts'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 const encoder = new TextEncoder()
