@@ -8,10 +8,10 @@ import { ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock } from '../core/time/steadyClock'
 import { openCollectorStores, type StoreWriter } from '../store'
+import { withAddressMasking } from './addressMasking'
 import { runChild } from './childEntry'
 import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
-import { withAddressMasking } from './keptAddresses'
 import { startTracing } from './startTracing'
 
 /** If the collector shares a machine with etcd, etcd gets the CPU first. */

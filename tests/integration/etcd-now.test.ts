@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
-import { createLiveEtcd } from '../../lib/runtime/etcdNow'
+import { createLiveEtcd } from '../../lib/runtime/liveEtcd'
 import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'

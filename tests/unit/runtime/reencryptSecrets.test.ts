@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { openSecrets, sealSecrets } from '@/lib/alerts/notify/channels/sealedSecrets'
 import { systemClock as clock } from '@/lib/core/clock'
 import { loadSecretKeys } from '@/lib/runtime/dataFolder'
-import { reencryptSecrets } from '@/lib/runtime/renewSecrets'
+import { reencryptSecrets } from '@/lib/runtime/reencryptSecrets'
 import { openOperatorWriter, openReader, openServerStores, openWriter } from '@/lib/store'
 
 const [old, next] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]

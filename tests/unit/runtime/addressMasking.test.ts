@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { networkOf, withAddressMasking } from '@/lib/runtime/keptAddresses'
+import { networkOf, withAddressMasking } from '@/lib/runtime/addressMasking'
 import type { AuditRequest, AuditStore } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { readAuditRequests } from '../../support/recordedAudit'
