@@ -5,7 +5,7 @@ import { errorMessage } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import type { ClusterRef, Ownership, StoreWriter } from '../store'
-import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/retention'
+import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/interfaces/retention'
 
 /**
  * Runs retention in the collector, which is the only writer of history: at startup, hourly, and soon after a policy

@@ -1,7 +1,7 @@
 import type { ChangeOp, InsightKind, RetentionClass, Significance } from '../contract'
-import type { AuditCertainty } from './audit'
+import type { AuditCertainty } from './interfaces/audit'
+import type { PodStepRow, RolloutRow, StepStatus, StoredCause, TrackedRole } from './interfaces/workloads'
 import type { ActivityBy, ChangeInput, SampleInput } from './store'
-import type { PodStepRow, RolloutRow, StepStatus, StoredCause, TrackedRole } from './workloadStore'
 
 /** Enums are stored as indexes into these lists. The indexes are part of the file format, so only append. */
 export const opCodes = ['create', 'update', 'delete'] as const satisfies readonly ChangeOp[]

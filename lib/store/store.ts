@@ -1,18 +1,18 @@
 import type { CollectorState, StreamTopic } from '../contract'
 import type { LeaderTransition } from '../contract/clusters/leaderTransition'
 import type { RecordingScope } from '../core/cluster/recordingScope'
-import type { AlertReader } from './alerts'
-import type { ApiResourceReader, ApiResourceWriter } from './apiResources'
-import type { AuditReader } from './audit'
-import type { ChangeInput, GapInput } from './change'
-import type { ClusterLifecycleWriter } from './clusterLifecycle'
-import type { ClusterRef, Ownership } from './identity'
-import type { MemberStateInput, MetricImporter } from './metricImport'
-import type { NotifyReader } from './notify'
-import type { OperatorLogReader } from './operatorLog'
-import type { RedactionReader } from './redaction'
-import type { ResourceCursorWriter } from './resourceCursors'
-import type { RetentionReader, RetentionWriter } from './retention'
+import type { AlertReader } from './interfaces/alerts'
+import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
+import type { AuditReader } from './interfaces/audit'
+import type { ChangeInput, GapInput } from './interfaces/change'
+import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
+import type { ClusterRef, Ownership } from './interfaces/identity'
+import type { MemberStateInput, MetricImporter } from './interfaces/metricImport'
+import type { NotifyReader } from './interfaces/notify'
+import type { OperatorLogReader } from './interfaces/operatorLog'
+import type { RedactionReader } from './interfaces/redaction'
+import type { ResourceCursorWriter } from './interfaces/resourceCursors'
+import type { RetentionReader, RetentionWriter } from './interfaces/retention'
 import type {
   ActivityBy,
   ChangeFilter,
@@ -28,15 +28,15 @@ import type {
   RevisionAt,
   SeriesPoints,
   ValueRow,
-} from './rows'
-import type { SampleInput, SampleReader } from './samples'
-import type { WorkloadReader, WorkloadWriter } from './workloadStore'
+} from './interfaces/rows'
+import type { SampleInput, SampleReader } from './interfaces/samples'
+import type { WorkloadReader, WorkloadWriter } from './interfaces/workloads'
 
-export type * from './change'
-export type { ClusterRef, Ownership } from './identity'
-export type { MemberStateInput } from './metricImport'
-export type * from './rows'
-export type { SampleInput } from './samples'
+export type * from './interfaces/change'
+export type { ClusterRef, Ownership } from './interfaces/identity'
+export type { MemberStateInput } from './interfaces/metricImport'
+export type * from './interfaces/rows'
+export type { SampleInput } from './interfaces/samples'
 
 /**
  * The history interface: what the collector writes and what queries read. README.md in this directory describes the

@@ -3,7 +3,7 @@ import type { AccessSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
 import type { NotifyAccess } from '../../lib/query/common/scope'
 import type { AccessStore } from '../../lib/store'
-import type { OperatorWriter } from '../../lib/store/operator'
+import type { OperatorWriter } from '../../lib/store/interfaces/operator'
 
 /** An operator for tests that only read. Every method rejects. */
 export function fakeOperator(): OperatorWriter {

@@ -1,5 +1,5 @@
 import { type AlertRuleInput, alertRuleInput } from '../../contract'
-import type { AlertRuleRow } from '../../store/alerts'
+import type { AlertRuleRow } from '../../store/interfaces/alerts'
 
 /**
  * A rule after merging the built-in, configured and user-created rules. Only one rule of each name is used. The

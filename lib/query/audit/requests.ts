@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { InputOf, ResponseOf } from '../../contract'
-import { maxClientLoads } from '../../store/audit'
+import { maxClientLoads } from '../../store/interfaces/audit'
 import { parseRange, timeOf } from '../common/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'

@@ -1,5 +1,5 @@
 import type { RemovedChanges, RetentionHorizon } from '../../contract'
-import type { HorizonRow } from '../../store/retention'
+import type { HorizonRow } from '../../store/interfaces/retention'
 import type { ChangeFilter, ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 import type { Scope } from './scope'

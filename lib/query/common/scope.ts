@@ -3,7 +3,7 @@ import type { NotifySettings, RedactSettings } from '../../config/settings'
 import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
-import type { OperatorWriter } from '../../store/operator'
+import type { OperatorWriter } from '../../store/interfaces/operator'
 import type { ClusterRow, StoreReader } from '../../store/store'
 
 /** The context of every query: the database reader, the current time and an abort signal. Queries are stateless. */

@@ -8,7 +8,7 @@ import {
   retentionRun,
 } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/retention'
+import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/interfaces/retention'
 import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
 import { horizonItem } from '../common/pruned'

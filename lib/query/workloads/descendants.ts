@@ -1,5 +1,5 @@
+import type { KeyName, OwnedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import type { KeyName, OwnedRow } from '../../store/workloadStore'
 import type { Scope } from '../common/scope'
 import type { Span } from './span'
 

@@ -1,7 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { causeOf } from './cause'

@@ -1,6 +1,6 @@
 import type { Insight, InsightKind } from '../../contract'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
-import type { KeyName, StoredInsight } from '../../store/workloadStore'
+import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
 
 /** Converts stored insights to messages, with the objects that they refer to. */
 

@@ -1,7 +1,7 @@
 import type { OwnedObject } from '../../contract'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/kinds/identity'
+import type { KeyName } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import type { KeyName } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { textOfKey } from './descendants'

@@ -1,5 +1,5 @@
+import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import type { StoredInsight, TrackedRow } from '../../store/workloadStore'
 import { prefixRange } from '../common/keyBytes'
 import { eventOf, prefixOf } from './events'
 

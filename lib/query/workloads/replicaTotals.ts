@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import type { StatusLane } from '../../store/workloadStore'
+import type { StatusLane } from '../../store/interfaces/workloads'
 import type { Span } from './span'
 import { type Delta, steppedPoints } from './steppedPoints'
 

@@ -1,6 +1,6 @@
 import type { Rollout } from '../../contract'
+import type { RolloutRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import type { RolloutRow } from '../../store/workloadStore'
 import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf, WorkloadGroup } from '../../contract'
 import { needsAttention } from '../../core/cluster/healthRule'
-import type { RolloutRow, StatusStepRow } from '../../store/workloadStore'
+import type { RolloutRow, StatusStepRow } from '../../store/interfaces/workloads'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'

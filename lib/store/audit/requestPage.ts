@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
-import type { AuditRequest } from '../audit'
+import type { AuditRequest } from '../interfaces/audit'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**

@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { AccessOperator, UserRow } from '../access'
+import type { AccessOperator, UserRow } from '../interfaces/access'
 import { findLocalUser, findUser, storedGrant, withGrant } from './accessRows'
 import { type Models, nameTaken } from './client'
 import type { LoggedChanges, Subject } from './loggedChanges'

@@ -1,5 +1,5 @@
 import { type Grant, grant } from '@/lib/contract/access/access'
-import type { UserRow } from '../access'
+import type { UserRow } from '../interfaces/access'
 import { type Models, withTimes } from './client'
 
 interface StoredGrant {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { AccessStore } from '../access'
+import type { AccessStore } from '../interfaces/access'
 import { findLocalUser, findUser, foldCase, withGrant } from './accessRows'
 import { createMetadataClient, type Models, withTimes } from './client'
 

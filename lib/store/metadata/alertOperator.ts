@@ -1,4 +1,4 @@
-import type { AlertOperator } from '../alerts'
+import type { AlertOperator } from '../interfaces/alerts'
 import { type Models, nameTaken } from './client'
 import type { Announce, LoggedChanges, Subject } from './loggedChanges'
 

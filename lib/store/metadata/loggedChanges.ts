@@ -1,8 +1,8 @@
 import type { StreamTopic } from '@/lib/contract'
 import type { Clock } from '@/lib/core/clock'
 import { nextLogEntry } from '../chain/operatorLogChain'
-import type { OperatorKind } from '../operatorLog'
-import { announceSql } from '../sql/clusters/pulses'
+import type { OperatorKind } from '../interfaces/operatorLog'
+import { announceSql } from '../sql/clusters/changeCounters'
 import { lockPart } from '../sql/engine/postgresql/locks'
 import type { MetadataClient, Models } from './client'
 

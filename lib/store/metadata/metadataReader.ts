@@ -1,8 +1,8 @@
 import { labelMatcher } from '@/lib/contract/alerts/alertExpression'
 import { nextLogEntry } from '../chain/operatorLogChain'
 import type { Channel, Silence } from '../generated/sqlite/client'
-import type { ChannelRow, SilenceRow } from '../notify'
-import { operatorKinds } from '../operatorLog'
+import type { ChannelRow, SilenceRow } from '../interfaces/notify'
+import { operatorKinds } from '../interfaces/operatorLog'
 import type { StoreReader } from '../store'
 import { type MetadataClient, withTimes } from './client'
 

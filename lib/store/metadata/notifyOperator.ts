@@ -1,4 +1,4 @@
-import type { NotifyOperator } from '../notify'
+import type { NotifyOperator } from '../interfaces/notify'
 import { type Models, nameTaken } from './client'
 import type { Announce, LoggedChanges, Subject } from './loggedChanges'
 

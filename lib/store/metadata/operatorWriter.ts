@@ -1,6 +1,6 @@
 import type { Clock } from '@/lib/core/clock'
-import type { OperatorWriter } from '../operator'
-import type { RetentionOperator } from '../retention'
+import type { OperatorWriter } from '../interfaces/operator'
+import type { RetentionOperator } from '../interfaces/retention'
 import { createAccessOperator } from './accessOperator'
 import { createAlertOperator } from './alertOperator'
 import { createMetadataClient, type Models } from './client'

@@ -1,5 +1,5 @@
-import type { AlertStore } from '../alerts'
-import type { NotifyWriter } from '../notify'
+import type { AlertStore } from '../interfaces/alerts'
+import type { NotifyWriter } from '../interfaces/notify'
 import { monitorDatabase } from './databaseMonitor'
 import { remoteReader, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'

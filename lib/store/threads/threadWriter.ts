@@ -1,8 +1,8 @@
-import type { ClusterRef, Ownership } from '../identity'
-import type { Cutoffs } from '../retention'
+import type { ClusterRef, Ownership } from '../interfaces/identity'
+import type { Cutoffs } from '../interfaces/retention'
+import type { ObjectRow } from '../interfaces/workloads'
 import { openWriter, type WriterOptions } from '../sql/writer'
 import type { StoreWriter } from '../store'
-import type { ObjectRow } from '../workloadStore'
 
 export type ThreadWriter = Awaited<ReturnType<typeof openThreadWriter>>
 

@@ -1,6 +1,6 @@
 import type { Clock } from '@/lib/core/clock'
 import { ScopeError } from '@/lib/core/errors'
-import { type ChangeCounterWriter, createChangeCounterWriter } from '../clusters/pulses'
+import { type ChangeCounterWriter, createChangeCounterWriter } from '../clusters/changeCounters'
 import type { Database } from '../engine/database'
 import { databaseErrorKindOf } from '../engine/databaseError'
 import { storeError } from '../engine/openDatabase'

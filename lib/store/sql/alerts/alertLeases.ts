@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
-import type { AlertWriter } from '../../alerts'
+import type { AlertWriter } from '../../interfaces/alerts'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'

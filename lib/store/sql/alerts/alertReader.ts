@@ -1,4 +1,4 @@
-import type { AlertFilter, AlertReader } from '../../alerts'
+import type { AlertFilter, AlertReader } from '../../interfaces/alerts'
 import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'

@@ -1,5 +1,5 @@
 import { severities } from '@/lib/contract/api/constants'
-import type { AcknowledgeableAlert, AlertInput } from '../../alerts'
+import type { AcknowledgeableAlert, AlertInput } from '../../interfaces/alerts'
 import { int, int64, json, mapped, ofTable, optional, real, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

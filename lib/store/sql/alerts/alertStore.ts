@@ -1,5 +1,5 @@
 import type { Clock } from '@/lib/core/clock'
-import type { AlertStore } from '../../alerts'
+import type { AlertStore } from '../../interfaces/alerts'
 import { operatorParts } from '../access/operatorParts'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createAlertWriter } from './alertWriter'

@@ -1,5 +1,5 @@
+import type { NotificationState, NotifyReader } from '../../interfaces/notify'
 import type { MetadataReader } from '../../metadata/metadataReader'
-import type { NotificationState, NotifyReader } from '../../notify'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

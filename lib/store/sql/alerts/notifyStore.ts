@@ -1,5 +1,5 @@
 import type { Clock } from '@/lib/core/clock'
-import type { NotifyWriter } from '../../notify'
+import type { NotifyWriter } from '../../interfaces/notify'
 import { operatorParts } from '../access/operatorParts'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createNotifyWriter } from './notifyWriter'

@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { NotifyWriter } from '../../notify'
+import type { NotifyWriter } from '../../interfaces/notify'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, json, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'

@@ -1,5 +1,5 @@
-import type { Attribution, AuditStore, StoredRequest } from '../../audit'
 import { certaintyCodes, codeOf } from '../../codes'
+import type { Attribution, AuditStore, StoredRequest } from '../../interfaces/audit'
 import { findEpochId } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { type AuditReader, maxClientLoads, notableKinds } from '../../audit'
 import { certaintyCodes, fromCode } from '../../codes'
+import { type AuditReader, maxClientLoads, notableKinds } from '../../interfaces/audit'
 import { blob, int, int64, mapped, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns } from './pages'

@@ -1,8 +1,8 @@
 import type { Clock } from '@/lib/core/clock'
-import type { AuditStore } from '../../audit'
+import type { AuditStore } from '../../interfaces/audit'
 import { operatorParts } from '../access/operatorParts'
-import { recreateOnFailover } from '../engine/madeAnew'
 import { databasePath, openForWriting } from '../engine/openDatabase'
+import { recreateOnFailover } from '../engine/recreateOnFailover'
 import { createAuditWriter } from './auditWriter'
 
 /** Opens an existing, migrated database for audit events. Transactions stay short so as not to delay the collector. */

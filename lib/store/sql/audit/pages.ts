@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { createBoundedCache } from '@/lib/core/boundedCache'
-import type { AuditRequest } from '../../audit'
 import { unpackRequests } from '../../audit/requestPage'
+import type { AuditRequest } from '../../interfaces/audit'
 import { blob, int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

@@ -1,12 +1,12 @@
 import { ScopeError } from '@/lib/core/errors'
 import { maxInt64 } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
-import { leaseColumn } from '../changes/changeReader'
+import { leaseColumn } from '../changes/changeColumns'
 import { describeKey } from '../changes/keys'
-import { createSummaryReader } from '../changes/summaryReader'
 import { createLabelReader } from '../clusters/labels'
 import { blob, bytesOf, int, int64, lazy, numberOrNull, ofTable, type RowOf, text, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
+import { createSummaryReader } from '../summaries/summaryReader'
 import { createValueReader } from '../values/valueReader'
 
 /** Reads stored changes in the form and order in which the chain hashed them, one page at a time. */

@@ -1,22 +1,14 @@
 import { errorMessage } from '@/lib/core/errors'
 import { bytesPerChecksum, type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
-import { type LinkedRow, locateMismatch } from '../../chain/locate'
+import { type LinkedRow, locateMismatch } from '../../chain/locateMismatch'
 import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
 import { positionAt } from '../retention/linkRuns'
-import { readPrunedLink } from '../retention/statement'
-import { applyRetentionLink, retentionEntryFor } from '../retention/verifyThinning'
-import {
-  applyActionLink,
-  checkEpoch,
-  type EpochProgress,
-  type Finding,
-  findingAt,
-  initialProgress,
-} from './chainFaults'
+import { readPrunedLink } from '../retention/retentionEntry'
+import { applyRetentionLink, retentionEntryFor } from '../retention/verifyPruning'
 import {
   beforeAll,
   type ChainPosition,
@@ -26,8 +18,9 @@ import {
   rowsPerPage,
   withReadAhead,
 } from './chainRows'
+import { applyActionLink, checkEpoch, type EpochProgress, type Finding, findingAt, initialProgress } from './findings'
 import { namesOf } from './formerNames'
-import type { HistoryHead } from './recordHead'
+import type { HistoryHead } from './historyHead'
 
 /** Verification yields to the event loop after this many links, and after each page of changes. */
 const linksPerPage = 64

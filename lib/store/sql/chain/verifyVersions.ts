@@ -2,9 +2,9 @@ import { OP_DELETE, ORIGIN_RESYNC } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { type PrunedRangeRow, prunedRangeColumns } from '../retention/stretches'
-import type { Finding } from './chainFaults'
-import type { EpochFacts } from './recordHead'
+import { type PrunedRangeRow, prunedRangeColumns } from '../retention/prunedRanges'
+import type { Finding } from './findings'
+import type { EpochFacts } from './historyHead'
 
 /** Versions of a key are read in batches, because a Kubernetes Lease can have millions. */
 const versionsPerBatch = 500

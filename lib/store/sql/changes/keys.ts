@@ -3,7 +3,7 @@ import { byteText } from '@/lib/core/text/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
 import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
-import { createIdAllocator } from '../engine/numbers'
+import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
 
 /** Maps key bytes to small IDs, and stores the resource, namespace and name of each key. */

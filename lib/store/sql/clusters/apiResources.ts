@@ -1,4 +1,4 @@
-import type { ApiResourceRow } from '../../apiResources'
+import type { ApiResourceRow } from '../../interfaces/apiResources'
 import { flag, json, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

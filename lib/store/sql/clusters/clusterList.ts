@@ -1,7 +1,7 @@
-import type { ClusterList } from '../../clusterLifecycle'
+import type { ClusterList } from '../../interfaces/clusterLifecycle'
 import { int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import type { ChangeCounterWriter } from './pulses'
+import type { ChangeCounterWriter } from './changeCounters'
 
 interface Stored {
   readonly id: number

@@ -1,4 +1,4 @@
-import type { RetentionWriter } from '../../retention'
+import type { RetentionWriter } from '../../interfaces/retention'
 import { int, text } from '../engine/columns'
 import type { Database } from '../engine/database'
 import type { Statements } from '../engine/statements'

@@ -2,7 +2,7 @@ import { ScopeError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
-import { type SweepState, sweepState } from '../retention/sweepTurns'
+import { type SweepState, sweepState } from '../retention/sweepLease'
 
 /** The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected. */
 export interface OwnershipTable {

@@ -1,4 +1,4 @@
-import type { StoreUsage } from '../../retention'
+import type { StoreUsage } from '../../interfaces/retention'
 
 /**
  * The data that transactions of different clusters share: interned strings (`words`) and change counters (`pulses`).

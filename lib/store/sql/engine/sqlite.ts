@@ -3,7 +3,7 @@ import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } f
 import { traced } from '@/lib/core/tracing'
 import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
-import { createRowBuffer } from './heldRows'
+import { createRowBuffer } from './rowBuffer'
 
 /** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0013-sqlite-from-npm.md). */
 

@@ -1,7 +1,7 @@
 import { ScopeError } from '@/lib/core/errors'
 import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
-import type { PurgeOptions, Replacement } from '../../purge'
+import type { PurgeOptions, Replacement } from '../../interfaces/purge'
 import { hashOf } from '../../value/encoding'
 import {
   beforeAll,
@@ -12,11 +12,11 @@ import {
   withReadAhead,
 } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
-import { newestSeq } from '../chain/recordHead'
+import { newestSeq } from '../chain/historyHead'
 import { blob, code, int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { positionAt } from '../retention/linkRuns'
-import { retentionEntryFor } from '../retention/verifyThinning'
+import { retentionEntryFor } from '../retention/verifyPruning'
 import { createPurgedDigests } from './purgeEntry'
 
 /** Walks a cluster's chain and works out how each link changes. It only reads. */

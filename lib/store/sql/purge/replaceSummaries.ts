@@ -1,9 +1,9 @@
 import { packSummaries } from '../../summary/page'
-import { unpackSummaryPage } from '../changes/summaryReader'
-import { sealedThrough } from '../changes/summaryWriter'
 import { blob, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { pruneSummaries } from '../retention/thinSummaries'
+import { pruneSummaries } from '../retention/pruneSummaries'
+import { unpackSummaryPage } from '../summaries/summaryReader'
+import { sealedThrough } from '../summaries/summaryWriter'
 
 interface NewSummary {
   readonly revision: bigint

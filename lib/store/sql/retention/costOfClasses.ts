@@ -7,9 +7,9 @@ import {
   OP_DELETE,
   significanceCodes,
 } from '../../codes'
-import type { ClassCost, Cutoffs } from '../../retention'
+import type { ClassCost, Cutoffs } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
-import { changeOfKeyAt } from '../changes/changeReader'
+import { changeOfKeyAt } from '../changes/changeColumns'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'

@@ -1,7 +1,7 @@
 import { bytesPerChecksum } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
 import { beforeAll, type ChainPosition, endOfRevision } from '../chain/chainRows'
-import { newestSeq } from '../chain/recordHead'
+import { newestSeq } from '../chain/historyHead'
 import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

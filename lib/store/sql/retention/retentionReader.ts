@@ -1,4 +1,4 @@
-import type { RetentionReader } from '../../retention'
+import type { RetentionReader } from '../../interfaces/retention'
 import { int, int64, json, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { costOfClasses } from './costOfClasses'

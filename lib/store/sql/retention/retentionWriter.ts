@@ -1,5 +1,5 @@
 import { classCodes } from '../../codes'
-import type { RetentionWriter } from '../../retention'
+import type { RetentionWriter } from '../../interfaces/retention'
 import { int, json, text } from '../engine/columns'
 import { costOfClasses } from './costOfClasses'
 import { type RetainParts, retain } from './retain'

@@ -1,4 +1,4 @@
-import type { ResourceSize } from '../../retention'
+import type { ResourceSize } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, text } from '../engine/columns'

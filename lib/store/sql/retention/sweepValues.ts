@@ -3,8 +3,8 @@ import { type Column, columnOf, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
-import { type Bitset, createBitset } from './marks'
-import { createSweepLease, SweepEnded } from './sweepTurns'
+import { type Bitset, createBitset } from './bitset'
+import { createSweepLease, SweepEnded } from './sweepLease'
 
 /**
  * Mark-and-sweep for values that no change refers to. A value that is encoded against an unused one is re-encoded

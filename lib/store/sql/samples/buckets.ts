@@ -1,4 +1,4 @@
-import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
+import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../samples/histogram'
 import type { SampleInput, StoreReader } from '../../store'
 import type { SampleRow } from './samplePages'
 

@@ -1,5 +1,5 @@
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
-import type { ChangeCounterWriter } from '../clusters/pulses'
+import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 

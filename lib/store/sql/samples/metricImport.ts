@@ -1,5 +1,5 @@
-import type { MetricImporter } from '../../metricImport'
-import type { ChangeCounterWriter } from '../clusters/pulses'
+import type { MetricImporter } from '../../interfaces/metricImport'
+import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type SampleMaintenance, sampleLevels } from './rollups'

@@ -1,4 +1,4 @@
-import { encodeHistogram } from '../../histogram'
+import { encodeHistogram } from '../../samples/histogram'
 import { int } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { addRow, type Bucket } from './buckets'

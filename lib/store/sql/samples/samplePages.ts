@@ -1,4 +1,4 @@
-import { packSamples, unpackSamples } from '../../samplePage'
+import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, real } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 

@@ -8,11 +8,11 @@ import {
   type StringReaders,
   withSummaries,
   withValue,
-} from '../changes/changeReader'
+} from '../changes/changeColumns'
+import { batchCalls } from '../engine/batchCalls'
 import { int, int64 } from '../engine/columns'
-import { batchCalls } from '../engine/gathered'
 import type { Statements } from '../engine/statements'
-import type { PrunedState } from '../retention/thinnedState'
+import type { PrunedState } from '../retention/prunedState'
 import type { ValueReader } from './valueReader'
 
 const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'

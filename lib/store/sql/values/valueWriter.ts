@@ -1,9 +1,9 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { encodeValue, hashOf, type Sources } from '../../value/encoding'
 import { int, int64 } from '../engine/columns'
-import { createIdAllocator } from '../engine/numbers'
+import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
-import type { SweepState } from '../retention/sweepTurns'
+import type { SweepState } from '../retention/sweepLease'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
 /**

@@ -1,7 +1,6 @@
 import { ScopeError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import { codeOf, FIRST_INSIGNIFICANT, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
-import type { ClusterRef } from '../../store'
 import type {
   DerivationEpoch,
   DerivationGap,
@@ -10,8 +9,9 @@ import type {
   TrackedResumeState,
   WorkloadStepRow,
   WorkloadWriter,
-} from '../../workloadStore'
-import { newestSeq } from '../chain/recordHead'
+} from '../../interfaces/workloads'
+import type { ClusterRef } from '../../store'
+import { newestSeq } from '../chain/historyHead'
 import { prefixEnd } from '../changes/keyRange'
 import { gapWithTimes } from '../clusters/clusterReader'
 import type { LabelReader } from '../clusters/labels'

@@ -8,7 +8,7 @@ import {
   podPhaseCodes,
   stepStatusCodes,
 } from '../../codes'
-import type { KeyName, RolloutFailure, StoredInsight } from '../../workloadStore'
+import type { KeyName, RolloutFailure, StoredInsight } from '../../interfaces/workloads'
 import { describeKey, keyColumns } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
 import { type Column, code, int, int64, mapped, ofTable, text } from '../engine/columns'

@@ -1,6 +1,5 @@
 import { minBigInt } from '@/lib/core/int64'
 import { codeOf, FIRST_NO_STATUS, OP_DELETE, opCodes, roleCodes, stepStatusCodes } from '../../codes'
-import type { ClusterRef } from '../../store'
 import type {
   KeyName,
   ObjectRow,
@@ -9,12 +8,13 @@ import type {
   StatusStepRow,
   TrackedRow,
   WorkloadReader,
-} from '../../workloadStore'
+} from '../../interfaces/workloads'
+import type { ClusterRef } from '../../store'
 import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
+import { batchCalls } from '../engine/batchCalls'
 import { code, int, int64, mapped, type RowOf } from '../engine/columns'
-import { batchCalls } from '../engine/gathered'
 import type { Query, Statements } from '../engine/statements'
 import type { ValueReader } from '../values/valueReader'
 import {

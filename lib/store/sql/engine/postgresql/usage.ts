@@ -1,4 +1,4 @@
-import type { StoreUsage } from '@/lib/store/retention'
+import type { StoreUsage } from '@/lib/store/interfaces/retention'
 import { columnOf, int, sqlOf } from '../columns'
 import type { Row } from '../database'
 import { PostgresError } from './postgresError'

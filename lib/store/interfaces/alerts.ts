@@ -1,0 +1,210 @@
+import type { Severity } from '../../contract'
+import type { ClusterRef, Ownership } from './identity'
+
+/**
+ * Alert rules, alerts and their state transitions. There are three writers:
+ * - The engine that holds the lease writes alerts and their transitions in one transaction.
+ * - Users change rules and acknowledge alerts through OperatorWriter.
+ * - The notifier commits its outbox together with the last `seq` that it read, so it processes each transition once.
+ *
+ * An alert's ID is derived from its fingerprint and start time, so repeating an evaluation writes the same row. `seq`
+ * increases with every transition and is never reused.
+ */
+
+/** `cancelled` means that the condition ended while the alert was pending, so no notification was sent. */
+export type StoredPhase = 'pending' | 'firing' | 'resolved' | 'cancelled'
+export type AlertTransitionKind = StoredPhase | 'acknowledged'
+
+export interface AlertRow {
+  readonly id: string
+  readonly fingerprint: string
+  readonly ruleId: string
+  readonly rule: string
+  readonly cluster: ClusterRef
+  readonly severity: Severity
+  readonly phase: StoredPhase
+  readonly activeMs: number
+  readonly startsMs: number | null
+  readonly endsMs: number | null
+  readonly evaluatedMs: number
+  readonly value: number | null
+  readonly peak: number | null
+  readonly threshold: number
+  readonly comparison: string
+  readonly unit: string
+  /** The labels of the series and of the rule, without alertname, severity and cluster. */
+  readonly labels: Readonly<Record<string, string>>
+  readonly summary: string
+  readonly annotations: Readonly<Record<string, string>>
+  readonly runbookUrl: string | null
+  readonly groupKey: string
+  readonly supersededBy: string | null
+  readonly leaderChangeTerm: bigint | null
+}
+
+/** An alert with the JSON-serializable state that its state machine needs to resume after a restart. */
+export interface AlertInput extends AlertRow {
+  readonly state: unknown
+}
+
+export interface Acknowledged {
+  readonly atMs: number
+  readonly by: string
+  readonly note: string
+}
+
+export interface AcknowledgeableAlert extends AlertRow {
+  readonly acknowledged: Acknowledged | null
+  /** The last change that the alert counted. The alert's texts can quote its summary. */
+  readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
+}
+
+export interface AlertTransitionInput {
+  readonly alertId: string
+  readonly kind: AlertTransitionKind
+  readonly atMs: number
+  readonly value: number | null
+  readonly summary: string
+}
+
+/** A transition and the current state of its alert, which may have changed again since. */
+export interface AlertTransitionRow extends AlertTransitionInput {
+  readonly seq: number
+  readonly by: string | null
+  readonly note: string | null
+  readonly alert: AcknowledgeableAlert
+}
+
+export interface AlertRuleRow {
+  readonly id: string
+  readonly name: string
+  readonly source: 'builtin' | 'database' | 'settings'
+  /** The rule as it was written, not validated. */
+  readonly document: unknown
+  readonly updatedMs: number
+}
+
+export interface AlertEngineRow {
+  readonly owner: string | null
+  /** Increases whenever a rule changes. */
+  readonly rulesRevision: number
+  /** When the rules were last evaluated. Null before the first evaluation. */
+  readonly evaluatedMs: number | null
+  /** An error that prevents the engine from evaluating any rule. */
+  readonly error: string | null
+}
+
+/** The error of a rule that cannot be evaluated for a cluster. */
+export interface RuleError {
+  readonly ruleId: string
+  readonly clusterId: number
+  readonly error: string
+  readonly sinceMs: number
+}
+
+/** Limits which alerts are visible. Namespaces are matched against the alert's labels. */
+export interface AlertScope {
+  readonly clusters?: readonly string[]
+  readonly namespaces?: readonly string[]
+}
+
+export interface AlertFilter {
+  readonly within?: AlertScope
+  readonly phases?: readonly StoredPhase[]
+  readonly clusterId?: number
+  readonly rule?: string
+  readonly severity?: Severity
+}
+
+export interface AlertReader {
+  /** Sorted by start time, newest first. `after` is the last alert of the previous page. */
+  alerts(
+    filter: AlertFilter,
+    page: { limit: number; after: { activeMs: number; id: string } | null },
+  ): Promise<AcknowledgeableAlert[]>
+  alert(id: string): Promise<AcknowledgeableAlert | null>
+  /** How many alerts of each rule are pending and firing. */
+  alertCounts(): Promise<{ ruleId: string; clusterId: number; pending: number; firing: number }[]>
+  /** Newest first. `beforeSeq` is the last entry of the previous page. */
+  alertHistory(
+    filter: { within?: AlertScope; clusterId?: number; rule?: string; alertId?: string },
+    page: { limit: number; beforeSeq: number | null },
+  ): Promise<AlertTransitionRow[]>
+  /** The transitions after `seq`, in order. The notifier reads these. */
+  alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
+  alertRules(): Promise<AlertRuleRow[]>
+  alertEngine(): Promise<AlertEngineRow>
+  ruleFaults(): Promise<RuleError[]>
+}
+
+/** A lease on evaluating one cluster's rules. */
+export interface AlertLease extends Ownership {
+  readonly clusterId: number
+}
+
+export interface EvaluationReport {
+  /** When all rules were last evaluated. */
+  readonly evaluatedMs: number | null
+  readonly error: string | null
+}
+
+export interface AlertShare {
+  readonly leases: readonly AlertLease[]
+  /** The clusters for which any running process is configured. */
+  readonly configured: readonly number[]
+  /** The reports of the other processes that hold leases. */
+  readonly others: readonly EvaluationReport[]
+}
+
+/** A write with an ownership rejects with NOT_OWNER after another process has taken over. */
+export interface AlertWriter {
+  /** Takes or renews the coordinator's lease. Null while another process holds it. */
+  acquireAlerts(owner: string, ttlMs: number, isGone?: (owner: string) => boolean): Promise<Ownership | null>
+  releaseAlerts(ownership: Ownership): Promise<void>
+  /**
+   * Offers to evaluate these clusters for `ttlMs`, and returns this process's share of them. Each cluster goes to one of the
+   * processes that offer it. An empty list gives all leases back.
+   */
+  shareAlerts(
+    owner: string,
+    clusterIds: readonly number[],
+    ttlMs: number,
+    report: EvaluationReport,
+  ): Promise<AlertShare>
+  /** The alerts that were pending or firing after the last evaluation. */
+  openAlerts(clusterId?: number): Promise<AlertInput[]>
+  /** Writes the alerts, transitions and rule errors of one evaluation in a single transaction. */
+  writeEvaluation(
+    ownership: Ownership | AlertLease,
+    outcome: {
+      alerts: readonly AlertInput[]
+      steps: readonly AlertTransitionInput[]
+      /** Replaces the rule errors of the lease's cluster, or all of them for the coordinator. Null keeps them. */
+      faults: readonly RuleError[] | null
+    },
+  ): Promise<void>
+  /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */
+  reportEngine(ownership: Ownership, report: EvaluationReport & { ttlMs?: number }): Promise<void>
+  /** Replaces the stored rules that come from the configuration file. */
+  replaceSettingsRules(
+    ownership: Ownership,
+    rules: readonly { id: string; name: string; document: unknown }[],
+  ): Promise<void>
+  /** Deletes a limited number of alerts that ended before these times, with their transitions. Returns the count. */
+  dropAlerts(ownership: Ownership, before: { resolvedMs: number; cancelledMs: number }): Promise<number>
+}
+
+/** Changes that users make to rules and alerts. */
+export interface AlertOperator {
+  /** Creates or replaces a rule. Rejects with BAD_REQUEST if another rule of that source has the name. */
+  saveAlertRule(rule: { id: string; name: string; source: 'builtin' | 'database'; document: unknown }): Promise<void>
+  /** Returns false if the rule does not exist. */
+  deleteAlertRule(id: string): Promise<boolean>
+  /** Replaces any earlier acknowledgement and adds a transition. Returns false if the alert does not exist. */
+  acknowledgeAlert(alertId: string, acknowledged: { by: string; note: string }): Promise<boolean>
+}
+
+/** Opened by the alerts process. */
+export interface AlertStore extends AlertWriter {
+  close(): Promise<void>
+}

@@ -1,0 +1,40 @@
+import type { ChangeOp, Significance } from '../../contract'
+
+/** The input types for writing history. int64 values are bigint. */
+
+/** A change that the collector has already described and redacted. */
+export interface ChangeInput {
+  readonly revision: bigint
+  readonly ordinal: number
+  readonly op: ChangeOp
+  readonly key: Uint8Array
+  /** Null for a delete and for a fully redacted value. An empty value is an empty array. */
+  readonly value: Uint8Array | null
+  /** The length of the value in etcd, even if it is redacted. 0 for a delete. */
+  readonly valueBytes: number
+  /** A keyed fingerprint of the original value. Set if the value is fully or partly redacted. */
+  readonly fingerprint: Uint8Array | null
+  readonly createRevision: bigint
+  readonly version: bigint
+  /** 0n when the key has no lease. */
+  readonly leaseId: bigint
+  readonly atMs: number
+  readonly atSource: 'observed' | 'bound'
+  readonly origin: 'watch' | 'resync'
+  readonly resource: string | null
+  readonly namespace: string | null
+  readonly name: string | null
+  readonly manager: string | null
+  readonly significance: Significance
+  /** A one-line description of at most 300 characters. Null if it would add nothing to `op`. */
+  readonly summary: string | null
+}
+
+export interface GapInput {
+  readonly fromRevision: bigint
+  readonly toRevision: bigint
+  readonly reason: string
+  readonly atMs: number
+  /** The prefixes of the keys whose changes are missing. If absent, the gap covers all keys. */
+  readonly keyPrefixes?: readonly string[] | undefined
+}

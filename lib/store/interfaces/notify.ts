@@ -1,0 +1,143 @@
+import type { LabelMatcher } from '../../contract'
+import type { Ownership } from './identity'
+
+/**
+ * Silences, channels and the outbox. Users change silences and channels through OperatorWriter. The alerts process
+ * writes the transition cursor, the state of each group, the outbox and channel health through NotifyWriter.
+ *
+ * The cursor, groups and outbox commit together, so each alert transition is processed exactly once. A notification
+ * stays in the outbox until it is sent or abandoned. No column contains a secret in plain text.
+ */
+
+export interface SilenceRow {
+  readonly id: string
+  readonly matchers: readonly LabelMatcher[]
+  readonly author: string
+  readonly reason: string
+  readonly startsMs: number
+  readonly endsMs: number
+  readonly createdMs: number
+  readonly updatedMs: number
+}
+
+export interface ChannelRow {
+  readonly id: string
+  readonly name: string
+  /** The channel without its secrets, not validated. */
+  readonly document: unknown
+  /** The secrets, encrypted. */
+  readonly sealed: Uint8Array
+  readonly createdMs: number
+  readonly updatedMs: number
+}
+
+export interface ChannelHealthRow {
+  readonly channelId: string
+  /** The number of consecutive failures. 0 if the last attempt succeeded. */
+  readonly failures: number
+  readonly lastSentMs: number | null
+  readonly lastErrorMs: number | null
+  readonly lastError: string | null
+  readonly nextTryMs: number | null
+}
+
+/** What a channel was last notified of for one alert group. lib/alerts/notify defines the document. */
+export interface NotifyGroupRow {
+  readonly channelId: string
+  readonly groupKey: string
+  /** When to check the group again. If null, it is checked when one of its alerts changes state. */
+  readonly dueMs: number | null
+  readonly document: unknown
+}
+
+export type NotificationState = 'waiting' | 'sent' | 'failed'
+
+export interface NotificationInput {
+  readonly channelId: string
+  readonly groupKey: string
+  /** A unique key that is sent with every delivery attempt. */
+  readonly key: string
+  readonly createdMs: number
+  readonly document: unknown
+  readonly alertIds: readonly string[]
+}
+
+export interface NotificationRow {
+  readonly id: number
+  readonly channelId: string
+  readonly groupKey: string
+  readonly key: string
+  readonly attempts: number
+  readonly createdMs: number
+  readonly document: unknown
+}
+
+export interface NotifyReader {
+  /** The silences that end after `endsAfterMs`, sorted by end time, latest first. */
+  silences(endsAfterMs: number): Promise<SilenceRow[]>
+  silence(id: string): Promise<SilenceRow | null>
+  channels(): Promise<ChannelRow[]>
+  channel(id: string): Promise<ChannelRow | null>
+  channelHealth(): Promise<ChannelHealthRow[]>
+  /** Counts each channel's waiting notifications, and its abandoned ones that are still retained. */
+  outboxCounts(): Promise<{ channelId: string; waiting: number; failed: number }[]>
+  /** The newest notification of each channel about each of these alerts. */
+  notifiedOf(
+    alertIds: readonly string[],
+  ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
+  /** The cursor in the alert transitions, and a revision that increases whenever a silence or channel changes. */
+  notifyState(): Promise<{ cursor: number; revision: number }>
+}
+
+/** The output of one planner run. It is written atomically. */
+export interface NotifyPlan {
+  /** The evaluation lease. The plan is rejected with NOT_OWNER if another process has taken it. */
+  readonly ownership: Ownership
+  /** The plan is also rejected with NOT_OWNER if the stored cursor differs from this one. */
+  readonly fromCursor: number
+  readonly cursor: number
+  readonly groups: readonly NotifyGroupRow[]
+  readonly removedGroups: readonly { channelId: string; groupKey: string }[]
+  readonly notifications: readonly NotificationInput[]
+}
+
+export interface NotifyWriter {
+  /** Returns a limited number of groups, the most overdue first. */
+  dueGroups(channelIds: readonly string[], nowMs: number): Promise<NotifyGroupRow[]>
+  groupsOf(channelId: string): Promise<NotifyGroupRow[]>
+  group(channelId: string, groupKey: string): Promise<NotifyGroupRow | null>
+  /** The earliest time at which a group of these channels is due. Null if none is scheduled. */
+  nextDueMs(channelIds: readonly string[]): Promise<number | null>
+  commitPlan(plan: NotifyPlan): Promise<void>
+  /** For each group of the channel, the oldest waiting notification and the least attempted one. Oldest first. */
+  waiting(channelId: string, limit: number): Promise<NotificationRow[]>
+  waitingGroups(channelId: string): Promise<{ groups: ReadonlySet<string>; notifications: number }>
+  /** Records a successful delivery, and abandons older notifications of the same group. */
+  recordSent(notification: NotificationRow, atMs: number): Promise<void>
+  /** Records a failed delivery. `giveUp` abandons the notification. The channel is paused until `nextTryMs`. */
+  recordFailure(
+    notification: NotificationRow,
+    failure: { atMs: number; error: string; giveUp: boolean; failures: number; nextTryMs: number | null },
+  ): Promise<void>
+  /** Deletes the notification state of all channels except these. */
+  dropOtherChannels(channelIds: readonly string[]): Promise<void>
+  /** Deletes one batch of finished notifications, repeats and silences older than these times. Returns the count. */
+  dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
+  close(): Promise<void>
+}
+
+/** Changes that users make to silences and channels. */
+export interface NotifyOperator {
+  /** Creates or replaces. */
+  saveSilence(silence: SilenceRow): Promise<void>
+  /** Returns false if the silence does not exist. */
+  deleteSilence(id: string): Promise<boolean>
+  /** Creates or replaces a channel and resets its backoff. Rejects with BAD_REQUEST if another channel has the name. */
+  saveChannel(channel: ChannelRow): Promise<void>
+  /** Also discards the channel's waiting notifications. Returns false if the channel does not exist. */
+  deleteChannel(id: string): Promise<boolean>
+  /** Stores the secrets encrypted with another key. Does nothing if they were changed in the meantime. */
+  resealChannel(id: string, sealed: { from: Uint8Array; to: Uint8Array }): Promise<void>
+  /** Records the result of a test message in the channel's health. */
+  recordChannelTest(channelId: string, outcome: { atMs: number; error: string | null }): Promise<void>
+}

@@ -1,0 +1,127 @@
+import type { RetentionClass, RetentionPolicy } from '../../contract'
+import type { ClusterRef, Ownership } from './identity'
+
+/**
+ * Retention prunes old changes and records what it pruned. Its invariants are:
+ * - The newest change of a live key is never removed. The state of each class stays exact from its horizon on.
+ * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
+ * - Changes that fail verification against the chain are never removed, because they are evidence.
+ */
+
+/** For each class, the time in epoch milliseconds before which changes are pruned. Null keeps them all. */
+export type Cutoffs = Readonly<Record<RetentionClass, number | null>>
+
+export interface RetainOptions {
+  readonly ownership: () => Ownership
+  readonly cutoffs: Cutoffs
+  readonly nowMs: () => number
+  /** Awaited between batches. Each batch is one short transaction. */
+  readonly pause: () => Promise<void>
+  readonly signal: AbortSignal
+}
+
+export interface RetentionResult {
+  readonly removedChanges: number
+  readonly removedKeys: number
+  /** The reason why retention stopped early. Null if it finished. */
+  readonly problem: string | null
+}
+
+export interface HorizonRow {
+  readonly epoch: number
+  readonly class: RetentionClass
+  readonly revision: bigint
+  readonly atMs: number
+}
+
+/** The size of the database and the part of it that is in use. */
+export interface StoreUsage {
+  /** False if freed space still counts as used. Pruning then cannot reach a size limit. */
+  readonly tellsFreed?: boolean
+  readonly databaseBytes: number
+  readonly usedBytes: number
+}
+
+export interface RetentionWriter {
+  /** Prunes changes older than the cutoffs, in short transactions. */
+  retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
+  /** Deletes values that no change in any cluster refers to, and returns their size. */
+  sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
+  usage(): Promise<StoreUsage>
+  /** Every cluster, with the policy that was set in Settings. Both other fields are null without one. */
+  uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
+  /** The time of each class's oldest change after its horizon. Null if there is none. */
+  oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
+  /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
+  writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>
+}
+
+/** A range of one key's changes that was pruned between two retained changes. */
+export interface PrunedRange {
+  readonly epoch: number
+  /** The revision of the retained change that follows the range. */
+  readonly beforeRevision: bigint
+  readonly firstRevision: bigint
+  readonly lastRevision: bigint
+  readonly changes: number
+}
+
+export interface RetentionReader {
+  horizons(cluster: ClusterRef): Promise<HorizonRow[]>
+  /** The key's pruned ranges, newest first. */
+  prunedRanges(cluster: ClusterRef, key: Uint8Array, limit: number): Promise<PrunedRange[]>
+  /** Scans the history in short batches for the size of each class and the space that the cutoffs would free. */
+  retentionCost(
+    cluster: ClusterRef,
+    cutoffs: Cutoffs,
+    signal?: AbortSignal,
+  ): Promise<Readonly<Record<RetentionClass, ClassCost>>>
+  /** The average stored size of a change of each resource in the range, estimated from a sample. */
+  storedSizes(cluster: ClusterRef, range: { fromMs: number; toMs: number }): Promise<ResourceSize[]>
+  usage(): Promise<StoreUsage>
+  /** The policy that was set in the UI, not validated. */
+  uiPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
+  /** The document that the collector wrote, not validated. */
+  retentionState(cluster: ClusterRef): Promise<unknown>
+}
+
+export interface ResourceSize {
+  /** Empty for keys that belong to no resource. */
+  readonly resource: string
+  readonly bytesEach: number
+}
+
+export interface ClassCost {
+  readonly changes: number
+  /** Estimated from a sample. Includes indexes. */
+  readonly bytes: number
+  readonly oldestMs: number | null
+  /** What the cutoffs would remove. */
+  readonly freed: { readonly changes: number; readonly bytes: number }
+}
+
+/** Stores the policy that a user sets in the UI. */
+export interface RetentionOperator {
+  setRetentionPolicy(cluster: ClusterRef, policy: RetentionPolicy, nowMs: number): Promise<void>
+}
+
+export const retentionClasses: readonly RetentionClass[] = ['heartbeats', 'events', 'status', 'configuration']
+
+export function cutoffsOf(policy: RetentionPolicy, nowMs: number): Cutoffs {
+  const before = (keptMs: number | null) => (keptMs === null ? null : Math.max(0, nowMs - keptMs))
+  return {
+    heartbeats: before(policy.heartbeatsMs),
+    events: before(policy.eventsMs),
+    status: before(policy.statusMs),
+    configuration: before(policy.configurationMs),
+  }
+}
+
+/**
+ * Whether a policy in the configuration file has replaced the one from Settings. The replaced policy must not come back
+ * when the cluster is renamed, retired or recorded by another instance. `snapshot` is the collector's last document.
+ */
+export function isReplacedByFile(setMs: number | null, snapshot: unknown): boolean {
+  const { hasFileRetention, since } = Object(snapshot) as { hasFileRetention?: unknown; since?: unknown }
+  return hasFileRetention === true && setMs !== null && setMs <= Date.parse(String(since))
+}

@@ -1,0 +1,162 @@
+import type { ChangeOp, Significance } from '../../contract'
+import type { RecordingScope } from '../../core/cluster/recordingScope'
+import type { ChangeInput, GapInput } from './change'
+import type { ClusterRef } from './identity'
+
+/** The result types for reading history. int64 values are bigint, and times are epoch milliseconds. */
+
+/** The newest stored version of a key. */
+export interface KeyVersion {
+  readonly key: Uint8Array
+  readonly modRevision: bigint
+  readonly version: bigint
+  readonly value: Uint8Array | null
+  readonly fingerprint: Uint8Array | null
+  /** 0n without a lease. */
+  readonly leaseId: bigint
+}
+
+/** A key that matched a text search. */
+export interface FoundKey {
+  readonly key: Uint8Array
+  /** Whether the key exists in the current epoch. */
+  readonly isLive: boolean
+  readonly resource: string | null
+  readonly namespace: string | null
+  readonly name: string | null
+}
+
+/** The newest change of a key at or below a given revision. */
+export interface LastChange {
+  readonly key: Uint8Array
+  readonly revision: bigint
+  readonly createRevision: bigint
+  readonly version: bigint
+  readonly isDelete: boolean
+  /** The length of the value in the cluster, regardless of redaction. */
+  readonly valueBytes: number
+  readonly value: Uint8Array | null
+  /** Set if the value is fully or partly redacted. */
+  readonly fingerprint: Uint8Array | null
+}
+
+export interface EpochRow {
+  readonly epoch: number
+  readonly etcdClusterId: string | null
+  readonly startedMs: number
+  readonly reason: string | null
+  /** Absent if the epoch records the whole cluster. */
+  readonly scope?: RecordingScope
+  readonly storedRevision: bigint
+  /** The first revision that is stored or covered by a gap. */
+  readonly firstRevision: bigint | null
+  readonly firstMs: number | null
+  readonly lastMs: number | null
+}
+
+export interface GapRow extends GapInput {
+  readonly epoch: number
+  /** The times of the stored changes on either side of the gap. Null if there is no change on that side. */
+  readonly beforeMs: number | null
+  readonly afterMs: number | null
+}
+
+export interface ClusterRow extends ClusterRef {
+  readonly source: 'etcd' | 'apiserver'
+  readonly demo: boolean
+  /** When it was removed from a configuration or archived by an admin. */
+  readonly archivedMs?: number | null
+  /** After a rename, the name that the configuration still uses. */
+  readonly renamedFrom?: string | null
+  /** Newest last. Never empty. */
+  readonly epochs: readonly EpochRow[]
+  readonly gaps: readonly GapRow[]
+  /** The cluster's status document, not validated, and the time when it was written. */
+  readonly snapshot: { readonly document: unknown; readonly atMs: number } | null
+}
+
+/** A change as stored: {@link ChangeInput} without the value bytes. */
+export interface ChangeRow extends Omit<ChangeInput, 'value'> {
+  readonly epoch: number
+}
+
+export interface ChangeFilter {
+  readonly epoch?: number
+  readonly key?: Uint8Array
+  /** [from, to) over raw key bytes. */
+  readonly keyRange?: { from: Uint8Array; to: Uint8Array }
+  readonly resources?: readonly string[]
+  /** Resources to exclude, even if the other conditions match. */
+  readonly notResources?: readonly string[]
+  /** In addition to `resources`, also matches updates of Kubernetes objects that have no field manager. */
+  readonly orUnnamedWriter?: boolean
+  readonly namespaces?: readonly string[]
+  readonly name?: string
+  readonly managers?: readonly string[]
+  /** A substring of the user that the change is attributed to. */
+  readonly user?: string
+  readonly ops?: readonly ChangeOp[]
+  readonly significances?: readonly Significance[]
+  /** Case-insensitive substring of key or summary. */
+  readonly text?: string
+  readonly fromMs?: number
+  readonly toMs?: number
+  readonly fromRevision?: bigint
+  readonly toRevision?: bigint
+}
+
+/** Position within (epoch, revision, ordinal). */
+export interface ChangePosition {
+  readonly epoch: number
+  readonly revision: bigint
+  readonly ordinal: number
+}
+
+export interface KeyAtRow {
+  readonly key: Uint8Array
+  readonly modRevision: bigint
+  readonly createRevision: bigint
+  readonly version: bigint
+  readonly leaseId: bigint
+  readonly valueBytes: number
+  /** Set if retention pruned the key's state at this revision. The row then describes an earlier change. */
+  readonly unknown?: true
+}
+
+export interface KeyPage {
+  readonly limit: number
+  readonly afterKey: Uint8Array | null
+  /** Limits the page to keys in these namespaces. If absent, keys without a namespace are included too. */
+  readonly namespaces?: readonly string[]
+}
+
+export interface ValueRow extends ChangeRow {
+  /** The decoded value, checked against its hash. Null if it is redacted. */
+  readonly value: Uint8Array | null
+  /** The database still has the value in clear text, and a newer rule hides it. */
+  readonly isMasked?: true
+}
+
+/** The state after a revision of an epoch. */
+export interface RevisionAt {
+  readonly epoch: number
+  readonly revision: bigint
+}
+
+/** A key whose content differs between two revisions, with its newest change at each. Deletes are included. */
+export interface DifferenceRow {
+  readonly before: ChangeRow | null
+  readonly after: ChangeRow | null
+  /** Whether `after` is the key's only change between the two revisions. */
+  readonly single: boolean
+  /** Set if retention pruned the key's state at either revision, so a difference cannot be determined. */
+  readonly unknown?: true
+}
+
+export type ActivityBy = 'resource' | 'namespace' | 'manager' | 'op' | 'key' | 'significance'
+
+export interface SeriesPoints {
+  readonly labels: Readonly<Record<string, string>>
+  /** Pairs of bucket start time and value. Empty buckets are omitted, and `lib/query` fills them with null. */
+  readonly points: readonly (readonly [number, number])[]
+}

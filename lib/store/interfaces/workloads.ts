@@ -1,0 +1,336 @@
+import type {
+  ChangeOp,
+  InsightKind,
+  PodPhase,
+  RolloutCause,
+  RolloutOutcome,
+  WorkloadHealth,
+  WorkloadStatus,
+} from '../../contract'
+import type { ClusterRef, Ownership } from './identity'
+
+/**
+ * State that is derived from changes: workload transitions (steps), rollouts and ownership. `derivedThrough` is the
+ * progress. The changes are the source of truth, so these rows can be derived again.
+ */
+
+/** Why an object's state is tracked: it is listed as a workload, or its state over time is queried. */
+export type TrackedRole = 'workload' | 'service' | 'node'
+
+/** `gone` means deleted. `unrecorded` means that a gap in the history starts here. */
+export type StepStatus = WorkloadStatus | 'gone' | 'unrecorded'
+
+/** An insight stored as codes and key IDs, without its message. It applies during [fromMs, untilMs). */
+export interface StoredInsight {
+  readonly kind: InsightKind
+  readonly fromMs: number | null
+  readonly untilMs: number | null
+  /** The number of affected objects. `keyIds` lists at most ten of them. */
+  readonly count: number
+  readonly detail: string
+  readonly keyIds: readonly number[]
+}
+
+/** The object's Pod counts. For a Service, `current` counts its endpoints and `ready` the ready ones. */
+export interface StepReplicaCounts {
+  readonly desired: number | null
+  readonly current: number | null
+  readonly updated: number | null
+  readonly ready: number | null
+  readonly available: number | null
+}
+
+export interface StepHealth {
+  readonly health: WorkloadHealth
+  readonly healthReason: string | null
+  /** A change between Progressing and Degraded does not reset it. */
+  readonly healthSinceMs: number
+}
+
+export interface WorkloadStepRow extends StepReplicaCounts, StepHealth {
+  readonly keyId: number
+  readonly revision: bigint
+  readonly atMs: number
+  /** When the object entered this status. */
+  readonly sinceMs: number
+  readonly status: StepStatus
+  readonly reason: string | null
+  readonly generation: number | null
+  readonly observedGeneration: number | null
+  /** The insights at this transition. For the newest transition in a range, those at the end of the range. */
+  readonly insights: readonly StoredInsight[]
+}
+
+/** A workload's insights from this revision on. A row is stored only when they change. */
+export interface InsightRow {
+  readonly keyId: number
+  readonly revision: bigint
+  readonly insights: readonly StoredInsight[]
+}
+
+export interface PodStepRow {
+  readonly keyId: number
+  readonly revision: bigint
+  readonly atMs: number
+  readonly phase: PodPhase
+  readonly reason: string | null
+  readonly status: WorkloadStatus
+  readonly restarts: number
+}
+
+export interface RolloutFailure {
+  readonly revision: bigint
+  readonly atMs: number
+  readonly keyId: number
+  readonly reason: string
+  readonly message: string | null
+}
+
+/** `baseline` is the template that existed when recording began. `run` is one Job from start to end. */
+export type StoredCause = RolloutCause | 'baseline' | 'run'
+
+export interface RolloutRow {
+  readonly keyId: number
+  readonly fromRevision: bigint
+  readonly generation: number
+  readonly startedMs: number
+  readonly cause: StoredCause
+  readonly outcome: RolloutOutcome
+  readonly endedRevision: bigint | null
+  readonly endedMs: number | null
+  /** Also null if the rollout spans a gap. */
+  readonly convergedMs: number | null
+  /** The revisions at which Pods that existed at the start were deleted, in ascending order. */
+  readonly replacedAt: readonly bigint[]
+  /** A hash of this generation's Pod template. */
+  readonly template: number | null
+  readonly failures: readonly RolloutFailure[]
+}
+
+export interface OwnedRow {
+  readonly ownerId: number
+  readonly keyId: number
+  readonly fromRevision: bigint
+  readonly fromMs: number
+  readonly toRevision: bigint | null
+  readonly toMs: number | null
+  readonly node: string | null
+}
+
+export interface TrackedInput {
+  readonly keyId: number
+  readonly role: TrackedRole
+  readonly kind: string
+  readonly group: string
+  /** The first revision of this object. An earlier object may have had the same name. */
+  readonly firstRevision: bigint
+  readonly endedRevision: bigint | null
+}
+
+/** A key with its ID and its stored description. */
+export interface KeyName {
+  readonly keyId: number
+  readonly key: Uint8Array
+  readonly resource: string | null
+  readonly namespace: string | null
+  readonly name: string | null
+}
+
+/** One version of an object, or its deletion. */
+export interface ObjectRow extends KeyName {
+  readonly revision: bigint
+  readonly op: ChangeOp
+  readonly atMs: number
+  readonly createRevision: bigint
+  /** Null for a deletion and for a redacted value. */
+  readonly value: Uint8Array | null
+}
+
+/** Selects the changes that derivation reads. Other changes cost it nothing. */
+export interface ObjectFilter {
+  readonly resources: ReadonlySet<string>
+  /** Whether to include custom resources, which have a dot in their name. */
+  readonly custom: boolean
+  /** The resources whose heartbeats are read too. */
+  readonly withHeartbeats: ReadonlySet<string>
+  /** Identifies the health rules. An epoch that was derived with others is derived again. */
+  readonly rules: string
+}
+
+export interface DerivationGap {
+  readonly fromRevision: bigint
+  readonly toRevision: bigint
+  readonly atMs: number
+  /** The time of the newest change before the gap. */
+  readonly beforeMs: number | null
+  /** The affected resources, or null for all. */
+  readonly resources: readonly string[] | null
+}
+
+export interface DerivationEpoch {
+  readonly epoch: number
+  readonly storedRevision: bigint
+  /** Null before the first derivation. */
+  readonly derivedThrough: bigint | null
+  /** In ascending order. Overlapping gaps are merged. */
+  readonly gaps: readonly DerivationGap[]
+  /** The lowest revision at which a late change or a gap was added since the last derivation, or null. */
+  readonly lateFrom: bigint | null
+  /** The epoch was derived with other health rules, and `lateFrom` is its oldest revision that can be derived again. */
+  readonly isOutdated: boolean
+  /** The cluster's newest chain link. It separates the late changes reported here from those that arrive afterwards. */
+  readonly chainSeq: number
+}
+
+/** The state from which the derivation of a live object resumes. */
+export interface TrackedResumeState extends TrackedInput {
+  /** Its transitions within the requested time, and at least the newest, oldest first. Empty after a deletion. */
+  readonly recent: readonly WorkloadStepRow[]
+  /** The revision of its newest insight row, or null if it has none. */
+  readonly insightRevision: bigint | null
+  /** The rollout that is in progress. */
+  readonly open: RolloutRow | null
+  readonly templates: readonly number[]
+  /** The durations of its latest runs, oldest first. */
+  readonly runs: readonly number[]
+}
+
+/** The state from which an interrupted derivation resumes, in addition to the objects themselves. */
+export interface DerivationResumeState {
+  readonly tracked: readonly TrackedResumeState[]
+  /** The ownerships that have not ended. */
+  readonly owned: readonly OwnedRow[]
+}
+
+export interface DerivedBatch {
+  readonly cluster: ClusterRef
+  readonly epoch: number
+  readonly ownership: Ownership
+  readonly through: bigint
+  /** Late changes up to this link are either reflected in these rows or above `through`. */
+  readonly chainSeq: number
+  readonly rules: string
+  readonly tracked: readonly TrackedInput[]
+  readonly steps: readonly WorkloadStepRow[]
+  readonly insights: readonly InsightRow[]
+  readonly podSteps: readonly PodStepRow[]
+  /** A rollout that changed replaces its earlier row. */
+  readonly rollouts: readonly RolloutRow[]
+  readonly owned: readonly OwnedRow[]
+}
+
+export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
+
+export interface WorkloadWriter {
+  /** The clusters that have stored changes that are not derived yet. */
+  underived(): Promise<ClusterRef[]>
+  /** `taken` is the link up to which the caller has handled late changes, if that is ahead of the stored progress. */
+  derivation(
+    cluster: ClusterRef,
+    filter: ObjectFilter,
+    taken: { readonly epoch: number; readonly chainSeq: number } | null,
+  ): Promise<DerivationEpoch[]>
+  /** `recentMs` is how far before the newest derived change to return transitions. */
+  derivationResumeState(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationResumeState>
+  /** The objects that exist at the revision, in pages. */
+  objectsAt(
+    cluster: ClusterRef,
+    epoch: number,
+    revision: bigint,
+    filter: ObjectFilter,
+  ): AsyncIterable<readonly ObjectRow[]>
+  /** About `limit` versions in (after, through], as complete revisions. The returned `through` is the progress. */
+  objectChanges(
+    cluster: ClusterRef,
+    epoch: number,
+    range: { after: bigint; through: bigint },
+    filter: ObjectFilter,
+    limit: number,
+  ): Promise<{ rows: ObjectRow[]; through: bigint }>
+  writeDerived(batch: DerivedBatch): Promise<void>
+  /** Deletes the state derived from later revisions, so that it is derived again with the late changes. */
+  rewindDerived(to: DerivedRewind): Promise<void>
+}
+
+export interface StatusStepRow extends StepHealth {
+  readonly atMs: number
+  readonly sinceMs: number
+  readonly status: StepStatus
+  readonly reason: string | null
+}
+
+/** An object's status at the start of a range, followed by each change of status. */
+export interface StatusLane {
+  readonly keyId: number
+  readonly kind: string
+  readonly namespace: string | null
+  readonly name: string
+  readonly steps: readonly StatusStepRow[]
+  /** A row for each change of these counts. They are null if the object does not state them. */
+  readonly replicas: readonly {
+    readonly atMs: number
+    readonly desired: number | null
+    readonly available: number | null
+  }[]
+}
+
+/** A tracked object and its state at a revision. */
+export interface TrackedRow extends KeyName {
+  readonly kind: string
+  readonly group: string
+  readonly step: WorkloadStepRow
+}
+
+export interface WorkloadReader {
+  derivedThrough(cluster: ClusterRef, epoch: number): Promise<bigint | null>
+  /** True until an epoch's history has been derived again with the current health rules. */
+  isRebuilding(cluster: ClusterRef, epoch: number): Promise<boolean>
+  /** The objects that exist at the revision, with their newest transition at or below it, in no particular order. */
+  trackedAt(cluster: ClusterRef, epoch: number, revision: bigint, role: TrackedRole): Promise<TrackedRow[]>
+  /** The transition in effect at the revision. Null before the first one, after a deletion and in a gap. */
+  trackedStep(cluster: ClusterRef, epoch: number, keyId: number, revision: bigint): Promise<WorkloadStepRow | null>
+  /** Finds an object by name, even if it was deleted. */
+  findTracked(
+    cluster: ClusterRef,
+    epoch: number,
+    wanted: { kind: string; group: string | null; namespace: string | null; name: string },
+  ): Promise<(KeyName & { readonly kind: string; readonly group: string }) | null>
+  /** The transition in effect at `from` and all later ones up to `to`, oldest first. Keeps the newest `limit`. */
+  workloadSteps(
+    cluster: ClusterRef,
+    epoch: number,
+    keyId: number,
+    range: { from: bigint; to: bigint; limit: number },
+  ): Promise<WorkloadStepRow[]>
+  /** The status changes of every object with this role that existed during the range. */
+  statusSteps(
+    cluster: ClusterRef,
+    epoch: number,
+    role: TrackedRole,
+    range: { from: bigint; to: bigint },
+  ): Promise<StatusLane[]>
+  /** The rollouts of all workloads that overlap the range. */
+  rolloutsWithin(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<RolloutRow[]>
+  /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
+  rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
+  /** The ownerships that overlap the range, sorted by start. Keeps the newest `limit`. */
+  ownedBy(
+    cluster: ClusterRef,
+    epoch: number,
+    ownerIds: readonly number[],
+    range: { from: bigint; to: bigint; limit: number },
+  ): Promise<OwnedRow[]>
+  /**
+   * The last version, ignoring deletes, of each key that changed between two revisions, newest first. This is for
+   * Events, which expire quickly.
+   */
+  lastVersions(
+    cluster: ClusterRef,
+    epoch: number,
+    keys: { from: Uint8Array; to: Uint8Array },
+    range: { from: bigint; to: bigint; limit: number },
+  ): Promise<ObjectRow[]>
+  /** All transitions up to the revision, sorted by key and revision. */
+  podSteps(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<PodStepRow[]>
+  keyNames(keyIds: readonly number[]): Promise<Map<number, KeyName>>
+}

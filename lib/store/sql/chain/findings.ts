@@ -1,0 +1,113 @@
+import { checkPruning, initialPruningProgress, type PruningProgress } from '../retention/verifyPruning'
+import { epochEntry, namedBody } from './chainActions'
+import type { EpochFacts } from './historyHead'
+
+/** A place where the stored history differs from what was written, and the reason. */
+export interface Finding {
+  readonly epoch: number
+  readonly revision: bigint
+  /** Equal to `revision` if the exact revision is known. */
+  readonly toRevision: bigint
+  readonly key: Uint8Array | null
+  readonly reason: string
+}
+
+/** What the links state about an epoch. It is collected during verification and compared with the tables at the end. */
+export interface EpochProgress {
+  readonly facts: EpochFacts
+  /** The last covered revision. If a link ends within a revision, the next link continues it. */
+  through: bigint
+  isNamed: boolean
+  opened: boolean
+  adopted: boolean
+  readonly gaps: Map<string, string>
+  readonly pruning: PruningProgress
+  firstRevision: bigint | null
+  lastMs: number | null
+}
+
+export function initialProgress(facts: EpochFacts): EpochProgress {
+  return {
+    facts,
+    through: 0n,
+    isNamed: true,
+    opened: false,
+    adopted: false,
+    gaps: new Map(),
+    pruning: initialPruningProgress(),
+    firstRevision: null,
+    lastMs: null,
+  }
+}
+
+export function findingAt(
+  progress: Pick<EpochProgress, 'facts'>,
+  revision: bigint,
+  reason: string,
+  toRevision = revision,
+): Finding {
+  return { epoch: progress.facts.epoch, revision, toRevision, key: null, reason }
+}
+
+/** Applies an action link to the progress. Returns a message if the link contradicts the tables. */
+export function applyActionLink(
+  progress: EpochProgress,
+  kind: 'epoch' | 'named' | 'gap',
+  body: string,
+  clusterNames: readonly string[],
+): string | null {
+  if (kind === 'gap') {
+    const from = /^\{"from":"(\d+)"/.exec(body)?.[1]
+    if (from !== undefined) progress.gaps.set(from, body)
+    return null
+  }
+  if (kind === 'epoch') {
+    const { identity } = progress.facts
+    const states = (stated: typeof identity) =>
+      clusterNames.some((name) => body === JSON.stringify(epochEntry({ name }, stated)))
+    progress.opened = true
+    progress.isNamed = states(identity)
+    return progress.isNamed || states({ ...identity, etcdClusterId: null })
+      ? null
+      : 'the epoch was altered after it began'
+  }
+  progress.isNamed = body === JSON.stringify(namedBody(progress.facts.identity.etcdClusterId ?? ''))
+  return progress.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"
+}
+
+/** Finds rows that no link covers, and links whose rows are missing. */
+export function checkEpoch(progress: EpochProgress): Finding | null {
+  const { facts } = progress
+  if (!progress.opened) return findingAt(progress, 0n, 'the hash chain has no link that starts this epoch')
+  if (!progress.isNamed) return findingAt(progress, 0n, "the hash chain has no link with this epoch's etcd cluster ID")
+  for (const [from, body] of progress.gaps) {
+    const stored = facts.gaps.get(from)
+    if (stored === body) continue
+    const reason = stored === undefined ? 'a recorded gap is missing' : 'a recorded gap was altered'
+    return findingAt(progress, BigInt(from), reason)
+  }
+  for (const from of facts.gaps.keys()) {
+    if (!progress.gaps.has(from)) return findingAt(progress, BigInt(from), 'this gap was not recorded by etcdscope')
+  }
+  const pruningFinding = checkPruning(progress.pruning, facts)
+  if (pruningFinding !== null)
+    return findingAt(progress, pruningFinding.revision, pruningFinding.reason, pruningFinding.toRevision)
+  if (progress.through !== facts.cursor) {
+    const [low, high] =
+      progress.through < facts.cursor ? [progress.through, facts.cursor] : [facts.cursor, progress.through]
+    const reason = `the hash chain ends at revision ${progress.through}, but the history ends at revision ${facts.cursor}: links or changes are missing`
+    return findingAt(progress, low, reason, high)
+  }
+  if (facts.strayLate !== null) {
+    return findingAt(progress, facts.strayLate, 'the hash chain link for a change stored late by a resync is missing')
+  }
+  if (progress.adopted) return null
+  if (facts.firstRevision !== progress.firstRevision || facts.lastMs !== progress.lastMs) {
+    return findingAt(
+      progress,
+      facts.firstRevision ?? 0n,
+      "the epoch's first revision or last timestamp does not match its changes",
+    )
+  }
+  return null
+}

@@ -1,0 +1,82 @@
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { horizonBody, readHorizons } from '../retention/horizons'
+import { emptyRangesSum, prunedRangeSums } from '../retention/prunedRanges'
+import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
+import { selectNewestLink } from './chainWriter'
+
+/** The end of a cluster's history at one instant. Verification checks up to here and ignores later writes. */
+export interface HistoryHead {
+  readonly epochs: readonly EpochFacts[]
+  readonly links: number
+  readonly hash: Buffer | null
+}
+
+export interface EpochFacts {
+  readonly id: number
+  readonly epoch: number
+  readonly cursor: bigint
+  readonly identity: EpochIdentity
+  readonly firstRevision: bigint | null
+  readonly lastMs: number | null
+  /** The link body of each gap, keyed by its first revision. */
+  readonly gaps: ReadonlyMap<string, string>
+  /** The revision of a late change whose link is missing. */
+  readonly strayLate: bigint | null
+  /** The stored horizons and the checksum of the pruned ranges, in the form that retention links use. */
+  readonly horizons: string
+  readonly prunedRangesSum: bigint
+}
+
+/** The number of the newest link, or 0 if the chain is empty. */
+export const newestSeq = (statements: Statements, clusterId: number): number =>
+  statements.select(int.orNull('max(seq)')).from('chain_link WHERE cluster_id = ?').get(clusterId) ?? 0
+
+export function readNewestLink(statements: Statements, clusterId: number): Pick<HistoryHead, 'links' | 'hash'> {
+  const newest = selectNewestLink(statements).get(clusterId)
+  return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
+}
+
+/** Runs in the caller's transaction. */
+export function readHistoryHead(statements: Statements, clusterId: number): HistoryHead {
+  const { links, hash } = readNewestLink(statements, clusterId)
+  const epochs = statements
+    .select({
+      identity: epochIdentity,
+      id: int,
+      cursor: int64('cursor_revision'),
+      firstRevision: int64.orNull,
+      lastMs: int.orNull,
+    })
+    .from('epoch WHERE cluster_id = ? ORDER BY epoch')
+    .all(clusterId)
+  const sums = prunedRangeSums(statements, clusterId)
+  return {
+    links,
+    hash,
+    epochs: epochs.map(
+      ({ id, ...row }): EpochFacts => ({
+        ...row,
+        id,
+        epoch: row.identity.epoch,
+        gaps: gapsOf(statements, id),
+        strayLate: strayLate(statements, id, links),
+        horizons: JSON.stringify(horizonBody(readHorizons(statements, id))),
+        prunedRangesSum: sums.get(id) ?? emptyRangesSum,
+      }),
+    ),
+  }
+}
+
+function gapsOf(statements: Statements, epochId: number): Map<string, string> {
+  return new Map(readGaps(statements, epochId).map((row) => [String(row.from), JSON.stringify(gapBody(row))]))
+}
+
+function strayLate(statements: Statements, epochId: number, links: number): bigint | null {
+  return (
+    statements
+      .select(int64('revision'))
+      .from('late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1')
+      .get(epochId, links) ?? null
+  )
+}

@@ -1,0 +1,64 @@
+import { atSourceCodes, opCodes, originCodes, significanceCodes } from '../../codes'
+import type { ChangeRow, ValueRow } from '../../store'
+import type { LabelReader } from '../clusters/labels'
+import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
+import type { SummaryReader } from '../summaries/summaryReader'
+import { describeKey, keyColumns } from './keys'
+
+/** NULL stands for no lease. */
+export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
+
+/** A change `c` with its key `k`. Merging histories reads many rows that it never returns, so most fields are lazy. */
+export const changeColumns = {
+  ...ofTable('c', { epochId: int, revision: int64, ordinal: int }),
+  ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
+  key: lazy(keyColumns),
+  fields: lazy(
+    ofTable('c', {
+      op: code(opCodes),
+      significance: code(significanceCodes),
+      origin: code(originCodes),
+      atSource: code(atSourceCodes),
+      atMs: int,
+      createRevision: int64,
+      version: int64,
+      valueBytes: int,
+      leaseId: leaseColumn,
+      fingerprint: blob.orNull,
+    }),
+  ),
+}
+export type StoredChange = RowOf<typeof changeColumns>
+
+/** The revision of the newest change of the key `k`. Binds: epoch ID, and the highest revision to consider. */
+export const revisionOfKeyAt = (dialect: Dialect) => `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
+  WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
+
+/** Joins that change as `c`. Binds: epoch ID, epoch ID, revision. */
+export const changeOfKeyAt = (dialect: Dialect) =>
+  `c.key_id = k.id AND c.epoch_id = ? AND c.revision = ${revisionOfKeyAt(dialect)}`
+
+/** Resolves the label and summary IDs in a row to strings. */
+export interface StringReaders {
+  readonly labels: LabelReader
+  readonly summaries: SummaryReader
+}
+
+/** Prefetches the summaries of rows from one epoch, and returns the rows. */
+export function withSummaries<T extends StoredChange>(rows: readonly T[], { summaries }: StringReaders): readonly T[] {
+  const wanted = rows.map(({ revision, summaryId }) => ({ revision, id: summaryId }))
+  if (rows[0] !== undefined) summaries.fetch(rows[0].epochId, wanted)
+  return rows
+}
+
+export function changeOfRow(row: StoredChange, epoch: number, { labels, summaries }: StringReaders): ChangeRow {
+  const { revision, ordinal } = row
+  const manager = labels.textOf(row.managerId)
+  const summary = summaries.textOf(row.epochId, revision, row.summaryId)
+  return Object.assign(row.fields(), { epoch, revision, ordinal, manager, summary }, describeKey(row.key(), labels))
+}
+
+export function withValue(change: ChangeRow, value: Uint8Array | null): ValueRow {
+  return { ...change, value }
+}

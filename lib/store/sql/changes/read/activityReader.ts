@@ -1,0 +1,196 @@
+import { isUtf8 } from 'node:buffer'
+import {
+  codeOf,
+  dimensionCodes,
+  FIRST_INSIGNIFICANT,
+  fromCode,
+  ORIGIN_WATCH,
+  opCodes,
+  significanceCodes,
+} from '../../../codes'
+import type { ActivityBy, ClusterRef, StoreReader } from '../../../store'
+import type { EpochReader } from '../../clusters/epochReader'
+import type { LabelReader } from '../../clusters/labels'
+import { blob, int, optional } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+import { activityWidths, NO_LABEL } from '../write/activityWriter'
+
+/**
+ * Reads write activity from the rollup if the step is a multiple of one of its widths, and otherwise from the changes.
+ * Ranges are widened to whole steps, so that both sources agree. Resync rows are not counted, because they reconstruct
+ * missed state and are not writes at that time.
+ */
+export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
+
+/** How many rollup buckets, or revisions of changes, one statement reads. */
+const bucketsPerBatch = 500
+const revisionsPerBatch = 5_000n
+/** For longer ranges, the top writers are summed from the coarse buckets. */
+const maxFineRangeMs = 6 * 60 * 60 * 1000
+
+type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
+
+export function createActivityReader(parts: {
+  statements: Statements
+  epochs: EpochReader
+  labels: LabelReader
+}): ActivityReader {
+  const { statements, epochs, labels } = parts
+  const { dialect } = statements
+
+  async function* rolledUp(
+    cluster: ClusterRef,
+    by: ActivityBy,
+    width: number,
+    range: Range,
+    bucketMs: number,
+  ): Tallies {
+    const widthMs = width * 1000
+    const dimension = codeOf<string>(dimensionCodes, by)
+    const select = statements
+      .select({
+        label: int('label_id'),
+        startMs: int(`bucket * ${widthMs} / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('sum(changes)'),
+        bytes: int('sum(bytes)'),
+        meaningless: int('sum(meaningless)'),
+      })
+      .from(`activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
+       GROUP BY label_id, start_ms`)
+    const end = Math.ceil(range.toMs / widthMs)
+    const bounds = rollupBounds(cluster, width, dimension)
+    if (bounds === null) return
+    for (let at = Math.max(bounds.first, Math.floor(range.fromMs / widthMs)); at < Math.min(end, bounds.last + 1); ) {
+      const next = Math.min(end, at + bucketsPerBatch)
+      yield* select.all(cluster.id, width, dimension, at, next)
+      at = next
+      await new Promise(setImmediate)
+    }
+  }
+
+  function rollupBounds(cluster: ClusterRef, width: number, dimension: number) {
+    const edge = (direction: 'ASC' | 'DESC') =>
+      `(SELECT bucket FROM activity WHERE cluster_id = @id AND width = @width AND dimension = @dimension
+        ORDER BY bucket ${direction} LIMIT 1)`
+    const bounds = optional({ first: int(edge('ASC')), last: int(edge('DESC')) })
+    return statements.selectExpressions(bounds).get({ id: cluster.id, width, dimension }) ?? null
+  }
+
+  async function* counted(
+    cluster: ClusterRef,
+    by: ActivityBy,
+    range: Range,
+    bucketMs: number,
+    label = labelSql[by],
+  ): Tallies {
+    const select = statements
+      .select({
+        label: int(`${label} AS label`),
+        startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('count(*)'),
+        bytes: int('sum(c.value_bytes)'),
+        meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_INSIGNIFICANT} THEN 1 END)`),
+      })
+      .from(`change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
+       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`)
+    for (const epoch of epochs.all(cluster.id)) {
+      const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
+      for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerBatch) {
+        const last = from + revisionsPerBatch - 1n
+        yield* select.all(epoch.id, from, last < within.to ? last : within.to)
+        await new Promise(setImmediate)
+      }
+    }
+  }
+
+  function namesOf(by: ActivityBy, ids: readonly number[]): string[] {
+    if (by === 'op') return ids.map((id) => fromCode(opCodes, id))
+    if (by === 'significance') return ids.map((id) => fromCode(significanceCodes, id))
+    if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
+    const select = statements.select(blob('key')).from('key WHERE id = ?')
+    return statements.each(ids, (id) => [select, id]).map(([key]) => (key === undefined ? '' : keyText(key)))
+  }
+
+  return {
+    async activity(cluster, { metric, by, fromMs, toMs, stepMs, top }) {
+      const range = { fromMs: Math.floor(fromMs / stepMs) * stepMs, toMs: Math.ceil(toMs / stepMs) * stepMs }
+      const width = by === 'key' ? undefined : activityWidths.findLast((seconds) => stepMs % (seconds * 1000) === 0)
+      const tallies = (bucketMs: number, label?: string) =>
+        width === undefined
+          ? counted(cluster, by, range, bucketMs, label)
+          : rolledUp(cluster, by, width, range, bucketMs)
+
+      // Reads the range twice. Buckets for every label, such as every key, would not fit in memory, so rank them first.
+      const totals = new Map<number, number>()
+      for await (const row of tallies(singleBucketMs)) addTo(totals, row.label, row[metric])
+      const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
+      const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
+      const other = new Map<number, number>()
+      const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${OTHER_LABEL} END`
+      for await (const row of tallies(stepMs, label)) {
+        addTo(points.get(row.label) ?? other, row.startMs, row[metric])
+      }
+      const series: { label: string | null; points: [number, number][] }[] = []
+      const names = namesOf(by, [...points.keys()])
+      for (const buckets of points.values()) series.push({ label: names.shift() ?? '', points: sorted(buckets) })
+      if (other.size > 0) series.push({ label: null, points: sorted(other) })
+      return { series, labels: ranked.length }
+    },
+
+    async ledger(cluster, { by, fromMs, toMs, limit }) {
+      const range = { fromMs, toMs }
+      const width = toMs - fromMs > maxFineRangeMs ? 600 : 10
+      const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()
+      // Only the totals are needed, so a single bucket covers the range.
+      const tallies =
+        by === 'key' ? counted(cluster, by, range, singleBucketMs) : rolledUp(cluster, by, width, range, singleBucketMs)
+      for await (const row of tallies) {
+        const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
+        sum.changes += row.changes
+        sum.bytes += row.bytes
+        sum.meaningless += row.meaningless
+        sums.set(row.label, sum)
+      }
+      const topLabels = [...sums]
+        .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)
+        .slice(0, limit)
+      const names = namesOf(
+        by,
+        topLabels.map(([id]) => id),
+      )
+      return topLabels.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
+    },
+  }
+}
+
+interface Range {
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** A label ID that is never used. It collects everything outside the top labels. */
+const OTHER_LABEL = -1
+
+/** A bucket width that is larger than any range. */
+const singleBucketMs = 10_000_000_000_000
+
+const labelSql: Readonly<Record<ActivityBy, string>> = {
+  resource: `coalesce(k.resource_id, ${NO_LABEL})`,
+  namespace: `coalesce(k.namespace_id, ${NO_LABEL})`,
+  manager: `coalesce(c.manager_id, ${NO_LABEL})`,
+  op: 'c.op',
+  significance: 'c.significance',
+  key: 'c.key_id',
+}
+
+function addTo(sums: Map<number, number>, at: number, amount: number): void {
+  sums.set(at, (sums.get(at) ?? 0) + amount)
+}
+
+function sorted(points: Map<number, number>): [number, number][] {
+  return [...points].sort(([a], [b]) => a - b)
+}
+
+function keyText(key: Buffer): string {
+  return isUtf8(key) ? key.toString('utf8') : `base64:${key.toString('base64')}`
+}

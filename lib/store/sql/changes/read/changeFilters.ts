@@ -1,0 +1,152 @@
+import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
+import { codeOf, opCodes, significanceCodes } from '../../../codes'
+import type { ChangeFilter, ChangeRow } from '../../../store'
+import { matchingAuthorIdsSql } from '../../audit/pages'
+import type { LabelReader } from '../../clusters/labels'
+import { int } from '../../engine/columns'
+import type { Dialect } from '../../engine/dialect'
+import type { Statements } from '../../engine/statements'
+
+/** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
+export interface FilterSql {
+  /** Conditions on the key only. */
+  readonly key: Condition
+  /** Conditions on the change, or on both. */
+  readonly change: Condition
+  /** The search text in lower case. It is not part of the SQL, and {@link hasText} applies it. */
+  readonly text: string | null
+  readonly impossible: boolean
+  /** Whether the partial index on spec and metadata changes covers the filter. */
+  readonly specOrMetadataOnly: boolean
+}
+
+export interface Condition {
+  /** `AND …` terms, empty for none. */
+  readonly sql: string
+  readonly values: readonly unknown[]
+}
+
+const indexedSignificances: readonly string[] = ['spec', 'metadata']
+
+const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
+
+/**
+ * Selects the keys of resources. A first path segment, such as `/apisix`, also selects the recognized keys below it.
+ * Returns null if there are no keys below any of the resources, so that the plain condition can use its index.
+ */
+function withPaths(
+  statements: Statements,
+  clusterId: number,
+  resources: readonly string[],
+  labels: LabelReader,
+): Condition | null {
+  const range = `${statements.dialect.keyAtLeast} AND ${statements.dialect.keyBelow}`
+  const anyKey = statements.select(int('k.id')).from(`key AS k WHERE k.cluster_id = ? AND ${range} LIMIT 1`)
+  const bounds = resources
+    .filter((resource) => !isApplicationResource(resource))
+    .map((path) => [Buffer.from(`${path}/`), Buffer.from(`${path}0`)])
+    .filter((values) => anyKey.get(clusterId, ...values) !== undefined)
+  if (bounds.length === 0) return null
+  const named = `k.resource_id ${statements.dialect.inLiterals(labels.idsOf(resources))}`
+  const below = bounds.map(() => `(${range} AND ${isOfApplication})`)
+  return { sql: `(${[named, ...below].join(' OR ')})`, values: bounds.flat() }
+}
+
+export function filterSql(
+  statements: Statements,
+  clusterId: number,
+  filter: ChangeFilter,
+  labels: LabelReader,
+): FilterSql {
+  const { dialect } = statements
+  const key = conditions(dialect)
+  const change = conditions(dialect)
+  let impossible = false
+
+  const labelled = (target: Terms, column: string, texts: readonly string[] | undefined) => {
+    if (texts === undefined || texts.length === 0) return
+    const ids = labels.idsOf(texts.filter((value) => value !== ''))
+    if (ids.length === 0) impossible = true
+    target.in(column, ids)
+  }
+
+  key.add('k.cluster_id = ?', clusterId)
+  if (filter.key !== undefined) key.add(dialect.keyEquals, filter.key)
+  if (filter.keyRange !== undefined) {
+    key.add(dialect.keyAtLeast, filter.keyRange.from)
+    if (filter.keyRange.to.byteLength > 0) key.add(dialect.keyBelow, filter.keyRange.to)
+  }
+  if (filter.orUnnamedWriter === true) {
+    const ids = labels.idsOf(filter.resources ?? [])
+    // Only Kubernetes objects have a name.
+    const isObject = '(k.name_tail IS NOT NULL OR k.name IS NOT NULL)'
+    const unnamed = `c.manager_id IS NULL AND c.op = ${codeOf(opCodes, 'update')} AND ${isObject}`
+    change.add(`(k.resource_id ${dialect.inLiterals(ids)} OR (${unnamed}))`)
+  } else {
+    const wanted = withPaths(statements, clusterId, filter.resources ?? [], labels)
+    if (wanted === null) labelled(key, 'k.resource_id', filter.resources)
+    else key.add(wanted.sql, ...wanted.values)
+  }
+  const excluded = withPaths(statements, clusterId, filter.notResources ?? [], labels)
+  const without = labels.idsOf(filter.notResources ?? [])
+  if (excluded !== null) key.add(`(k.resource_id IS NULL OR NOT ${excluded.sql})`, ...excluded.values)
+  else if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)
+  labelled(key, 'k.namespace_id', filter.namespaces)
+  const tail = dialect.textOf('substr(k.key, length(k.key) - k.name_tail + 1)')
+  if (filter.name !== undefined) key.add(`CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${tail} END = ?`, filter.name)
+
+  labelled(change, 'c.manager_id', filter.managers)
+  if (filter.user !== undefined) {
+    change.add(
+      `EXISTS (SELECT 1 FROM audit_match AS m
+         WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql}))`,
+      filter.user,
+    )
+  }
+  if (filter.ops !== undefined && filter.ops.length > 0) {
+    change.in(
+      'c.op',
+      filter.ops.map((op) => codeOf(opCodes, op)),
+    )
+  }
+  if (filter.significances !== undefined && filter.significances.length > 0) {
+    change.in(
+      'c.significance',
+      filter.significances.map((value) => codeOf(significanceCodes, value)),
+    )
+  }
+  const wanted = filter.significances ?? []
+  const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
+  const text = filter.text === undefined || filter.text === '' ? null : asciiLower(filter.text)
+  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly }
+}
+
+interface Terms {
+  add(sql: string, ...values: unknown[]): void
+  in(column: string, values: readonly number[]): void
+  done(): Condition
+}
+
+function conditions(dialect: Dialect): Terms {
+  const terms: string[] = []
+  const bound: unknown[] = []
+  return {
+    add(sql, ...values) {
+      terms.push(`AND ${sql}`)
+      bound.push(...values)
+    },
+    in: (column, values) => void terms.push(`AND ${column} ${dialect.inLiterals(values)}`),
+    done: () => ({ sql: terms.join(' '), values: bound }),
+  }
+}
+
+/** Ignores case only for ASCII letters, as SQLite's own functions do. */
+export function hasText(change: ChangeRow, folded: string): boolean {
+  if (change.summary !== null && asciiLower(change.summary).includes(folded)) return true
+  const { key } = change
+  return asciiLower(Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('utf8')).includes(folded)
+}
+
+function asciiLower(text: string): string {
+  return text.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+}

@@ -1,0 +1,251 @@
+import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef } from '../../../store'
+import type { EpochBounds, EpochReader } from '../../clusters/epochReader'
+import { int } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+import { createYielder } from '../../engine/yielder'
+import { changeColumns, changeOfRow, type StoredChange, type StringReaders, withSummaries } from '../changeColumns'
+import { type KeyRange, keyBatches, NO_END } from '../keyRange'
+import { type FilterSql, filterSql, hasText } from './changeFilters'
+import { searchChanges } from './textSearch'
+
+/**
+ * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
+ * histories of a few keys, or scans the range in short batches that do not block the event loop.
+ */
+export interface ChangesReader {
+  changes(
+    cluster: ClusterRef,
+    filter: ChangeFilter,
+    page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null },
+  ): Promise<ChangeRow[]>
+}
+
+/** Up to this many keys, their histories are merged. With more, a scan fills a page sooner. */
+const maxMergedKeys = 200
+/** The rows read per history in one batch. A single history is read in batches of up to `maxHistoryBatch`. */
+const historyBatch = 32
+const maxHistoryBatch = 256
+/** The number of revisions in a scan's first batch. It doubles as long as batches stay fast. */
+const firstWindow = 2_048n
+const batchBudgetMs = 8
+
+interface Span {
+  readonly epoch: EpochBounds
+  readonly from: bigint
+  readonly to: bigint
+  readonly after: ChangePosition | null
+}
+
+export function createChangesReader(parts: {
+  statements: Statements
+  epochs: EpochReader
+  strings: StringReaders
+}): ChangesReader {
+  const { statements, epochs, strings } = parts
+
+  function spansOf(
+    cluster: ClusterRef,
+    filter: ChangeFilter,
+    order: 'asc' | 'desc',
+    after: ChangePosition | null,
+  ): Span[] {
+    const spans: Span[] = []
+    for (const epoch of epochs.all(cluster.id)) {
+      if (filter.epoch !== undefined && filter.epoch !== epoch.epoch) continue
+      if (after !== null && (order === 'desc' ? epoch.epoch > after.epoch : epoch.epoch < after.epoch)) continue
+      let from = filter.fromRevision ?? 0n
+      let to = filter.toRevision === undefined || filter.toRevision > epoch.cursor ? epoch.cursor : filter.toRevision
+      if (filter.fromMs !== undefined || filter.toMs !== undefined) {
+        const within = epochs.revisionsWithin(epoch, filter.fromMs ?? 0, filter.toMs ?? Number.MAX_SAFE_INTEGER)
+        if (within === null) continue
+        if (within.from > from) from = within.from
+        if (within.to < to) to = within.to
+      }
+      const here = after !== null && after.epoch === epoch.epoch ? after : null
+      if (here !== null && order === 'desc' && here.revision < to) to = here.revision
+      if (here !== null && order === 'asc' && here.revision > from) from = here.revision
+      if (from <= to) spans.push({ epoch, from, to, after: here })
+    }
+    return order === 'desc' ? spans.reverse() : spans
+  }
+
+  /** The IDs of the keys that match the filter, or null if there are too many or the filter allows all. */
+  async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
+    // An index finds a single key, or the keys of a resource, directly.
+    if (filter.orUnnamedWriter === true) return null
+    const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
+    if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })
+    const narrowed = [filter.keyRange, filter.name, filter.resources?.[0], filter.namespaces?.[0]]
+    if (narrowed.every((one) => one === undefined)) return null
+    const ids: number[] = []
+    const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
+    // Scans the keys in batches, so that a rarely matching name does not block the event loop.
+    for await (const step of keyBatches(statements, cluster.id, from, to)) {
+      const found = selectKeys(sql, step)
+      ids.push(...(found ?? []))
+      if (found === null || ids.length > maxMergedKeys) return null
+    }
+    return ids
+  }
+
+  function selectKeys(sql: FilterSql, range: Pick<KeyRange, 'sql' | 'values'>): number[] | null {
+    const rows = statements
+      .select(int('k.id'))
+      .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${maxMergedKeys + 1}`)
+      .all(...range.values, ...sql.key.values)
+    return rows.length > maxMergedKeys ? null : rows
+  }
+
+  function rowsOf(
+    span: Span,
+    sql: FilterSql,
+    keyIds: readonly number[] | null,
+    order: 'asc' | 'desc',
+    limit: number,
+  ): Iterable<StoredChange[]> | AsyncIterable<StoredChange[]> {
+    const { text } = sql
+    // The text filter is applied afterwards, so the number of rows needed to fill a page is unknown.
+    if (keyIds !== null) return mergedHistories(statements, span, sql, keyIds, order, text === null ? limit : Infinity)
+    if (text === null) return scanChanges(statements, span, sql, order, limit)
+    const after = afterSql(span, order)
+    const conditions = {
+      sql: `${after.sql} ${sql.change.sql} ${sql.key.sql}`,
+      values: [...after.values, ...sql.change.values, ...sql.key.values],
+    }
+    const { epoch, from, to } = span
+    return searchChanges(statements, { epochId: epoch.id, from, to }, { ...sql, text }, conditions, order)
+  }
+
+  return {
+    async changes(cluster, filter, { order, limit, after }) {
+      const sql = filterSql(statements, cluster.id, filter, strings.labels)
+      const found: ChangeRow[] = []
+      if (sql.impossible || limit <= 0) return found
+      const keyIds = await fewKeys(cluster, filter, sql)
+      const yielder = createYielder()
+      for (const span of spansOf(cluster, filter, order, after)) {
+        for await (const rows of rowsOf(span, sql, keyIds, order, limit - found.length)) {
+          for (const change of withSummaries(rows, strings).map((row) => changeOfRow(row, span.epoch.epoch, strings))) {
+            if (sql.text === null || hasText(change, sql.text)) found.push(change)
+            if (found.length >= limit) return found
+          }
+          await yielder.next()
+        }
+      }
+      return found
+    },
+  }
+}
+
+/** Excludes rows up to `after` within its revision. The span's bounds already exclude other revisions. */
+function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unknown[] } {
+  if (span.after === null) return { sql: '', values: [] }
+  const beyond = order === 'desc' ? '<' : '>'
+  return {
+    sql: `AND (c.revision, c.ordinal) ${beyond} (?, ?)`,
+    values: [span.after.revision, span.after.ordinal],
+  }
+}
+
+async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
+  const { dialect } = statements
+  const after = afterSql(span, order)
+  const direction = order === 'desc' ? 'DESC' : 'ASC'
+  const select = statements
+    .select(changeColumns)
+    .from(`change AS c ${sql.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
+     ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+     WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
+       ${sql.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
+     ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`)
+  let left = limit
+  let window = firstWindow
+  let from = span.from
+  let to = span.to
+  while (from <= to && left > 0) {
+    const low = order === 'desc' && to - window >= from ? to - window + 1n : from
+    const high = order === 'asc' && from + window <= to ? from + window - 1n : to
+    const startedMs = performance.now()
+    const rows = select.all(span.epoch.id, low, high, ...after.values, ...sql.change.values, ...sql.key.values, left)
+    const tookMs = performance.now() - startedMs
+    yield rows
+    left -= rows.length
+    if (order === 'desc') to = low - 1n
+    else from = high + 1n
+    if (tookMs < batchBudgetMs / 2) window *= 2n
+    else if (tookMs > batchBudgetMs && window > 64n) window /= 2n
+    if (left > 0 && from <= to) await new Promise(setImmediate)
+  }
+}
+
+/** Merges the histories of a few keys by (revision, ordinal), reading each in small batches on demand. */
+function* mergedHistories(
+  statements: Statements,
+  span: Span,
+  sql: FilterSql,
+  keyIds: readonly number[],
+  order: 'asc' | 'desc',
+  limit: number,
+): Generator<StoredChange[]> {
+  const { dialect } = statements
+  const after = afterSql(span, order)
+  const direction = order === 'desc' ? 'DESC' : 'ASC'
+  const select = statements
+    .select(changeColumns)
+    .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+     WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
+     ORDER BY c.revision ${direction} LIMIT ?`)
+  const step = keyIds.length === 1 ? Math.min(maxHistoryBatch, Math.max(historyBatch, limit)) : historyBatch
+  const histories = keyIds.map((keyId) => ({
+    keyId,
+    from: span.from,
+    to: span.to,
+    rows: [] as StoredChange[],
+    at: 0,
+    ended: false,
+  }))
+
+  type History = (typeof histories)[number]
+  const batchParameters = ({ keyId, from, to }: History) => [
+    keyId,
+    span.epoch.id,
+    from,
+    to,
+    ...after.values,
+    ...sql.change.values,
+    step,
+  ]
+  const take = (history: History, rows: StoredChange[]) => {
+    history.rows = rows
+    history.at = 0
+    history.ended = rows.length < step
+    const last = rows.at(-1)
+    // A key changes at most once per revision, so the next batch starts at the next revision.
+    if (last !== undefined && order === 'desc') history.to = last.revision - 1n
+    if (last !== undefined && order === 'asc') history.from = last.revision + 1n
+  }
+  const head = (history: History): StoredChange | undefined => {
+    if (history.at === history.rows.length && !history.ended) take(history, select.all(...batchParameters(history)))
+    return history.rows[history.at]
+  }
+
+  const firstBatches = statements.each(histories, (history) => [select, ...batchParameters(history)])
+  for (const [at, history] of histories.entries()) take(history, firstBatches[at] ?? [])
+  const merged: StoredChange[] = []
+  for (let left = limit; left > 0; left--) {
+    let best: { row: StoredChange; history: History } | null = null
+    for (const history of histories) {
+      const row = head(history)
+      if (row !== undefined && (best === null || precedes(row, best.row, order))) best = { row, history }
+    }
+    if (best === null) break
+    best.history.at++
+    if (merged.push(best.row) === maxHistoryBatch) yield merged.splice(0)
+  }
+  yield merged
+}
+
+function precedes(a: StoredChange, b: StoredChange, order: 'asc' | 'desc'): boolean {
+  if (a.revision !== b.revision) return order === 'desc' ? a.revision > b.revision : a.revision < b.revision
+  return order === 'desc' ? a.ordinal > b.ordinal : a.ordinal < b.ordinal
+}

@@ -1,0 +1,210 @@
+import { maxBigInt, minBigInt } from '@/lib/core/int64'
+import type { ChangeRow, ClusterRef, DifferenceRow, RevisionAt, StoreReader } from '../../../store'
+import type { EpochReader } from '../../clusters/epochReader'
+import { blob, int, int64, type RowOf } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+import { type PrunedState, unknownSql } from '../../retention/prunedState'
+import type { ValueReader } from '../../values/valueReader'
+import {
+  changeColumns,
+  changeOfKeyAt,
+  changeOfRow,
+  revisionOfKeyAt,
+  type StringReaders,
+  withSummaries,
+} from '../changeColumns'
+import { type KeyRange, keyBatches, keysWithin } from '../keyRange'
+
+/**
+ * Compares the keyspace at two revisions. Candidate keys come from whichever is smaller: the keys in the range (two
+ * index seeks each) or the changes between the revisions. Only candidates are read in full, and values only if needed.
+ */
+
+/** With more changes than this, candidates come from the keys in the range instead. */
+const maxGatheredChanges = 5_000
+/** A page ends after this many key batches (200,000 keys, see keyRange.ts), even if it found nothing. */
+const maxBatchesPerPage = 50
+/** The candidates read per batch, before yielding to the event loop. */
+const candidatesPerBatch = 250
+
+interface Side {
+  readonly epochId: number
+  readonly epoch: number
+  readonly revision: bigint
+  readonly isPruned: boolean
+}
+
+const candidateColumns = { keyId: int('k.id'), key: blob('k.key') }
+type Candidate = RowOf<typeof candidateColumns>
+
+/** The state of a key at one of the two revisions. */
+interface KeyState {
+  readonly change: ChangeRow | null
+  readonly valueId: number | null
+  readonly hash: bigint | null
+  readonly exists: boolean
+  /** Whether this is the key's only change between the two revisions. */
+  readonly isOnlyOne: boolean
+}
+
+const absent: KeyState = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
+
+export function createCompareReader(parts: {
+  statements: Statements
+  epochs: EpochReader
+  strings: StringReaders
+  values: ValueReader
+  pruned: PrunedState
+}): Pick<StoreReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
+  const { statements, epochs, strings, values, pruned } = parts
+  const { dialect } = statements
+  const newest = statements
+    .select({
+      ...changeColumns,
+      keyId: int('k.id'),
+      hash: int64.orNull('(SELECT hash FROM value WHERE id = c.value_id)'),
+      between: int(`(SELECT count(*) FROM (SELECT 1 FROM change ${dialect.indexedBy('change_key')}
+        WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)`),
+    })
+    .from(`key AS k ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect), 'change_key')}
+     WHERE k.id ${dialect.inIntegers}`)
+  const valueIds = new WeakMap<ChangeRow, number | null>()
+
+  const sideOf = (cluster: ClusterRef, at: RevisionAt): Side | null => {
+    const bounds = epochs.find(cluster.id, at.epoch)
+    if (bounds === null) return null
+    const revision = minBigInt(at.revision, bounds.cursor)
+    const isPruned = revision <= pruned.horizonOf(bounds.id)
+    return { epochId: bounds.id, epoch: at.epoch, revision, isPruned }
+  }
+
+  function isSame(before: KeyState, after: KeyState): boolean {
+    if (!before.exists || !after.exists) return before.exists === after.exists
+    if (before.valueId !== null && after.valueId !== null) {
+      if (before.valueId === after.valueId) return true
+      if (before.hash === null || before.hash !== after.hash) return false
+      // The hash is only a length and a CRC, so equality has to be confirmed from the bytes.
+      return Buffer.compare(values.read(before.valueId).raw, values.read(after.valueId).raw) === 0
+    }
+    if (before.valueId !== null || after.valueId !== null) return false
+    return Buffer.compare(valueFingerprintOf(before.change), valueFingerprintOf(after.change)) === 0
+  }
+
+  /** The newest change of each key on one side. `isOnlyOne` counts the changes after `afterRevision`. */
+  function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
+    const found = new Map<number, KeyState>()
+    for (const row of withSummaries(
+      newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds),
+      strings,
+    )) {
+      const change = changeOfRow(row, side.epoch, strings)
+      const { keyId, valueId, hash, between } = row
+      valueIds.set(change, valueId)
+      found.set(keyId, { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne: between === 1 })
+    }
+    return found
+  }
+
+  function differenceOf(keyId: number, [before, after]: readonly [KeyState, KeyState], from: Side, to: Side) {
+    const isUnknown = (side: Side) => side.isPruned && pruned.isUnknown(keyId, side.epochId, side.revision)
+    if (isUnknown(from) || isUnknown(to)) {
+      return before.change === null && after.change === null
+        ? null
+        : { before: before.change, after: after.change, single: false, unknown: true as const }
+    }
+    if (isSame(before, after)) return null
+    const forward = from.epochId === to.epochId && from.revision < to.revision
+    return { before: before.change, after: after.change, single: forward && after.isOnlyOne }
+  }
+
+  function differencesOf(candidates: readonly Candidate[], from: Side, to: Side): (DifferenceRow | null)[] {
+    const keyIds = JSON.stringify(candidates.map(({ keyId }) => keyId))
+    const [before, after] = [findAll(keyIds, from, from.revision), findAll(keyIds, to, from.revision)]
+    values.fetch([...before.values(), ...after.values()].flatMap(({ valueId }) => valueId ?? []))
+    return candidates.map(({ keyId }) =>
+      differenceOf(keyId, [before.get(keyId) ?? absent, after.get(keyId) ?? absent], from, to),
+    )
+  }
+
+  /** Finds candidates from the changes, in key order. Returns null if scanning the keys is cheaper or required. */
+  function candidatesByChange(range: KeyRange, from: Side, to: Side): Candidate[] | null {
+    if (from.epochId !== to.epochId || from.isPruned || to.isPruned) return null
+    const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
+    const inWindow = 'epoch_id = ? AND revision > ? AND revision <= ?'
+    const count = (sql: string, ...binds: unknown[]) =>
+      statements
+        .select(int('count(*)'))
+        .from(`(${sql} LIMIT ?) AS changed`)
+        .get(...binds) ?? 0
+    const changes = count(`SELECT 1 FROM change WHERE ${inWindow}`, ...window, maxGatheredChanges + 1)
+    if (changes > maxGatheredChanges) return null
+    const keys = count(`SELECT 1 FROM key WHERE ${range.sql}`, ...range.values, changes + 1)
+    if (keys <= changes) return null
+    return statements
+      .select(candidateColumns)
+      .from(`(SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
+         ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} WHERE ${range.sql} ORDER BY k.key`)
+      .all(...window, ...range.values)
+  }
+
+  /** Finds the keys of one batch whose newest change differs between the two revisions. */
+  function candidatesByKey(range: KeyRange, from: Side, to: Side): Candidate[] {
+    const newestAt = revisionOfKeyAt(dialect)
+    // Revision numbers of different epochs cannot be compared.
+    const changed =
+      from.epochId === to.epochId
+        ? `${newestAt} IS DISTINCT FROM ${newestAt}`
+        : `coalesce(${newestAt}, ${newestAt}) IS NOT NULL`
+    const prunedSides = [from, to].filter((side) => side.isPruned)
+    const unknown = prunedSides.map(() => `OR ${unknownSql}`).join(' ')
+    const sides = [from, to].flatMap((side) => [side.epochId, side.revision])
+    const prunedValues = prunedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
+    return statements
+      .select(candidateColumns)
+      .from(`key AS k WHERE ${range.sql} AND (${changed} ${unknown}) ORDER BY ${dialect.keyOrder}`)
+      .all(...range.values, ...sides, ...prunedValues)
+  }
+
+  const differences: StoreReader['differences'] = async (
+    cluster,
+    { from: fromAt, to: toAt },
+    keys,
+    { limit, fromKey },
+  ) => {
+    const [from, to] = [sideOf(cluster, fromAt), sideOf(cluster, toAt)]
+    const rows: DifferenceRow[] = []
+    if (from === null || to === null) return { rows, nextKey: null }
+    /** Fills the page, and returns the key of the first candidate that does not fit. */
+    const takeAll = async (candidates: readonly Candidate[]): Promise<Uint8Array | null> => {
+      for (let at = 0; at < candidates.length; ) {
+        // Reads one extra candidate, which starts the next page.
+        const some = candidates.slice(at, at + Math.min(candidatesPerBatch, limit - rows.length + 1))
+        for (const [index, found] of differencesOf(some, from, to).entries()) {
+          if (rows.length >= limit) return some[index]?.key ?? null
+          if (found !== null) rows.push(found)
+        }
+        at += some.length
+        await yieldToEventLoop()
+      }
+      return null
+    }
+    const range = keysWithin(statements, cluster.id, fromKey ?? keys.from, keys.to)
+    const gathered = candidatesByChange(range, from, to)
+    if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
+    let steps = 0
+    for await (const step of keyBatches(statements, cluster.id, range.from, range.to)) {
+      const nextKey = await takeAll(candidatesByKey(step, from, to))
+      if (nextKey !== null) return { rows, nextKey }
+      if (++steps >= maxBatchesPerPage && !step.isLast) return { rows, nextKey: step.to }
+    }
+    return { rows, nextKey: null }
+  }
+  return { differences, valueIdOf: (change) => valueIds.get(change) }
+}
+
+const yieldToEventLoop = () => new Promise(setImmediate)
+
+/** The part of a fingerprint that covers the entire value. Older rows lack the rest, so it is not compared. */
+const wholeFingerprintBytes = 16
+const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
+  change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

@@ -1,0 +1,222 @@
+import { minBigInt } from '@/lib/core/int64'
+import { OP_DELETE } from '../../../codes'
+import type { ClusterRef, FoundKey, KeyAtRow, StoreReader } from '../../../store'
+import type { EpochBounds, EpochReader } from '../../clusters/epochReader'
+import type { LabelReader } from '../../clusters/labels'
+import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+import { type PrunedState, unknownSql } from '../../retention/prunedState'
+import { changeOfKeyAt, leaseColumn } from '../changeColumns'
+import { byKey, justAfter, type KeyRange, keyBatches, keysWithin, NO_END, prefixEnd } from '../keyRange'
+import { describeKey, keyColumns } from '../keys'
+import { NO_LABEL } from '../write/activityWriter'
+
+/** Reads the keyspace at a revision, with one index seek per key for its newest change at or below that revision. */
+export type KeysReader = Pick<StoreReader, 'findKeys' | 'growth' | 'keysAt' | 'namedKeys' | 'treeAt'>
+
+type TreeItem = Awaited<ReturnType<StoreReader['treeAt']>>[number]
+
+interface Branch {
+  readonly prefix: Uint8Array
+  count: number
+  valueBytes: number
+}
+
+export function createKeysReader(parts: {
+  statements: Statements
+  epochs: EpochReader
+  labels: LabelReader
+  pruned: PrunedState
+}): KeysReader {
+  const { statements, epochs, labels, pruned } = parts
+  const { dialect } = statements
+
+  /** A key's value size at a revision, or null if it does not exist then. Binds: epoch, revision. */
+  const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change ${dialect.indexedBy('change_key')}
+  WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
+
+  const newestPerKey = `key AS k ${dialect.indexedBy('key_cluster_id_key_key')}
+    ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect))}`
+
+  const ofNamespaces = (names: readonly string[] | undefined): string =>
+    names === undefined ? '' : `AND namespace_id ${dialect.inLiterals(labels.idsOf(names))}`
+
+  const boundsOf = (cluster: ClusterRef, epoch: number, revision: bigint) => {
+    const bounds = epochs.find(cluster.id, epoch)
+    return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
+  }
+
+  /** The first live keys of each range. Either all ranges have an end, or none has. */
+  function liveRows(
+    { bounds, revision }: { bounds: EpochBounds; revision: bigint },
+    ranges: readonly KeyRange[],
+    limit: number,
+    namespaceSql: string,
+  ): KeyAtRow[][] {
+    const [first] = ranges
+    if (first === undefined) return []
+    const isPruned = revision <= pruned.horizonOf(bounds.id)
+    const columns = {
+      key: blob('k.key'),
+      modRevision: int64('c.revision'),
+      ...ofTable('c', { createRevision: int64, version: int64, leaseId: leaseColumn, valueBytes: int }),
+    }
+    const flagged = mapped({ row: columns, unknown: flag(unknownSql) }, ({ row, unknown }) =>
+      unknown ? { ...row, unknown } : row,
+    )
+    const select = statements
+      .select<Column<KeyAtRow>>(isPruned ? flagged : columnOf(columns))
+      .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${namespaceSql} ${dialect.firstKeys('?')}`)
+    const values = [...(isPruned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
+    const found = statements.each(ranges, (range) => [select, ...values, ...range.values, limit])
+    return found.map((rows) => rows.sort(byKey).slice(0, limit))
+  }
+
+  /** Groups the live keys of one batch by their prefix up to the next delimiter. Each leaf is its own group. */
+  function groupedRows(
+    epochId: number,
+    revision: bigint,
+    batch: KeyRange,
+    skipped: number,
+    delimiter: number,
+    namespaceSql: string,
+  ) {
+    // The subquery is null for a key that does not exist then. It needs half the seeks of a join, on every key.
+    return statements
+      .select({
+        prefix: blob('branch'),
+        isLeaf: flag('max(cut) = 0'),
+        count: int('count(size)'),
+        valueBytes: int('sum(size)'),
+      })
+      .from(`(SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${skipped} + cut) END AS branch, cut,
+              ${sizeSql} AS size
+            FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM key
+                  WHERE ${batch.sql} ${namespaceSql}) AS cuts) AS sized
+         GROUP BY branch HAVING count(size) > 0 ORDER BY branch`)
+      .all(epochId, revision, Buffer.of(delimiter), ...batch.values)
+  }
+
+  return {
+    async keysAt(cluster, epoch, atRevision, range, { limit, afterKey, namespaces }) {
+      const namespaceSql = ofNamespaces(namespaces)
+      const found: KeyAtRow[] = []
+      const at = boundsOf(cluster, epoch, atRevision)
+      if (at === null || limit <= 0) return found
+      const from = afterKey === null ? range.from : justAfter(afterKey)
+      for await (const batch of keyBatches(statements, cluster.id, from, range.to)) {
+        found.push(...liveRows(at, [batch], limit - found.length, namespaceSql).flat())
+        if (found.length >= limit) break
+      }
+      return found
+    },
+
+    async findKeys(cluster, terms, { namespaces }) {
+      const epoch = epochs.all(cluster.id).at(-1)
+      if (epoch === undefined || terms.length === 0) return []
+      const wanted = terms.map(
+        ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
+      )
+      const found: FoundKey[] = []
+      for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
+        const rows = statements
+          .select({
+            ...keyColumns,
+            isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
+                WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
+          })
+          .from(`(SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
+                   WHERE ${batch.sql} ${ofNamespaces(namespaces)}) AS k
+             WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${maxMatchesPerBatch}`)
+          .all(epoch.id, ...batch.values, ...terms.map(({ text }) => text))
+        for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
+      }
+      return found
+    },
+
+    async namedKeys(cluster, resources, { limit, liveAt }) {
+      const at = liveAt && boundsOf(cluster, liveAt.epoch, liveAt.revision)
+      if (at === null) return []
+      const named = 'cluster_id = ? AND resource_id = ? AND (name_tail IS NOT NULL OR name IS NOT NULL)'
+      // Every acquisition of a lock leaves a key behind. Keys of applications have no namespace.
+      const live = `(SELECT id, key, resource_id FROM key WHERE ${named} AND namespace_id IS NULL
+        ORDER BY id DESC LIMIT 20000) AS newest WHERE ${sizeSql} IS NOT NULL`
+      const select = statements
+        .select({ key: blob, resource: labels.column('resource_id') })
+        .from(`${at ? live : `key WHERE ${named}`} LIMIT ?`)
+      const revisionParameters = at ? [at.bounds.id, at.revision] : []
+      return statements
+        .each(labels.idsOf(resources), (id) => [select, cluster.id, id, ...revisionParameters, limit])
+        .flat()
+    },
+
+    async growth(cluster, { by, epoch, from, to }) {
+      const at = boundsOf(cluster, epoch, to)
+      if (at === null) return []
+      const sums = new Map<number, { keys: number; bytes: number; keysBefore: number; bytesBefore: number }>()
+      const label = by === 'resource' ? 'resource_id' : 'namespace_id'
+      for await (const batch of keyBatches(statements, cluster.id, NO_END, NO_END)) {
+        const rows = statements
+          .select({
+            id: int('label'),
+            keys: int('count(size)'),
+            bytes: int('coalesce(sum(size), 0)'),
+            keysBefore: int('count(before)'),
+            bytesBefore: int('coalesce(sum(before), 0)'),
+          })
+          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
+                WHERE ${batch.sql}) AS sized
+             GROUP BY label`)
+          .all(at.bounds.id, at.revision, at.bounds.id, from, ...batch.values)
+        for (const { id, ...totals } of rows) {
+          const sum = sums.get(id)
+          if (sum === undefined) sums.set(id, totals)
+          else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += totals[field]
+        }
+      }
+      return [...sums]
+        .filter(([, { keys, keysBefore }]) => keys + keysBefore > 0)
+        .map(([id, sum]) => ({ label: id === NO_LABEL ? '' : (labels.textOf(id) ?? ''), ...sum }))
+    },
+
+    async treeAt(cluster, epoch, atRevision, prefix, delimiter, { limit, afterKey, namespaces }) {
+      const namespaceSql = ofNamespaces(namespaces)
+      const at = boundsOf(cluster, epoch, atRevision)
+      if (at === null || limit <= 0) return []
+      const items: TreeItem[] = []
+      let open: Branch | null = null
+      const from = afterKey === null ? prefix : nextPageStart(afterKey, prefix, delimiter)
+      if (from.byteLength === 0 && afterKey !== null) return items
+      for await (const batch of keyBatches(statements, cluster.id, from, prefixEnd(prefix))) {
+        const groups = groupedRows(at.bounds.id, at.revision, batch, prefix.byteLength, delimiter, namespaceSql)
+        const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
+        const ranges = leaves.map(({ prefix: key }) => keysWithin(statements, cluster.id, key, justAfter(key)))
+        const leafRows = liveRows(at, ranges, 1, namespaceSql)
+        for (const { isLeaf, ...group } of groups) {
+          const branch = isLeaf ? null : group
+          // A branch can continue in the next batch.
+          if (open !== null && branch !== null && Buffer.compare(open.prefix, branch.prefix) === 0) {
+            open.count += branch.count
+            open.valueBytes += branch.valueBytes
+            continue
+          }
+          if (items.length >= limit) return items
+          const details = branch === null ? leafRows.shift()?.[0] : undefined
+          if (branch !== null) items.push(branch)
+          else if (details !== undefined) items.push(details)
+          open = branch
+        }
+      }
+      return items
+    },
+  }
+}
+
+/** Limits the matches per key batch, so that a term that matches most keys does not exhaust memory. */
+const maxMatchesPerBatch = 50
+
+/** The key at which the next page starts. If the last item was a branch, this skips the entire branch. */
+function nextPageStart(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {
+  const isBranch = afterKey.byteLength > prefix.byteLength && afterKey.at(-1) === delimiter
+  return isBranch ? prefixEnd(afterKey) : justAfter(afterKey)
+}

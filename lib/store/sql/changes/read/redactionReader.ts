@@ -1,0 +1,91 @@
+import { OP_DELETE } from '../../../codes'
+import type { KeySelection, RedactionReader, StoredValues } from '../../../interfaces/redaction'
+import { createEpochReader } from '../../clusters/epochReader'
+import { createLabelReader } from '../../clusters/labels'
+import { blob, flag, int, text } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+import { createYielder } from '../../engine/yielder'
+import { keyPages, prefixEnd } from '../keyRange'
+
+const keysPerBatch = 2_000
+const maxKeys = 50_000
+const maxVersions = 500_000
+/** A heartbeat key has millions of versions. The oldest ones show whether it was ever stored unredacted. */
+const maxVersionsPerKey = 5_000
+const maxExamples = 100
+
+export function createRedactionReader(statements: Statements): RedactionReader {
+  const { dialect } = statements
+  const labels = createLabelReader(statements)
+  const epochs = createEpochReader(statements)
+  const resources = statements
+    .select(
+      text('text'),
+      `WITH RECURSIVE found (id) AS (
+       SELECT min(resource_id) FROM key WHERE cluster_id = ?
+       UNION ALL
+       SELECT (SELECT min(resource_id) FROM key WHERE cluster_id = ? AND resource_id > found.id)
+       FROM found WHERE found.id IS NOT NULL
+     ) SELECT`,
+    )
+    .from('found JOIN label ON label.id = found.id ORDER BY text')
+  const ofResource = statements
+    .select({ id: int, key: blob })
+    .from(`key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysPerBatch}`)
+  const newest = statements
+    .select({ op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') })
+    .from(`change ${dialect.indexedBy('change_key')}
+     WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1`)
+  const versions = statements
+    .select({
+      all: int('count(*)'),
+      kept: int('count(value_id)'),
+      unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
+    })
+    .from(
+      `(SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsPerKey}) AS versions`,
+    )
+
+  function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {
+    for (const resource of labels.idsOf(selection.resources)) {
+      for (let last = 0; ; ) {
+        const rows = ofResource.all(clusterId, resource, last)
+        yield* rows
+        if (rows.length < keysPerBatch) break
+        last = rows.at(-1)?.id ?? last
+      }
+    }
+    for (const prefix of selection.prefixes) {
+      for (const page of keyPages(statements, clusterId, prefix, prefixEnd(prefix))) yield* page
+    }
+  }
+
+  return {
+    resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id),
+    async storedValues(cluster, selection, signal) {
+      const epoch = epochs.all(cluster.id).at(-1)
+      const yielder = createYielder()
+      const examples: Uint8Array[] = []
+      const sum = { keys: 0, versions: 0, unredacted: 0 }
+      let [seenKeys, seenVersions, isTruncated] = [0, 0, false]
+      const result = (more: boolean): StoredValues => ({ ...sum, examples, more })
+      if (epoch === undefined) return result(false)
+      for (const { id, key } of keysOf(cluster.id, selection)) {
+        if (seenKeys++ >= maxKeys || seenVersions >= maxVersions) return result(true)
+        const { all = 0, kept = 0, unredacted = 0 } = versions.get(id) ?? {}
+        const { op, isPartlyRedacted } = newest.get(id, epoch.id, epoch.cursor) ?? {}
+        seenVersions += all
+        isTruncated ||= all === maxVersionsPerKey && kept > 0
+        sum.versions += kept
+        if (isPartlyRedacted) sum.unredacted += unredacted
+        if (op !== undefined && op !== OP_DELETE) {
+          sum.keys++
+          if (examples.length < maxExamples) examples.push(key)
+        }
+        signal?.throwIfAborted()
+        await yielder.next()
+      }
+      return result(isTruncated)
+    },
+  }
+}

@@ -1,0 +1,193 @@
+import { minBigInt } from '@/lib/core/int64'
+import { needleOf } from '../../../summary/page'
+import { filterBits } from '../../../summary/textFilter'
+import { blob, flag, int64, type RowOf } from '../../engine/columns'
+import type { Query, Statements } from '../../engine/statements'
+import { createYielder, type Yielder } from '../../engine/yielder'
+import { pageStart, unpackSummaryPage } from '../../summaries/summaryReader'
+import { changeColumns, type StoredChange } from '../changeColumns'
+import type { FilterSql } from './changeFilters'
+
+/**
+ * Full-text search over changes. It scans the changes that have no summary page yet, and skips every page whose filter
+ * rules out the text in both summaries and keys. The results are only candidates, so the caller must check them.
+ */
+
+export interface SearchedSpan {
+  readonly epochId: number
+  readonly from: bigint
+  readonly to: bigint
+}
+
+/** Limits for one statement: the filters tested, the bits tested in each filter, and the pages returned. */
+const filtersPerBatch = 1_024
+const maxBits = 32
+const pagesPerBatch = 64
+/**
+ * Pages are unpacked in batches that double up to this size. The first has one page, which suffices for common text.
+ */
+const maxUnpackedPages = 16
+const revisionsPerBatch = 1_024n
+
+interface PageRow {
+  readonly after: bigint
+  readonly through: bigint
+  /** Selects the page's changes that may contain the text. */
+  readonly hits: RowConditions
+}
+
+/** SQL conditions in addition to the revision range, from the filter and the page position. */
+export interface RowConditions {
+  readonly sql: string
+  readonly values: readonly unknown[]
+}
+
+export async function* searchChanges(
+  statements: Statements,
+  span: SearchedSpan,
+  filter: FilterSql & { text: string },
+  conditions: RowConditions,
+  order: 'asc' | 'desc',
+): AsyncGenerator<StoredChange[]> {
+  const { dialect } = statements
+  const isDescending = order === 'desc'
+  const yielder = createYielder()
+  const needle = needleOf(filter.text)
+  const endColumns = {
+    newest: int64.orNull('(SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?)'),
+    covering: int64.orNull(
+      '(SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)',
+    ),
+  }
+  const ends = statements.selectExpressions(endColumns).get(span.epochId, span.epochId, span.to)
+  const sealed = ends?.newest ?? -1n
+  const paged = { ...span, to: ends?.covering ?? sealed }
+
+  const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
+    statements
+      .select(changeColumns)
+      .from(`change AS c ${filter.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
+       ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
+         ${filter.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
+       ORDER BY c.revision ${order}, c.ordinal ${order}`),
+    span.epochId,
+    from,
+    to,
+    ...conditions.values,
+    ...more.values,
+  ]
+
+  async function* withoutPages(): AsyncGenerator<StoredChange[]> {
+    const low = span.from > sealed ? span.from : sealed + 1n
+    // Case is ignored only for ASCII, which covers keys and nearly all summaries.
+    const sql = `AND (${dialect.mayContain('k.key')} OR EXISTS (SELECT 1 FROM summary_fresh AS f
+      WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
+    const fresh = { sql, values: [filter.text, filter.text] }
+    for (const [from, to] of batchesOf(low, span.to, revisionsPerBatch, isDescending)) {
+      const [statement, ...values] = rowsOf(from, to, fresh)
+      yield statement.all(...values)
+    }
+  }
+
+  async function* throughPages(): AsyncGenerator<StoredChange[]> {
+    for await (const opened of candidatePages(statements, paged, { needle, ...filter }, isDescending, yielder)) {
+      const queries = opened.map(({ after, through, hits }) =>
+        rowsOf(after >= span.from ? after + 1n : span.from, minBigInt(through, span.to), hits),
+      )
+      yield* statements.stream(queries)
+    }
+  }
+
+  if (isDescending) yield* withoutPages()
+  yield* throughPages()
+  if (!isDescending) yield* withoutPages()
+}
+
+const everything: RowConditions = { sql: '', values: [] }
+
+const pageColumns = { through: int64('p.through_revision'), hasLate: flag('p.late'), after: pageStart }
+
+interface Wanted {
+  readonly text: string
+  readonly needle: string
+  readonly specOrMetadataOnly: boolean
+}
+
+/** Yields the pages that end in the span and may contain the text. Filters total megabytes, so SQL tests them. */
+async function* candidatePages(
+  statements: Statements,
+  span: SearchedSpan,
+  wanted: Wanted,
+  isDescending: boolean,
+  yielder: Yielder,
+): AsyncGenerator<PageRow[]> {
+  const filter = wanted.specOrMetadataOnly ? 'f.meant' : 'f.every'
+  const bits = filterBits(wanted.needle).slice(0, maxBits)
+  const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
+  const inOrder = `ORDER BY p.through_revision ${isDescending ? 'DESC' : 'ASC'}`
+  const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
+  const stepEnd = statements
+    .select(int64('p.through_revision'))
+    .from(`summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersPerBatch}`)
+  const select = statements.select(pageColumns).from(`summary_page AS p
+     LEFT JOIN summary_filter AS f ON f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision
+     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesPerBatch}`)
+  let { from: low, to: high } = span
+  let batchSize = 1
+  while (low <= high) {
+    const far = stepEnd.get(span.epochId, low, high) ?? (isDescending ? low : high)
+    const step = isDescending ? [far, high] : [low, far]
+    const candidates = select.all(span.epochId, ...step, ...bits.flatMap(({ among, byte }) => [among, byte]))
+    for (let from = 0; from < candidates.length; batchSize = Math.min(2 * batchSize, maxUnpackedPages)) {
+      const next = candidates.slice(from, from + batchSize)
+      yield opened(statements, span.epochId, next, wanted)
+      from += next.length
+    }
+    const end = candidates[pagesPerBatch - 1]?.through ?? far
+    if (isDescending) high = end - 1n
+    else low = end + 1n
+    await yielder.next()
+  }
+}
+
+function opened(
+  statements: Statements,
+  epochId: number,
+  rows: readonly RowOf<typeof pageColumns>[],
+  { text, needle }: Wanted,
+): PageRow[] {
+  const { dialect } = statements
+  const texts = statements
+    .select({ through: int64('through_revision'), texts: blob })
+    .from(`summary_page WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`)
+    .all(epochId, `[${rows.map(({ through }) => through).join()}]`)
+  const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
+  return rows.map(({ through, after, hasLate }) => {
+    const packed = textsOf.get(through)
+    // Summaries of late changes are not in the page. A page that retention has just deleted cannot be searched.
+    if (hasLate || packed === undefined) return { after, through, hits: everything }
+    const summaryIds = unpackSummaryPage(packed, through).find(needle)
+    return {
+      after,
+      through,
+      hits: {
+        sql: `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`,
+        values: [JSON.stringify(summaryIds), text],
+      },
+    }
+  })
+}
+
+function* batchesOf(
+  from: bigint,
+  to: bigint,
+  step: bigint,
+  isDescending: boolean,
+): Generator<[from: bigint, to: bigint]> {
+  if (isDescending) {
+    for (let high = to; high >= from; high -= step) yield [high - step + 1n > from ? high - step + 1n : from, high]
+  } else {
+    for (let low = from; low <= to; low += step) yield [low, low + step - 1n < to ? low + step - 1n : to]
+  }
+}

@@ -1,0 +1,185 @@
+import type { ChainedChange } from '../../../chain/linkHasher'
+import { atSourceCodes, codeOf, OP_DELETE, opCodes, originCodes, significanceCodes } from '../../../codes'
+import type { ChangeInput } from '../../../store'
+import type { LabelWriter } from '../../clusters/labels'
+import { int } from '../../engine/columns'
+import type { Insert, Statements } from '../../engine/statements'
+import type { SummaryWriter } from '../../summaries/summaryWriter'
+import type { ValueWriter } from '../../values/valueWriter'
+import type { Keyed, KeyWriter } from '../keys'
+import type { ActivityTally } from './activityWriter'
+
+/** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
+export interface ChangeRowWriter {
+  /** Prefetches what storing the changes needs in batches. One query per change would cost more than the insert. */
+  prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
+  /** Returns the fields that the hash chain covers. */
+  insert(
+    place: { clusterId: number; epochId: number; atMs: number; ordinal: number },
+    prepared: Keyed<ChangeInput>,
+  ): ChainedChange
+}
+
+/** Heartbeats and status updates contain timestamps, so their bytes never repeat and are not worth indexing. */
+const mayRepeat = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
+
+/** Bounds a prefetch, because a single revision can delete 100,000 keys. */
+const prefetchBatchSize = 2_000
+
+const changeRows: Insert = {
+  table: 'change',
+  columns: [
+    ...['epoch_id', 'revision', 'ordinal', 'key_id', 'kind', 'at_ms', 'age', 'version', 'value_bytes', 'value_id'],
+    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint'],
+  ],
+}
+
+export function createChangeRowWriter(
+  statements: Statements,
+  parts: {
+    keys: KeyWriter
+    labels: LabelWriter
+    summaries: SummaryWriter
+    values: ValueWriter
+    tally: ActivityTally
+  },
+): ChangeRowWriter {
+  const { dialect } = statements
+  const { keys, labels, summaries, values, tally } = parts
+  const insert = statements.inserter(changeRows)
+  const newestValue = statements
+    .select(int.orNull('value_id'))
+    .from(`change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`)
+  const newestValues = statements
+    .select({
+      keyId: int('k.id'),
+      valueId: int.orNull(`(SELECT value_id FROM change ${dialect.indexedBy('change_key')}
+        WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
+    })
+    .from(`key AS k WHERE k.id ${dialect.inIntegers}`)
+  /** The prefetched ID of each key's value before these changes. */
+  const previous = new Map<number, number | null>()
+  function previousValue(keyId: number, epochId: number): number | null {
+    const known = previous.get(keyId)
+    return known === undefined ? (newestValue.get(keyId, epochId) ?? null) : known
+  }
+
+  function prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Keyed<ChangeInput>[] {
+    previous.clear()
+    const found = keys.find(clusterId, changes)
+    const labelTexts = new Set<string | null>()
+    const missing: number[] = []
+    const repeatable: Uint8Array[] = []
+    for (const { item: change, key } of found) {
+      labelTexts.add(change.resource).add(change.namespace).add(change.manager)
+      if (change.value === null) continue
+      if (key.id !== null && !values.isCached(key.id)) missing.push(key.id)
+      if (mayRepeat(change)) repeatable.push(change.value)
+    }
+    labels.fetch(labelTexts)
+    for (const row of missing.length === 0 ? [] : newestValues.all(epochId, JSON.stringify(missing))) {
+      previous.set(row.keyId, row.valueId)
+    }
+    values.fetch(
+      repeatable,
+      [...previous.values()].filter((id) => id !== null),
+    )
+    return found
+  }
+
+  return {
+    *prepare(clusterId, epochId, changes) {
+      for (let from = 0; from < changes.length; from += prefetchBatchSize) {
+        yield* prepare(clusterId, epochId, changes.slice(from, from + prefetchBatchSize))
+      }
+    },
+    insert({ clusterId, epochId, atMs, ordinal }, { item: change, key }) {
+      const isNew = key.id === null
+      const keyId = keys.idOf(clusterId, key, change)
+      const op = codeOf(opCodes, change.op)
+      const significance = codeOf(significanceCodes, change.significance)
+      const origin = codeOf(originCodes, change.origin)
+      const atSource = codeOf(atSourceCodes, change.atSource)
+      const managerId = labels.idOf(change.manager)
+      let valueId: number | null = null
+      let valueHash: bigint | null = null
+      if (change.value !== null) {
+        const stored = values.put(change.value, {
+          keyId,
+          group: change.resource ?? folderOf(key.text),
+          family: familyOf(key.text),
+          changeType: changeTypeOf(change.summary),
+          mayRepeat: mayRepeat(change),
+          previousId: () => (isNew ? null : previousValue(keyId, epochId)),
+        })
+        valueId = stored.id
+        valueHash = stored.hash
+      } else if (op === OP_DELETE) {
+        values.forgetKey(keyId)
+        previous.set(keyId, null)
+      }
+      insert([
+        epochId,
+        change.revision,
+        ordinal,
+        keyId,
+        op | (significance << 2) | (origin << 5) | (atSource << 6),
+        atMs,
+        change.revision - change.createRevision,
+        change.version,
+        change.valueBytes,
+        valueId,
+        managerId,
+        summaries.add(epochId, change, keyId, key.text),
+        change.leaseId === 0n ? null : change.leaseId,
+        change.fingerprint,
+      ])
+      if (change.origin === 'watch') {
+        const { resourceId, namespaceId } = key
+        tally.count({ atMs, resourceId, namespaceId, managerId, op, significance, valueBytes: change.valueBytes })
+      }
+      return {
+        ordinal,
+        op,
+        significance,
+        origin,
+        atSource,
+        atMs,
+        valueHash,
+        revision: change.revision,
+        createRevision: change.createRevision,
+        version: change.version,
+        leaseId: change.leaseId,
+        valueBytes: change.valueBytes,
+        key: change.key,
+        fingerprint: change.fingerprint,
+        resource: change.resource,
+        namespace: change.namespace,
+        name: change.name,
+        manager: change.manager,
+        summary: change.summary,
+        value: change.value,
+      }
+    },
+  }
+}
+
+/** Plain keys in the same folder tend to have similar values, so the folder is their compression group. */
+function folderOf(key: string): string {
+  return `/${key.slice(0, Math.max(0, key.lastIndexOf('/')))}`
+}
+
+/** Strips the "-suffix" or ".suffix" of a generated name, which leaves the part that related objects share. */
+function familyOf(key: string): string {
+  let end = key.length - 1
+  while (end > 0 && key[end] !== '-' && key[end] !== '.' && key[end] !== '/') end--
+  return key.slice(0, Math.max(0, end))
+}
+
+/** The first two words of a summary, such as "phase Pending" or "condition Ready", identify the type of change. */
+function changeTypeOf(summary: string | null): string {
+  if (summary === null) return ''
+  const second = summary.indexOf(' ') + 1
+  const end = second === 0 ? -1 : summary.indexOf(' ', second)
+  return end < 0 ? summary : summary.slice(0, end)
+}

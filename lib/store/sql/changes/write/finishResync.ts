@@ -1,0 +1,103 @@
+import { ScopeError } from '@/lib/core/errors'
+import type { ClusterRef, GapInput, Ownership } from '../../../store'
+import { gapBody, gapColumns } from '../../chain/chainActions'
+import { endOfRevision } from '../../chain/chainRows'
+import type { BuiltLinks, ChainWriter } from '../../chain/chainWriter'
+import type { EpochState } from '../../clusters/epochs'
+import { createYielder, type Yielder } from '../../engine/yielder'
+import { changesPerSummaryPage } from '../../summaries/summaryWriter'
+import type { WriteParts } from './append'
+import { readStagedRows } from './stagedRows'
+
+/**
+ * Commits the staged rows of a resync to history. One transaction stores their times, records the gap and advances the
+ * cursor. Reading and hashing the rows happens before that in small batches, because a large cluster has gigabytes of
+ * them and members must still be polled. An interruption at any point leaves the staged rows unchanged.
+ */
+
+export interface ResyncEnd {
+  readonly through: bigint
+  readonly gap: GapInput | null
+}
+
+type Transact = <T>(work: (parts: WriteParts) => T) => T
+
+interface ResyncParts extends Pick<WriteParts, 'statements' | 'chain'> {
+  readonly transact: Transact
+}
+
+export async function finishResync(
+  { statements, chain, transact }: ResyncParts,
+  cluster: ClusterRef,
+  epoch: number,
+  ownership: Ownership,
+  end: ResyncEnd,
+): Promise<void> {
+  const transactAsOwner: Transact = (work) =>
+    transact((parts) => {
+      parts.owners.check(cluster.id, ownership)
+      return work(parts)
+    })
+  const begun = transactAsOwner(({ epochs }) => epochs.current(cluster.id, epoch))
+  if (end.through < begun.cursor) {
+    throw new ScopeError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
+  }
+  const yielder = createYielder()
+  const staged = await readStagedRows(statements, begun, end, yielder)
+  for (let isDone = false; !isDone; ) {
+    const links =
+      end.through > begun.cursor ? await buildLinks(chain, cluster, begun, end, staged.timeOf, yielder) : null
+    isDone = transactAsOwner((parts) => {
+      const { epochs, summaries, counters } = parts
+      const state = epochs.current(cluster.id, epoch)
+      // Retention may have written a link in the meantime. The links are then rebuilt after it.
+      if (links !== null && !chain.write(links)) return false
+      staged.storeTimes()
+      if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
+        recordGap(parts, cluster.id, state, end.gap)
+      }
+      summaries.begin(state.id, state.cursor)
+      // Seals the first summary pages for these rows. Later appends seal the rest.
+      summaries.advance(state.id, end.through, changesPerSummaryPage)
+      epochs.moveCursor(state.id, end.through, staged.first, staged.lastMs)
+      counters.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
+      return true
+    })
+  }
+}
+
+async function buildLinks(
+  chain: ChainWriter,
+  cluster: ClusterRef,
+  state: EpochState,
+  { through }: ResyncEnd,
+  timeOf: (index: number) => number,
+  yielder: Yielder,
+): Promise<BuiltLinks> {
+  const builder = chain.buildLinks(cluster.id, state, 'resync', endOfRevision(state.cursor), through, timeOf)
+  for (;;) {
+    const step = builder.next()
+    if (step.done) return step.value
+    await yielder.next()
+  }
+}
+
+/** A repeated resync extends the existing gap. If the key prefixes of the two differ, the gap covers all keys. */
+function recordGap({ statements, chain }: WriteParts, clusterId: number, state: EpochState, gap: GapInput): void {
+  const keyPrefixes = gap.keyPrefixes === undefined ? null : JSON.stringify([...gap.keyPrefixes].sort())
+  const { changes } = statements
+    .run(
+      `INSERT INTO gap (epoch_id, from_revision, to_revision, reason, at_ms, key_prefixes) VALUES (?, ?, ?, ?, ?, ?)
+       ON CONFLICT (epoch_id, from_revision) DO UPDATE SET to_revision = max(gap.to_revision, excluded.to_revision),
+         key_prefixes = CASE WHEN gap.key_prefixes = excluded.key_prefixes THEN gap.key_prefixes END
+       WHERE excluded.to_revision > gap.to_revision
+         OR (gap.key_prefixes IS NOT NULL AND gap.key_prefixes IS DISTINCT FROM excluded.key_prefixes)`,
+    )
+    .run(state.id, gap.fromRevision, gap.toRevision, gap.reason, gap.atMs, keyPrefixes)
+  if (changes === 0) return
+  const row = statements
+    .select(gapColumns)
+    .from('gap WHERE epoch_id = ? AND from_revision = ?')
+    .get(state.id, gap.fromRevision)
+  if (row !== undefined) chain.recordAction(clusterId, state, 'gap', gapBody(row))
+}

@@ -1,0 +1,97 @@
+import { OP_DELETE } from '../../../codes'
+import type { AppendBatch, ChangeInput } from '../../../store'
+import { int, int64 } from '../../engine/columns'
+import type { KeyRow, KeyWriter } from '../keys'
+import type { WriteParts } from './append'
+import { newestRows } from './liveKeys'
+
+/**
+ * Stores one page of a resync. Its rows stay staged above the cursor until `finishResync` commits them to history. A
+ * page can be repeated, even with different ordinals. Rows that are already stored are skipped.
+ */
+export function appendResyncInTransaction(
+  parts: WriteParts & { keys: KeyWriter },
+  batch: Omit<AppendBatch, 'through'>,
+): { appended: number } {
+  const { owners, epochs, rows, summaries, chain } = parts
+  const clusterId = batch.cluster.id
+  owners.check(clusterId, batch.ownership)
+  const state = epochs.current(clusterId, batch.epoch)
+  summaries.begin(state.id, state.cursor)
+  const changes = notStored(parts, state.id, batch)
+  const lastOrdinals = lastOrdinalsOf(parts, state.id, changes)
+  let late = 0
+  for (const prepared of rows.prepare(clusterId, state.id, changes)) {
+    const change = prepared.item
+    const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
+    lastOrdinals.set(change.revision, ordinal)
+    // A key that was never recorded can be older than the cursor. Its time must lie between its neighbours' times.
+    const atMs = change.revision > state.cursor ? change.atMs : timeWithin(parts, state.id, change)
+    rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
+    if (change.revision <= state.cursor) {
+      chain.markLate(clusterId, state, { revision: change.revision, ordinal })
+      late++
+    }
+  }
+  if (late > 0) chain.coverLate(clusterId, state)
+  if (changes.length > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
+  return { appended: changes.length }
+}
+
+function notStored(
+  { keys, statements }: WriteParts & { keys: KeyWriter },
+  epochId: number,
+  batch: Omit<AppendBatch, 'through'>,
+): ChangeInput[] {
+  const sameRevision = statements
+    .select(int('1'))
+    .from(`change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`)
+  const found = keys.find(batch.cluster.id, batch.changes)
+  const stored = newestRows(statements, epochId, found)
+  /** One key can have several late changes. */
+  const taken = new Map<KeyRow, { revision: bigint; isDelete: boolean }[]>()
+  const changes: ChangeInput[] = []
+  for (const { item: change, key } of found) {
+    const { revision } = change
+    const isDelete = change.op === 'delete'
+    const row = key.id === null ? undefined : stored.get(key.id)
+    const known = taken.get(key) ?? (row ? [{ revision: row.revision, isDelete: row.op === OP_DELETE }] : [])
+    const newest = known.at(-1)
+    if (isDelete && (newest?.isDelete ?? true)) continue
+    const isNewest = newest === undefined || revision > newest.revision
+    if (!isNewest && (known.some((one) => one.revision === revision) || sameRevision.get(key.id, epochId, revision)))
+      continue
+    if (isNewest) known.push({ revision, isDelete })
+    else known.unshift({ revision, isDelete })
+    taken.set(key, known)
+    changes.push(change.origin === 'resync' ? change : { ...change, origin: 'resync' })
+  }
+  return changes
+}
+
+/** The highest ordinal of each revision, or null if the revision has no rows yet. */
+function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: readonly ChangeInput[]) {
+  const rows = statements
+    .select({
+      revision: int64('CAST(value AS BIGINT)'),
+      ordinal: int.orNull(
+        '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS BIGINT))',
+      ),
+    })
+    .from(`${statements.dialect.jsonItems} AS wanted`)
+    .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
+  return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))
+}
+
+function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
+  const before = statements
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
+    .get(epochId, change.revision)
+  const after = statements
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
+    .get(epochId, change.revision)
+  if (change.atMs === 0 && before === undefined && after !== undefined) return after
+  return Math.min(after ?? Number.POSITIVE_INFINITY, Math.max(before ?? Number.NEGATIVE_INFINITY, change.atMs))
+}

@@ -1,0 +1,95 @@
+import { ScopeError } from '@/lib/core/errors'
+
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { classCodeOf, eventsLabel } from './horizons'
+import { type PrunedRangeRow, prunedRangeColumns } from './prunedRanges'
+
+/**
+ * Determines whether a key's state at a revision is still known. It is unknown within a pruned range, and at or below
+ * the horizon for a key with no remaining change there. Revisions above all horizons need no extra queries.
+ */
+export interface PrunedState {
+  /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
+  horizonOf(epochId: number): bigint
+  /**
+   * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether it has a change at or below
+   * the revision. Read the horizon after that change, or pruning between the two reads would go unnoticed.
+   */
+  throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void
+  /** Whether the revision lies in a pruned range of the key. */
+  isUnknown(keyId: number, epochId: number, revision: bigint): boolean
+}
+
+interface EpochHorizon {
+  readonly clusterId: number
+  readonly epochId: number
+  readonly horizon: bigint
+}
+
+/** True for a key `k` whose state at a revision is unknown; binds: epoch id, revision, revision. */
+export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
+  WHERE r.key_id = k.id AND r.epoch_id = ? AND r.before_revision > ? AND r.first_revision <= ?)`
+
+export function createPrunedState(statements: Statements): PrunedState {
+  const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
+  const nextRange = statements
+    .select(prunedRangeColumns)
+    .from('removed WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1')
+  const keyOf = statements
+    .select({ id: int, resourceId: int.orNull })
+    .from(`key WHERE cluster_id = ? AND ${statements.dialect.keyEquals}`)
+  const following = statements.select(int('significance')).from(`change ${statements.dialect.indexedBy('change_key')}
+     WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`)
+  const horizonOfClass = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')
+
+  function prunedRangeAt(keyId: number, epochId: number, revision: bigint): PrunedRangeRow | null {
+    const row = nextRange.get(keyId, epochId, revision)
+    return row !== undefined && row.first <= revision ? row : null
+  }
+
+  /** For a key with no change at or below the revision, the revision up to which its earlier history may be pruned. */
+  function lostBelow(
+    keyId: number,
+    resourceId: number | null,
+    { epochId, horizon }: EpochHorizon,
+    revision: bigint,
+  ): bigint {
+    const significance = following.get(keyId, epochId, revision)
+    if (significance === undefined) return horizon
+    return horizonOfClass.get(epochId, classCodeOf(significance, resourceId === eventsLabel(statements))) ?? -1n
+  }
+
+  return {
+    horizonOf: (epochId) => greatest.get(epochId) ?? -1n,
+    isUnknown: (keyId, epochId, revision) => prunedRangeAt(keyId, epochId, revision) !== null,
+    throwIfUnknown(epoch, key, revision, found) {
+      const { clusterId, epochId } = epoch
+      if (revision > epoch.horizon) return
+      const row = keyOf.get(clusterId, key)
+      if (row === undefined) throw prunedKeyError(revision, epoch.horizon)
+      const range = prunedRangeAt(row.id, epochId, revision)
+      if (range !== null) throw prunedRangeError(revision, range)
+      const horizon = found ? -1n : lostBelow(row.id, row.resourceId, epoch, revision)
+      if (revision <= horizon) throw prunedKeyError(revision, horizon)
+    },
+  }
+}
+
+function prunedRangeError(revision: bigint, { before, first, last, changes }: PrunedRangeRow): ScopeError {
+  const what = changes === 1 ? 'A change to this key' : `${changes} changes to this key`
+  const where = first === last ? `at revision ${first}` : `from revision ${first} to ${last}`
+  return new ScopeError(
+    'NOT_COVERED',
+    `${what} ${where} ${changes === 1 ? 'was' : 'were'} removed by retention. The key's state at revision ${revision} is unknown. Its state is known again from revision ${before}.`,
+    { subject: 'at', detail: { nearest: null } },
+  )
+}
+
+function prunedKeyError(revision: bigint, horizon: bigint): ScopeError {
+  return new ScopeError(
+    'NOT_COVERED',
+    `It is unknown whether this key existed at revision ${revision}. Retention may have removed its entire history up to revision ${horizon}.`,
+    { subject: 'at', detail: { nearest: null } },
+  )
+}

@@ -1,0 +1,291 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { systemClock } from '@/lib/core/clock'
+import { openWriter } from '@/lib/store'
+import { hashOf } from '@/lib/store/value/encoding'
+import { type DatabaseTables, openTables } from '../../../support/recordTables'
+import { bytes, change, type TestRecord, testRecord, text } from '../recordFixture'
+import { chainedHistory } from './chainedHistory'
+
+const seed = 4_711
+
+function opened({ path }: TestRecord): DatabaseTables {
+  const db = openTables(path)
+  onTestFinished(db.close)
+  db.exec('PRAGMA foreign_keys = OFF')
+  return db
+}
+
+const verified = (record: TestRecord, head?: string) => record.reader.verify(record.cluster, undefined, head)
+
+interface Row {
+  revision: number
+  ordinal: number
+  key: string
+  value_id: number
+}
+
+/** A change in the middle of the first epoch whose value is not shared or used as a source. */
+function victim(db: DatabaseTables): Row {
+  const [row] = db.rows<Row>(
+    `SELECT c.revision, c.ordinal, cast(k.key AS TEXT) AS key, c.value_id FROM change AS c JOIN key AS k ON k.id = c.key_id
+       WHERE c.epoch_id = 1 AND c.ordinal = 0 AND c.op = 1 AND c.revision > 40 AND c.value_bytes > 100
+         AND (SELECT count(*) FROM change WHERE value_id = c.value_id) = 1
+         AND NOT EXISTS (SELECT 1 FROM value WHERE c.value_id IN (base_id, aid_id))
+         AND c.summary_id IS NOT NULL
+       ORDER BY c.revision LIMIT 1`,
+  )
+  if (row === undefined) throw new Error('the record has no such change')
+  return row
+}
+
+describe(`the hash chain (seed ${seed})`, () => {
+  it('verifies, and has the same head for the same inputs in the same batches', async () => {
+    const [one, two, other] = [await chainedHistory(seed), await chainedHistory(seed), await chainedHistory(seed + 5)]
+    const first = await verified(one)
+    expect(first.firstBad).toBeNull()
+    expect(first.chain.head).toMatch(/^[0-9a-f]{64}$/)
+    expect((await verified(two)).chain).toEqual(first.chain)
+    expect((await verified(other)).firstBad).toBeNull()
+    expect((await verified(other)).chain.head).not.toBe(first.chain.head)
+    const rows = opened(one).cell('SELECT count(*) FROM change')
+    expect(first.checkedChanges).toBe(rows)
+  })
+
+  it.each([1, 2, 3, 4, 5])('verifies for a random history (seed %i)', async (other) => {
+    expect((await verified(await chainedHistory(other))).firstBad).toBeNull()
+  })
+
+  it('verifies partly redacted values, whose length differs from that in etcd', async () => {
+    const record = await testRecord()
+    const redacted = { value: bytes('{"login":"redacted"}'), valueBytes: 400, fingerprint: new Uint8Array(16) }
+    await record.append([change({ revision: 2n, ...redacted }), change({ revision: 3n })])
+    expect(await verified(record)).toMatchObject({ firstBad: null, checkedChanges: 2 })
+    opened(record).exec('UPDATE change SET value_bytes = 20 WHERE revision = 2')
+    expect((await verified(record)).firstBad?.revision).toBe(2n)
+  })
+
+  it('contains a saved head until the history up to it is truncated', async () => {
+    const record = await testRecord()
+    await record.append([change({ revision: 2n }), change({ revision: 3n })])
+    const { head } = (await verified(record)).chain
+    await record.append([change({ revision: 4n })])
+    expect((await verified(record, head)).chain.holdsKnownHead).toBe(true)
+    const later = (await verified(record)).chain.head
+    expect((await verified(record, 'ab'.repeat(32))).chain.holdsKnownHead).toBe(false)
+    // This truncation leaves a consistent chain, so only the saved head reveals it.
+    opened(record).exec(`DELETE FROM change WHERE revision = 4;
+      DELETE FROM chain_link WHERE seq = (SELECT max(seq) FROM chain_link);
+      UPDATE epoch SET cursor_revision = 3, last_ms = (SELECT max(at_ms) FROM change)`)
+    expect(await verified(record, later)).toMatchObject({ firstBad: null, chain: { head, holdsKnownHead: false } })
+  })
+
+  it('adopts history from before the chain existed when a writer opens it, and then detects edits', async () => {
+    const record = await chainedHistory(seed)
+    const db = opened(record)
+    db.exec('DELETE FROM chain_link; DELETE FROM late_change; DELETE FROM key_before')
+    expect((await verified(record)).firstBad?.reason).toMatch(/no link that starts this epoch/)
+    const writer = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
+    onTestFinished(() => writer.close())
+    await writer.ensureCluster('prod', 'etcd', false)
+    expect((await verified(record)).firstBad).toBeNull()
+    const { revision } = victim(db)
+    db.exec(`UPDATE change SET version = version + 1 WHERE epoch_id = 1 AND revision = ${revision} AND ordinal = 0`)
+    expect((await verified(record)).firstBad).toMatchObject({ epoch: 1, revision: BigInt(revision) })
+  })
+
+  it('leaves no link when a write is rolled back', async () => {
+    const record = await testRecord()
+    await record.append([change({ revision: 2n })])
+    const before = (await verified(record)).chain
+    await expect(record.append([change({ revision: 2n })])).rejects.toThrow(/already stored/)
+    expect((await verified(record)).chain).toEqual(before)
+    await record.append([change({ revision: 3n })])
+    expect((await verified(record)).firstBad).toBeNull()
+  })
+
+  it('splits a batch into links of about 2,000 changes at revision boundaries', async () => {
+    const record = await testRecord()
+    const many = Array.from({ length: 5_001 }, (_, n) =>
+      change({ revision: BigInt(n >> 1) + 2n, ordinal: n & 1, key: bytes(`k${n}`), value: bytes('v') }),
+    )
+    await record.append(many)
+    const lengths = opened(record).column('SELECT length(checksums) / 4 FROM chain_link ORDER BY seq')
+    expect(lengths).toEqual([0, 2000, 2000, 1001])
+    expect((await verified(record)).firstBad).toBeNull()
+  })
+
+  it('reports no false finding while a writer appends, resyncs and opens epochs', async () => {
+    const record = await chainedHistory(seed)
+    const { writer, cluster, ownership } = record
+    let done = false
+    const reading = (async () => {
+      let walks = 0
+      for (; !done || walks < 2; walks++) expect((await verified(record)).firstBad).toBeNull()
+      return walks
+    })()
+    for (let round = 0; round < 12; round++) {
+      const { epoch, revision } = await writer.cursor(cluster)
+      const key = bytes(`/live/${round}`)
+      const resource = round % 2 === 0 ? 'widgets' : null
+      await record.append([change({ revision: revision + 1n, key, resource, atMs: 1_800_000_000_000 + round })])
+      const late = { origin: 'resync', atSource: 'bound', key: bytes(`/late/${round}`) } as const
+      const changes = [change({ revision: revision + 1n, ...late })]
+      await writer.appendResync({ cluster, epoch, ownership, changes })
+      const gap = { fromRevision: revision + 2n, toRevision: revision + 9n, reason: 'compacted', atMs: round }
+      await writer.finishResync(cluster, epoch, ownership, { through: revision + 9n, gap })
+      if (round % 5 === 4) await writer.openEpoch(cluster, ownership, { etcdClusterId: 'cc', reason: 'x', atMs: round })
+      await new Promise(setImmediate)
+    }
+    done = true
+    expect(await reading).toBeGreaterThan(1)
+  })
+})
+
+const columns: [string, string][] = [
+  ['kind', 'kind - op'],
+  ['kind', 'kind + ((significance + 1) % 5 - significance) * 4'],
+  ['kind', 'kind + 32 - origin * 64'],
+  ['kind', 'kind + 64 - at_source * 128'],
+  ['at_ms', 'at_ms + 1'],
+  ['age', 'age + 1'],
+  ['version', 'version + 1'],
+  ['value_bytes', 'value_bytes + 1'],
+  ['value_id', 'NULL'],
+  ['manager_id', '(SELECT max(id) FROM label)'],
+  ['lease_id', '99'],
+  ['fingerprint', "x'00'"],
+  ['summary_id', 'summary_id + 1'],
+  ['key_id', '(SELECT id FROM key WHERE id <> key_id ORDER BY id DESC LIMIT 1)'],
+]
+
+describe('verification of an edited change', () => {
+  it.each(columns)('reports the revision after %s is set to %s', async (column, to) => {
+    const record = await chainedHistory(seed)
+    const db = opened(record)
+    const { revision, key } = victim(db)
+    db.exec(`UPDATE change SET ${column} = ${to} WHERE epoch_id = 1 AND revision = ${revision} AND ordinal = 0`)
+    const { firstBad } = await verified(record)
+    expect(firstBad).toMatchObject({ epoch: 1, revision: BigInt(revision), toRevision: BigInt(revision) })
+    if (column !== 'key_id') expect(text(firstBad?.key ?? bytes(''))).toBe(key)
+  })
+
+  it.each([
+    ['revision', 'revision + 100000'],
+    ['ordinal', '77'],
+    ['epoch_id', '99'],
+    ['revision', "'no number'"],
+    ['at_ms', "'no number'"],
+  ])('reports a range around the revision after %s is set to %s', async (column, to) => {
+    const record = await chainedHistory(seed)
+    const db = opened(record)
+    const { revision } = victim(db)
+    db.exec(`UPDATE change SET ${column} = ${to} WHERE epoch_id = 1 AND revision = ${revision} AND ordinal = 0`)
+    const { firstBad } = await verified(record)
+    expect(firstBad?.epoch).toBe(1)
+    expect(firstBad?.revision).toBeLessThanOrEqual(BigInt(revision))
+    expect(firstBad?.toRevision).toBeGreaterThanOrEqual(BigInt(revision) - 1n)
+  })
+})
+
+const tamperings: [string, (at: Row) => string, RegExp][] = [
+  [
+    'a deleted row',
+    (at) => `DELETE FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
+    /missing/,
+  ],
+  [
+    'an inserted row',
+    (
+      at,
+    ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint
+      FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
+    /not written by etcdscope/,
+  ],
+  [
+    'a row that points to another value',
+    (at) => `UPDATE change SET value_id = (SELECT value_id FROM change WHERE epoch_id = 1 AND revision > ${at.revision}
+      AND value_id IS NOT NULL LIMIT 1) WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
+    /altered|bytes instead/,
+  ],
+  ['overwritten value bytes', (at) => `UPDATE value SET bytes = zeroblob(9) WHERE id = ${at.value_id}`, /corrupt/],
+]
+
+describe('verification of tampered history', () => {
+  it('detects a forged value that matches its own stored hash', async () => {
+    const record = await chainedHistory(seed)
+    const db = opened(record)
+    const { revision, key, value_id } = victim(db)
+    const length = Number(db.cell('SELECT hash >> 32 FROM value WHERE id = ?', value_id))
+    const forged = Buffer.alloc(length, 'x')
+    const forge = 'UPDATE value SET encoding = 4, bytes = ?, hash = ?, base_back = NULL, aid_back = NULL WHERE id = ?'
+    db.run(forge, forged, hashOf(forged), value_id)
+    const { firstBad } = await verified(record)
+    expect(firstBad).toMatchObject({ revision: BigInt(revision), reason: expect.stringMatching(/altered/) })
+    expect(text(firstBad?.key ?? bytes(''))).toBe(key)
+  })
+
+  it('detects an emptied summary page', async () => {
+    const record = await chainedHistory(seed)
+    opened(record).exec("UPDATE summary_page SET texts = x'630000' WHERE epoch_id = 1")
+    const { firstBad } = await verified(record)
+    expect(firstBad).toMatchObject({ epoch: 1, reason: expect.stringMatching(/altered/) })
+  })
+
+  it.each(tamperings)('detects and locates %s', async (_, sql, reason) => {
+    const record = await chainedHistory(seed)
+    const db = opened(record)
+    const at = victim(db)
+    db.exec(sql(at))
+    const { firstBad } = await verified(record)
+    expect(firstBad).toMatchObject({ epoch: 1, reason: expect.stringMatching(reason) })
+    expect(firstBad?.revision).toBeLessThanOrEqual(BigInt(at.revision))
+    expect(firstBad?.toRevision).toBeGreaterThanOrEqual(BigInt(at.revision) - 1n)
+  })
+
+  it.each([
+    [
+      "a key's bytes",
+      `UPDATE key SET key = CAST(key || 'x' AS BLOB) WHERE key = CAST('/app/resynced' AS BLOB)`,
+      /altered/,
+    ],
+    ['a label', `UPDATE label SET text = 'forged' WHERE text = 'kubectl'`, /altered/],
+    ["a key's resource", `UPDATE key SET resource_id = (SELECT max(id) FROM label) WHERE name_tail IS NULL`, /altered/],
+    ["a key's earlier description", 'DELETE FROM key_before', /altered/],
+    ['a late row', 'DELETE FROM change WHERE epoch_id = 1 AND revision = 1', /missing/],
+    ['the marker of a late row', 'DELETE FROM late_change', /not written|missing/],
+    ['a deleted gap', 'DELETE FROM gap', /recorded gap is missing/],
+    ['a widened gap', 'UPDATE gap SET to_revision = to_revision + 1', /gap was altered/],
+    [
+      'a forged gap',
+      `INSERT INTO gap (id, epoch_id, from_revision, to_revision, reason, at_ms) VALUES (9, 1, 3, 9, 'made up', 0)`,
+      /not recorded by etcdscope/,
+    ],
+    ['the cluster of an epoch', `UPDATE epoch SET etcd_cluster_id = 'dddd' WHERE epoch = 1`, /etcd cluster ID differs/],
+    ['the reason of an epoch', `UPDATE epoch SET reason = 'none' WHERE epoch = 2`, /altered after it began/],
+    ['a deleted epoch', 'DELETE FROM epoch WHERE epoch = 2', /epoch that does not exist/],
+    [
+      'a cursor moved forward',
+      'UPDATE epoch SET cursor_revision = cursor_revision + 10 WHERE epoch = 2',
+      /links or changes/,
+    ],
+    [
+      'a cursor moved back',
+      'UPDATE epoch SET cursor_revision = 3 WHERE epoch = 2',
+      /links or changes|after the last recorded revision/,
+    ],
+    ['the last link', 'DELETE FROM chain_link WHERE seq = (SELECT max(seq) FROM chain_link)', /links or changes/],
+    ['a link in between', 'DELETE FROM chain_link WHERE seq = 5', /hash chain link 5 is missing/],
+    ['the first link', 'DELETE FROM chain_link WHERE seq = 1', /hash chain link 1 is missing/],
+    ["a link's hash", 'UPDATE chain_link SET hash = zeroblob(32) WHERE seq = 5', /link 5 was altered/],
+    ["a link's checksums", 'UPDATE chain_link SET checksums = zeroblob(length(checksums)) WHERE seq = 5', /altered/],
+    ["a link's body", `UPDATE chain_link SET body = body || ' ' WHERE kind = 2`, /altered/],
+    ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 was altered/],
+    ["the cluster's name", `UPDATE cluster SET name = 'other'`, /altered after it began/],
+  ])('detects tampering: %s', async (_, sql, reason) => {
+    const record = await chainedHistory(seed)
+    opened(record).exec(sql)
+    const [cluster] = await record.reader.clusters()
+    const { firstBad } = await record.reader.verify(cluster ?? record.cluster)
+    expect(firstBad?.reason).toMatch(reason)
+  })
+})

@@ -1,0 +1,27 @@
+import type { ChangeInput } from '@/lib/store'
+import { seededRandom } from '../../../support/seededRandom'
+import { bytes, change } from '../recordFixture'
+
+/** A few similar contents, so that clusters share equal values and encode theirs against those of other clusters. */
+const contents = Array.from({ length: 12 }, (_, at) => {
+  const random = seededRandom(at)
+  return `${'the same beginning '.repeat(20)}${Array.from({ length: 60 }, () => random().toString(36)).join('')}`
+})
+const keys = 7n
+
+/** The deterministic change of a revision. Each seed produces the contents in a different order. */
+export function sharedChange(seed: number, revision: bigint): ChangeInput {
+  const random = seededRandom(seed * 100_003 + Number(revision))
+  const content = contents[Math.floor(random() * contents.length)] ?? ''
+  const first = ((revision - 1n) % keys) + 1n
+  return change({
+    revision,
+    key: bytes(`/app/${first}`),
+    op: revision === first ? 'create' : 'update',
+    createRevision: first,
+    version: (revision - first) / keys + 1n,
+    value: bytes(random() < 0.3 ? `${content}${random()}` : content),
+    // All clusters intern each new label at about the same time.
+    manager: `manager ${revision / 10n}`,
+  })
+}

@@ -1,0 +1,185 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { createDescriber } from '@/lib/applications'
+import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { systemClock } from '@/lib/core/clock'
+import { prefixRange } from '@/lib/query/common/keyBytes'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
+import { openPurger } from '@/lib/store'
+import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { createStatements } from '@/lib/store/sql/engine/statements'
+import { createValueReader } from '@/lib/store/sql/values/valueReader'
+import { unpackSummaries } from '@/lib/store/summary/page'
+import { canary, hasCanary, planted } from '../../../support/plantedCredentials'
+import { change, testRecord } from '../recordFixture'
+
+const fingerprintKey = Buffer.alloc(32, 7)
+const { signal } = new AbortController()
+const redact = redactOf(
+  { redact: { keyPrefixes: ['/app/tokens/'], paths: [{ keyPrefix: '/app/db', path: 'pin' }] } },
+  String,
+)
+const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact }]
+const text = 'The values resemble each other, so that they are stored as deltas. '.repeat(3)
+
+/** A history without redaction. It has sealed and fresh summaries, and clean values that are deltas of secret ones. */
+async function unredactedHistory() {
+  const record = await testRecord()
+  const versions = new Map<string, { createRevision: bigint; version: bigint }>()
+  let revision = 0n
+  const put = (key: string, value: string | Buffer, summary: string) => {
+    revision++
+    const { createRevision = revision, version = 0n } = versions.get(key) ?? {}
+    versions.set(key, { createRevision, version: version + 1n })
+    const op = version === 0n ? 'create' : 'update'
+    return change({
+      revision,
+      key: Buffer.from(key),
+      value: Buffer.from(value),
+      summary,
+      op,
+      createRevision,
+      version: version + 1n,
+    })
+  }
+  const round = (number: number, others: number) => [
+    put('/app/tokens/a', `${canary}${number}`, `${canary}${number - 1} → ${canary}${number}`),
+    put('/app/db', JSON.stringify({ text, pin: canary, number }), `pin unset → ${canary}`),
+    put('/app/db', JSON.stringify({ text, number }), `pin ${canary} → unset`),
+    ...Array.from({ length: others }, (_, at) => put('/app/other', `${text}${number} ${at}`, 'changed')),
+  ]
+  await record.append(planted.map(({ key, value }) => put(key, value, 'created')))
+  for (const [number, others] of [450, 450, 3].entries()) await record.append(round(number, others))
+  await record.append([put('/app/tokens/b', `${canary} is the newest value`, 'created')])
+  const purge = (apply: boolean) =>
+    purgeHistory({ settings: { databaseUrl: record.databaseUrl, clusters }, fingerprintKey, apply, signal })
+  return { ...record, put, purge }
+}
+type Recorded = Awaited<ReturnType<typeof unredactedHistory>>
+
+async function everythingRead(reader: Recorded['reader'], { cluster }: Recorded) {
+  const rows = await reader.changes(cluster, {}, { order: 'asc', limit: 5_000, after: null })
+  const versions = await Promise.all(rows.map(({ key, revision }) => reader.valueAt(cluster, 1, key, revision)))
+  return versions.map((row, at) => [rows[at].summary, row.value && Buffer.from(row.value).toString('latin1')])
+}
+
+function withDatabase<T>({ databaseUrl }: Recorded, work: (statements: ReturnType<typeof createStatements>) => T): T {
+  const db = openForWriting(databasePath(databaseUrl))
+  try {
+    return work(createStatements(db))
+  } finally {
+    db.close()
+  }
+}
+
+/** All stored values and summaries, including those that no change refers to. */
+const everythingStored = (record: Recorded) =>
+  withDatabase(record, (statements) => {
+    const column = (sql: string) =>
+      statements
+        .run(sql)
+        .all()
+        .map(([cell]) => cell)
+    const values = createValueReader(statements, 1 << 24)
+    return [
+      ...column('SELECT id FROM value ORDER BY id').map((id) => Buffer.from(values.read(id).raw).toString('latin1')),
+      ...column('SELECT text FROM summary_fresh'),
+      ...column('SELECT texts FROM summary_page').flatMap((page) => [...unpackSummaries(page).texts().values()]),
+    ]
+  })
+const leaks = (texts: readonly unknown[]) => [...new Set(texts.flat().map(String))].filter((one) => hasCanary(one))
+
+it('hides credentials on read, and a purge stores exactly what was shown', async () => {
+  const record = await unredactedHistory()
+  const { reader, cluster } = record
+  const masked = maskedReader(reader, clusters, fingerprintKey)
+  const [original, shown] = [await everythingRead(reader, record), await everythingRead(masked, record)]
+  expect(leaks(shown)).toEqual([])
+  expect(
+    await masked.changes(cluster, { text: canary.toLowerCase() }, { order: 'desc', limit: 2, after: null }),
+  ).toEqual([])
+  const { head } = (await reader.verify(cluster)).chain
+
+  const affected = planted.length + 10
+  const countOf = ({ resources }) => resources.reduce((sum, { changes }) => sum + changes, 0)
+  expect(countOf(await record.purge(false))).toBe(affected)
+  expect(await everythingRead(reader, record)).toEqual(original)
+  expect(await record.purge(true)).toMatchObject({ isErased: true })
+
+  expect((await everythingRead(reader, record)).map(([, value]) => value)).toEqual(shown.map(([, value]) => value))
+  expect(leaks(await everythingRead(reader, record))).toEqual([])
+  expect(leaks(everythingStored(record))).toEqual([])
+  if (reader.engine === 'sqlite') {
+    for (const file of [record.path, `${record.path}-wal`]) expect(readFileSync(file).includes(canary)).toBe(false)
+  }
+  expect(await reader.verify(cluster, signal, head)).toMatchObject({
+    firstBad: null,
+    purged: { changes: affected },
+    chain: { holdsKnownHead: true },
+  })
+  expect((await reader.operatorLog({ limit: 1, beforeSeq: null }))[0]).toMatchObject({
+    kind: 'purge',
+    note: `Changes purged: ${affected}.`,
+  })
+  expect(countOf(await record.purge(true))).toBe(0)
+
+  // The collector still has the removed values and summaries in its caches.
+  await record.append([record.put('/app/db', JSON.stringify({ text }), `pin unset → ${canary}`)])
+  expect((await reader.verify(cluster)).firstBad).toBeNull()
+})
+
+it('finds no difference between a value from before a rule and the same value stored redacted', async () => {
+  const { reader, cluster, append } = await testRecord()
+  const describer = createDescriber({ prefixes: [], redact, fingerprintKey })
+  const version = (revision: bigint, key: string, text: string, isRedacted: boolean) => {
+    const put = { key: Buffer.from(`/app/tokens/${key}`), value: Buffer.from(text) }
+    const first = { op: 'put', created: true, leaseId: 0n, previous: null, previousFingerprint: null }
+    const { value, fingerprint } = describer.describe({ ...first, ...put })
+    return change({ revision, ...put, ...(isRedacted && { value, fingerprint, op: 'update' }) })
+  }
+  await append([version(1n, 'same', 'a', false), version(2n, 'other', 'a', false)])
+  await append([version(3n, 'same', 'a', true), version(4n, 'other', 'b', true)])
+  const between = { from: { epoch: 1, revision: 2n }, to: { epoch: 1, revision: 4n } }
+  const masked = maskedReader(reader, clusters, fingerprintKey)
+  const { rows } = await masked.differences(cluster, between, prefixRange('/'), { limit: 10, fromKey: null })
+  expect(rows.map(({ after }) => String(Buffer.from(after.key)))).toEqual(['/app/tokens/other'])
+})
+
+it('resumes an interrupted purge, and works before and after retention', async () => {
+  const record = await unredactedHistory()
+  const { reader, writer, cluster, ownership } = record
+  const retain = (revision: number) =>
+    writer.retain(cluster, {
+      cutoffs: { heartbeats: null, events: null, status: null, configuration: 1_700_000_000_000 + revision * 100 },
+      ...{ ownership: () => ownership, nowMs: Date.now, pause: async () => undefined, signal },
+    })
+  expect((await retain(300)).removedChanges).toBeGreaterThan(0)
+
+  // This purge replaces only the first versions, and ends before it deletes any value.
+  const purger = await openPurger({ databaseUrl: record.databaseUrl, clock: systemClock })
+  const replace = async ({ revision }) =>
+    revision < 4n ? { value: null, fingerprint: Buffer.alloc(16), summary: 'x' } : null
+  await purger.purge(cluster, { apply: true, by: 'test', signal, replace })
+  await purger.close()
+
+  await record.purge(true)
+  expect(leaks(everythingStored(record))).toEqual([])
+  expect((await reader.verify(cluster)).firstBad).toBeNull()
+  expect(await retain(950)).toMatchObject({ problem: null, removedChanges: expect.toSatisfy((count) => count > 400) })
+  expect((await reader.verify(cluster)).firstBad).toBeNull()
+})
+
+it('does not make an altered change look authentic, and detects an edit after a purge', async () => {
+  const record = await unredactedHistory()
+  const shift = (by: number) =>
+    withDatabase(record, (statements) =>
+      statements.run('UPDATE change SET version = version + ? WHERE revision = 1').run(by),
+    )
+  shift(1)
+  await expect(record.purge(true)).rejects.toThrow('does not match its changes')
+  shift(-1)
+  await record.purge(true)
+  shift(1)
+  expect((await record.reader.verify(record.cluster)).firstBad).toMatchObject({ revision: 1n })
+})
