@@ -10,7 +10,7 @@ const may = {
   store: ['core', 'config', 'contract'],
   workloads: ['core', 'contract', 'kubernetes', 'store'],
   audit: ['core', 'contract', 'kubernetes', 'store'],
-  words: ['core', 'contract'],
+  format: ['core', 'contract'],
   live: ['core', 'contract', 'store'],
   http: ['core', 'contract'],
   collector: [
@@ -40,7 +40,7 @@ const may = {
     'workloads',
     'audit',
   ],
-  alerts: ['core', 'config', 'contract', 'kubernetes', 'applications', 'store', 'access', 'query', 'live', 'words'],
+  alerts: ['core', 'config', 'contract', 'kubernetes', 'applications', 'store', 'access', 'query', 'live', 'format'],
   simulation: ['core', 'etcd'],
   demo: ['core', 'config', 'etcd', 'kubernetes', 'simulation'],
 }
@@ -84,13 +84,13 @@ module.exports = {
       severity: 'error',
       comment: 'Browser code may import only types from server modules.',
       from: { path: '^app/', pathNot: '^app/api/|/route\\.ts$' },
-      to: { path: '^lib/', pathNot: '^lib/(contract|core|words)/', dependencyTypesNot: ['type-only'] },
+      to: { path: '^lib/', pathNot: '^lib/(contract|core|format)/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'screens-load-no-schemas',
       severity: 'error',
       comment: 'Browser code imports values from lib/contract/plain.ts, and loads schemas on demand.',
-      from: { path: '^(app|lib/words)/', pathNot: '^app/api/|/route\\.ts$' },
+      from: { path: '^(app|lib/format)/', pathNot: '^app/api/|/route\\.ts$' },
       to: {
         path: '^lib/contract/',
         pathNot: '^lib/contract/(plain|access/permissions|api/(constants|pages|routes))\\.ts$',

@@ -1,2 +1,2 @@
 /** The UI and the CLI share their number and time formats through lib/format. */
-export * from '@/lib/words/format'
+export * from '@/lib/format/units'

@@ -8,7 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
-import { formatBytes } from '@/lib/words/format'
+import { formatBytes } from '@/lib/format/units'
 
 interface GrowthPanelProps {
   readonly cluster: string

@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react'
-import type { StatusTone } from '@/lib/words/statusTone'
+import type { StatusTone } from '@/lib/format/statusTone'
 
 /** Each status has its own shape, recognizable at 10 px, so that colour is never the only indicator. */
 const shapes = {

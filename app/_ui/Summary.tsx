@@ -1,4 +1,4 @@
-import { summaryParts } from '@/lib/words/summaryParts'
+import { summaryParts } from '@/lib/format/summaryParts'
 
 /** A one-line change summary. If it must be truncated, the new value is truncated last, because it matters most. */
 export function Summary({ text }: { text: string }) {

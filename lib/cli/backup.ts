@@ -14,8 +14,8 @@ import { basename, dirname, join } from 'node:path'
 import { projectDir } from '../config/installation'
 import { systemClock } from '../core/clock'
 import { isTransient, ScopeError } from '../core/errors'
+import { formatBytes, formatShare } from '../format/units'
 import { openReader, upgradeDatabase } from '../store'
-import { formatBytes, formatShare } from '../words/format'
 import type { Terminal } from './terminal/terminal'
 
 interface BackupOptions {

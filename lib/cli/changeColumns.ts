@@ -1,5 +1,5 @@
 import type { Change } from '../contract'
-import { formatTimestampWithSeconds } from '../words/format'
+import { formatTimestampWithSeconds } from '../format/units'
 import type { Column } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 

@@ -6,8 +6,8 @@ import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
 import type { Log } from '../core/log'
+import { formatBytes } from '../format/units'
 import type { ChannelRow, StoreReader } from '../store'
-import { formatBytes } from '../words/format'
 import { loadSecretKeys } from './dataFolder'
 
 interface Options {

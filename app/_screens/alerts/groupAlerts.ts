@@ -1,5 +1,5 @@
 import type { Alert, Severity } from '@/lib/contract'
-import { highestSeverity, severitiesDescending } from '@/lib/words/severity'
+import { highestSeverity, severitiesDescending } from '@/lib/format/severity'
 import { alertLabelsText, alertSummaryText } from './prepareAlerts'
 
 /** The alerts of one rule on one cluster, which usually have a common cause. */

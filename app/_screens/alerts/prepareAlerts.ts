@@ -1,7 +1,7 @@
 import { formatClock, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, Channel, Severity, Silence } from '@/lib/contract'
-import { highestSeverity, severitiesDescending, severityTone, unsuppressed } from '@/lib/words/severity'
+import { highestSeverity, severitiesDescending, severityTone, unsuppressed } from '@/lib/format/severity'
 
 /** Sorting and text for the alert screens. */
 

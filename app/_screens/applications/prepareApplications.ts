@@ -1,7 +1,7 @@
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import { formatDuration, plural } from '@/app/_client/format'
 import type { Application, HolderChange } from '@/lib/contract'
-import type { StatusTone } from '@/lib/words/statusTone'
+import type { StatusTone } from '@/lib/format/statusTone'
 
 export const classifications: Readonly<Record<HolderChange['classification'], { title: string; tone: StatusTone }>> = {
   switchover: { title: 'Switchover', tone: 'info' },

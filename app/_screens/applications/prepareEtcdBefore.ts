@@ -1,6 +1,6 @@
 import { formatClock, formatMetric } from '@/app/_client/format'
 import type { HolderChange, LeaderChange, SeriesResponse } from '@/lib/contract'
-import type { StatusTone } from '@/lib/words/statusTone'
+import type { StatusTone } from '@/lib/format/statusTone'
 
 /** Long enough to include the cause: a lease can expire up to a minute after the problem that prevented its renewal. */
 const lookBackMs = 90_000

@@ -2,7 +2,7 @@
 
 import { plural } from '@/app/_client/format'
 import type { AuditRequestItem, Change } from '@/lib/contract'
-import { certaintyText, formatUser } from '@/lib/words/author'
+import { certaintyText, formatUser } from '@/lib/format/author'
 import { objectTitle } from './objectWords'
 import { useAuthor } from './useAuthor'
 

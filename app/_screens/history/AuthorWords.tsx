@@ -1,7 +1,7 @@
 'use client'
 
 import type { Change } from '@/lib/contract'
-import { formatUser, writerOf } from '@/lib/words/author'
+import { formatUser, writerOf } from '@/lib/format/author'
 import { useAuthor } from './useAuthor'
 
 /** Renders " by alice with kubectl". If a controller made the change, also names the user who triggered it. */

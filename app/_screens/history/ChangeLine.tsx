@@ -2,7 +2,7 @@
 
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { writerOf } from '@/lib/words/author'
+import { writerOf } from '@/lib/format/author'
 
 const opLabels = { create: 'created', update: 'changed', delete: 'deleted' } as const
 

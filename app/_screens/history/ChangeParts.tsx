@@ -3,7 +3,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
-import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
+import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
 import { objectNameParts } from './objectWords'
 
 /** Labels and icons that are shared by every list of changes. */

@@ -9,7 +9,7 @@ import { type SteadyCluster, useCluster, useMemberStates, useSeries } from '@/ap
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { missingQuotaLabel } from '@/lib/words/clusterWords'
+import { missingQuotaLabel } from '@/lib/format/clusterStatus'
 import { memberMetrics } from './memberMetrics'
 import { isUnmeasured, maxSeries } from './prepareMemberSeries'
 import { useUnobservedGaps } from './useUnobserved'

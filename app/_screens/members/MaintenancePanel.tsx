@@ -7,8 +7,8 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Member } from '@/lib/contract'
-import { formatBackupStatus } from '@/lib/words/clusterWords'
-import { etcdctlSetup, maintenanceProcedures, type Procedure } from '@/lib/words/maintenance'
+import { formatBackupStatus } from '@/lib/format/clusterStatus'
+import { etcdctlSetup, maintenanceProcedures, type Procedure } from '@/lib/format/maintenance'
 import './maintenance.css'
 
 /** Backup age, and the etcdctl commands that apply to the cluster's current state. */

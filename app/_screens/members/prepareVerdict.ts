@@ -3,7 +3,7 @@ import { formatClock, formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
-import { clusterHealth, clusterProblems, formatHealth } from '@/lib/words/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth } from '@/lib/format/clusterHealth'
 import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */

@@ -9,8 +9,8 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
-import { formatSpan, plural } from '@/lib/words/format'
-import { severityTone, unsuppressed } from '@/lib/words/severity'
+import { severityTone, unsuppressed } from '@/lib/format/severity'
+import { formatSpan, plural } from '@/lib/format/units'
 
 const MAX_GROUPS = 6
 

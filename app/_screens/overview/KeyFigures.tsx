@@ -6,7 +6,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Application, Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
-import type { ClusterFacts } from '@/lib/words/overviewVerdict'
+import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({

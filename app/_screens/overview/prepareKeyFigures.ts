@@ -1,11 +1,11 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatBytes, formatCount, formatTimestamp, plural } from '@/app/_client/format'
 import type { Application, Cluster } from '@/lib/contract'
-import { clusterHealth } from '@/lib/words/clusterHealth'
-import { quotaStatus, workloadsStatus } from '@/lib/words/clusterWords'
-import type { ClusterFacts } from '@/lib/words/overviewVerdict'
-import { highestSeverity, severityTone } from '@/lib/words/severity'
-import type { StatusTone } from '@/lib/words/statusTone'
+import { clusterHealth } from '@/lib/format/clusterHealth'
+import { quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
+import type { ClusterFacts } from '@/lib/format/overviewSummary'
+import { highestSeverity, severityTone } from '@/lib/format/severity'
+import type { StatusTone } from '@/lib/format/statusTone'
 import { convergence } from '../applications/prepareApplications'
 
 interface Figure {

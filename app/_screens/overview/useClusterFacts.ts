@@ -2,8 +2,8 @@
 
 import { useFiringAlerts } from '@/app/_client/queries'
 import type { OverviewItem } from '@/lib/contract'
-import type { ClusterFacts } from '@/lib/words/overviewVerdict'
-import { unsuppressed } from '@/lib/words/severity'
+import type { ClusterFacts } from '@/lib/format/overviewSummary'
+import { unsuppressed } from '@/lib/format/severity'
 import { useOverview } from './useOverview'
 
 export interface OverviewFacts extends ClusterFacts {

@@ -10,7 +10,7 @@ import { SearchField } from '@/app/_ui/SearchField'
 import { Segmented } from '@/app/_ui/Segmented'
 import { screenHref } from '@/lib/contract/plain'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
-import { notConverged } from '@/lib/words/clusterWords'
+import { notConverged } from '@/lib/format/clusterStatus'
 import type { FilterActions } from './useWorkloadFilters'
 import { activeFilters, type ListFilter, statuses, type View, viewOf } from './workloadFilters'
 

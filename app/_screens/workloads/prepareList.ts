@@ -2,7 +2,7 @@ import { formatSpan, plural } from '@/app/_client/format'
 import type { WorkloadList } from '@/app/_client/workloadQueries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { InsightKind, WorkloadItem } from '@/lib/contract'
-import { notConverged, workloadsStatus } from '@/lib/words/clusterWords'
+import { notConverged, workloadsStatus } from '@/lib/format/clusterStatus'
 import {
   healthForMs,
   healthTone,

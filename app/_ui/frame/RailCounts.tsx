@@ -5,7 +5,7 @@ import { useClusters, useFiringAlerts } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
 import type { HealthCounts } from '@/lib/contract'
-import { highestSeverity, severityTone, unsuppressed } from '@/lib/words/severity'
+import { highestSeverity, severityTone, unsuppressed } from '@/lib/format/severity'
 import { StatusMark } from '../StatusMark'
 
 /** The props of a sidebar badge that counts items needing attention. A null cluster means all clusters. */

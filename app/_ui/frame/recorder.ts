@@ -1,6 +1,6 @@
 import { formatLag, plural } from '@/app/_client/format'
 import type { Cluster } from '@/lib/contract'
-import { backfillProgress } from '@/lib/words/clusterWords'
+import { backfillProgress } from '@/lib/format/clusterStatus'
 import type { StatusTone } from '../StatusMark'
 
 /** The recording status in two short lines, for the bottom of the sidebar. */

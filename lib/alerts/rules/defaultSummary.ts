@@ -1,5 +1,5 @@
 import type { AlertMeasure, AlertRuleInput } from '../../contract'
-import { plural } from '../../words/format'
+import { plural } from '../../format/units'
 import type { AlertState } from '../evaluation/ruleState'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'

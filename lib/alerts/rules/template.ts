@@ -1,4 +1,4 @@
-import { formatMetric, formatRoundedDuration } from '../../words/format'
+import { formatMetric, formatRoundedDuration } from '../../format/units'
 
 /**
  * A placeholder in a rule annotation or channel template: `{{ name }}`, or `{{ $name }}` as in Prometheus.

@@ -1,5 +1,5 @@
 import type { Alert } from '../../contract'
-import { formatTimestampWithSeconds } from '../../words/format'
+import { formatTimestampWithSeconds } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { ScopeError } from '../../core/errors'
-import { exactNumber, formatBytes } from '../../words/format'
+import { exactNumber, formatBytes } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 

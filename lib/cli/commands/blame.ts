@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import { formatUser } from '../../words/author'
+import { formatUser } from '../../format/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'

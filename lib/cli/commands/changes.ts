@@ -1,6 +1,6 @@
 import type { Change } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { authorOrManager } from '../../words/author'
+import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges } from '../followChanges'

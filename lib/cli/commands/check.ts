@@ -1,4 +1,4 @@
-import { connectionStepLabels } from '../../words/connectionWords'
+import { connectionStepLabels } from '../../format/connectionStepLabels'
 import { command } from '../command'
 import type { Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'

@@ -1,5 +1,5 @@
 import { ScopeError } from '../../core/errors'
-import { plural } from '../../words/format'
+import { plural } from '../../format/units'
 import { command } from '../command'
 import { visibleText } from '../terminal/visibleText'
 

@@ -1,5 +1,5 @@
 import type { Change } from '../../contract'
-import { authorOrManager } from '../../words/author'
+import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'

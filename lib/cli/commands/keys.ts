@@ -1,5 +1,5 @@
 import type { KeyItem } from '../../contract'
-import { exactNumber, formatBytes } from '../../words/format'
+import { exactNumber, formatBytes } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'

@@ -1,4 +1,4 @@
-import { exactNumber } from '../../words/format'
+import { exactNumber } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 

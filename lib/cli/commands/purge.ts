@@ -1,5 +1,5 @@
+import { exactNumber } from '../../format/units'
 import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
-import { exactNumber } from '../../words/format'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
 import type { Column } from '../terminal/table'

@@ -1,6 +1,6 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
-import { workloadsStatus } from '../../words/clusterWords'
-import { formatSpan } from '../../words/format'
+import { workloadsStatus } from '../../format/clusterStatus'
+import { formatSpan } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { firstItems, limitOption } from '../pages'

@@ -1,4 +1,4 @@
-import { formatBytes } from '../../words/format'
+import { formatBytes } from '../../format/units'
 import type { Terminal } from './terminal'
 import { visibleLines } from './visibleText'
 

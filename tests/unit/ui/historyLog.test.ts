@@ -20,7 +20,7 @@ import {
 } from '@/app/_screens/history/prepareCensus'
 import { prepareRows } from '@/app/_screens/history/prepareRows'
 import type { LeaderChange } from '@/lib/contract'
-import { summaryParts } from '@/lib/words/summaryParts'
+import { summaryParts } from '@/lib/format/summaryParts'
 import { changeAt, changesNewestFirst, startMs } from './historyFixtures'
 
 const filtersOf = (search: string) => parseFilters(new URLSearchParams(search))

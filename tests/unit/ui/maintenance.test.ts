@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { Cluster, Member } from '@/lib/contract'
-import { maintenanceProcedures } from '@/lib/words/maintenance'
+import { maintenanceProcedures } from '@/lib/format/maintenance'
 import { clusterOf, member, threeMembers, unreachableMember } from './membersFixtures'
 
 function proceduresOf(baseMembers: readonly Member[], cluster: Partial<Cluster> = {}) {

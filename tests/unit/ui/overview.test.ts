@@ -7,9 +7,9 @@ import { navSections, sectionOfScreen, sectionPath } from '@/app/_ui/frame/place
 import { recordingStatus } from '@/app/_ui/frame/recorder'
 import type { Change, Cluster, LeaderChange, SeriesResponse, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/clusters/quorum'
-import { clusterHealth } from '@/lib/words/clusterHealth'
-import { formatRecordingStatus, quotaStatus } from '@/lib/words/clusterWords'
-import { type ClusterFacts, overviewSummary } from '@/lib/words/overviewVerdict'
+import { clusterHealth } from '@/lib/format/clusterHealth'
+import { formatRecordingStatus, quotaStatus } from '@/lib/format/clusterStatus'
+import { type ClusterFacts, overviewSummary } from '@/lib/format/overviewSummary'
 import { member, unreachableMember } from './membersFixtures'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')

@@ -18,8 +18,8 @@ import {
 } from '@/app/_screens/workloads/workloadWords'
 import type { Insight, WorkloadItem } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
+import { workloadsStatus } from '@/lib/format/clusterStatus'
 import { healthCountsOf } from '@/lib/query/workloads/list'
-import { workloadsStatus } from '@/lib/words/clusterWords'
 import { ago, END_MS, item, MINUTE_MS, unhealthyItem } from './workloadFixtures'
 
 const insight: Insight = { kind: 'HpaAtLimit', severity: 'info', message: '12 of 12 replicas', objects: [] }

@@ -2,7 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertEvent } from '@/lib/contract'
-import { severityTone } from '@/lib/words/severity'
+import { severityTone } from '@/lib/format/severity'
 import { alertLabelsText } from '../prepareAlerts'
 
 const kinds: Readonly<Record<AlertEvent['kind'], { readonly label: string; readonly tone: StatusTone | null }>> = {

@@ -3,7 +3,7 @@ import { exactTimestamp, formatDuration, formatMetric, formatTimestamp } from '@
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { incidentHref } from '@/lib/contract/plain'
-import { severityTone } from '@/lib/words/severity'
+import { severityTone } from '@/lib/format/severity'
 import type { FiringRow } from './prepareBacktest'
 
 /** More firings than this indicate a noisy rule, which the total above the table already shows. */

@@ -1,5 +1,5 @@
 import type { AlertRuleInput, Channel } from '@/lib/contract'
-import { severitiesDescending } from '@/lib/words/severity'
+import { severitiesDescending } from '@/lib/format/severity'
 
 /** Returns the channels that may receive a rule's alerts, judging by the labels that are known before it fires. */
 export function matchingChannels(

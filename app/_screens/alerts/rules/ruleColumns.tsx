@@ -2,7 +2,7 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
-import { highestSeverity, severityTone } from '@/lib/words/severity'
+import { highestSeverity, severityTone } from '@/lib/format/severity'
 import { measureText, templatePreview, thresholdsText } from './measureWords'
 
 const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly label: string }>> = {

@@ -5,7 +5,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
 import type { ResponseOf } from '@/lib/contract'
 import { basePath, externalHref } from '@/lib/core/basePath'
-import { auditWebhookFile } from '@/lib/words/auditWebhookFile'
+import { auditWebhookFile } from '@/lib/format/auditWebhookFile'
 
 export type Webhook = ResponseOf<'clients'>['webhook']
 

@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import type { AuditRequestItem } from '@/lib/contract'
-import { formatUser } from '@/lib/words/author'
+import { formatUser } from '@/lib/format/author'
 
 const kinds = [
   { value: 'refused', label: 'Refused' },

@@ -1,7 +1,7 @@
 import { formatCount, formatDuration } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import type { ResponseOf } from '@/lib/contract'
-import { shortUser } from '@/lib/words/author'
+import { shortUser } from '@/lib/format/author'
 import { requestLabel } from './prepareClients'
 
 type Client = ResponseOf<'clients'>['items'][number]

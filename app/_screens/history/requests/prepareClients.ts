@@ -1,7 +1,7 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import type { ResponseOf } from '@/lib/contract'
-import { shortUser } from '@/lib/words/author'
+import { shortUser } from '@/lib/format/author'
 
 type Client = ResponseOf<'clients'>['items'][number]
 

@@ -6,7 +6,7 @@ import { notifiedText } from '@/app/_screens/alerts/prepareAlerts'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
-import { severityTone } from '@/lib/words/severity'
+import { severityTone } from '@/lib/format/severity'
 
 /** Alerts can be pending for minutes, so an alert is related if it became active or fired within this window. */
 const AROUND_MS = 10 * 60_000

@@ -14,7 +14,7 @@ import { UnknownState } from '@/app/_ui/States'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Headline } from '@/app/_ui/Verdict'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
-import { connectionStepLabels } from '@/lib/words/connectionWords'
+import { connectionStepLabels } from '@/lib/format/connectionStepLabels'
 import { startCommand, summarizeConnectionTest } from './prepareConnection'
 import './connect.css'
 

@@ -10,7 +10,7 @@ import { EmptyState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { writerOf } from '@/lib/words/author'
+import { writerOf } from '@/lib/format/author'
 import { outcomeLabels } from '../workloadWords'
 import {
   compareWithUsual,

@@ -1,4 +1,4 @@
-import { formatRoundedDuration } from '@/lib/words/format'
+import { formatRoundedDuration } from '@/lib/format/units'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
 import { lookbackMs } from '../dependencies'
 import { labelsKey, type Measured } from '../measured'

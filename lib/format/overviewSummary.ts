@@ -1,8 +1,8 @@
 import type { Alert, Cluster, LeaderChange, WorkloadsResponse } from '../contract'
 import { clusterHealth, clusterProblems, formatHealth } from './clusterHealth'
-import { formatClockShort, plural } from './format'
 import { highestSeverity } from './severity'
 import type { StatusTone } from './statusTone'
+import { formatClockShort, plural } from './units'
 
 /** Builds the headline of the overview page from the most severe problems of all clusters. */
 

@@ -1,7 +1,7 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
 import { hasFreeSpace, timeToQuota } from './clusterHealth'
-import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
+import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units'
 
 /** Formats the quota, backup, recording and workload status of a cluster. */
 

@@ -1,6 +1,6 @@
 import { type Cluster, hasLeader } from '../contract/plain'
-import { formatBytes, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
+import { formatBytes, formatSpan, plural } from './units'
 
 /** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
 
