@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
-import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/madeObjects'
+import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/testObjects'
 
 /** A workload state may only depend on changes up to the evaluation time. */
 

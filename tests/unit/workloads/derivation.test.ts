@@ -9,7 +9,7 @@ import type { ChangeInput, TrackedRow, WorkloadStepRow } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
-import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './madeObjects'
+import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './testObjects'
 
 /** Tests the derivation on synthetic histories. */
 

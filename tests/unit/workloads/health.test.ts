@@ -15,7 +15,7 @@ import { workloads } from '@/lib/query/workloads/list'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/recordTables'
 import { testRecord } from '../store/recordFixture'
-import { change, deployment, isoOf, pod, replicaSet, running, timeOf } from './madeObjects'
+import { change, deployment, isoOf, pod, replicaSet, running, timeOf } from './testObjects'
 
 const resourceOf = ({ apiVersion, kind }) =>
   `${kind.toLowerCase()}s${apiVersion.includes('.') ? `.${apiVersion.split('/')[0]}` : ''}`

@@ -6,7 +6,7 @@ import { insightsAt } from '@/lib/query/workloads/insightItems'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput } from '@/lib/store'
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
-import { change, deployment, isoOf, pod, replicaSet, running, type TestObject, timeOf } from './madeObjects'
+import { change, deployment, isoOf, pod, replicaSet, running, type TestObject, timeOf } from './testObjects'
 
 /** Intended Kubernetes behaviour must not be reported as a problem, and real problems must show their root cause. */
 
