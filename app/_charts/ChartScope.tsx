@@ -8,7 +8,7 @@ import { useRevisionsAt } from '../_client/useRevisions'
 import { historyGaps } from './prepareGaps'
 import type { ChartMark } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
-import { useStableValue } from './useSame'
+import { useStableValue } from './useStableValue'
 import { type Anchor, revisionScale, roundTimes, timeScale, type XScale } from './xScale'
 
 /**

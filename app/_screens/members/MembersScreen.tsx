@@ -2,7 +2,7 @@
 
 import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
-import { useStableValue } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useStableValue'
 import { useLeaderChanges, useMembers, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam } from '@/app/_client/useUrlState'

@@ -3,7 +3,7 @@
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { type ChartGap, stepForSpan } from '@/app/_charts/prepareSeries'
-import { useStableValue } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useStableValue'
 import { useSeries, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { type MemberState, stallMetric } from '@/lib/contract/plain'

@@ -1,5 +1,5 @@
+import { EventStrip } from '@/app/_charts/EventStrip'
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { EventStrip } from '@/app/_charts/MomentStrip'
 import { formatClock, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import type { Cluster, LeaderChange } from '@/lib/contract'

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
-import { useStableValue } from '@/app/_charts/useSame'
+import { useStableValue } from '@/app/_charts/useStableValue'
 import { formatTimestamp } from '@/app/_client/format'
 import { useLeaderChanges, useMembers } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
