@@ -3,7 +3,7 @@ import { type EndpointName, type endpoints, type ResponseOf, type Route, routes 
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
 import { problemOf, unreachable } from './apiProblem'
-import { connectivity } from './live/contact'
+import { connectivity } from './live/connectivity'
 
 /**
  * The UI's API client. Endpoints are called by name, with parameter and response types from the contract. Every failure

@@ -5,7 +5,7 @@ import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf, RetentionPolicy } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
 import { type Query, type RangeParams, request } from './api'
-import { keepAcrossRanges } from './keepAnswer'
+import { keepAcrossRanges } from './keepAcrossRanges'
 
 // The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`, so that stream frames can find their
 // queries (see live/refresh.ts). Relative ranges such as `-15m` stay relative in the key, so a live page reuses one

@@ -2,7 +2,7 @@
 
 import { createContext, type ReactNode, useCallback, useContext, useEffect, useMemo, useState } from 'react'
 import type { RangeParams } from './api'
-import { useConnectivity } from './live/contact'
+import { useConnectivity } from './live/connectivity'
 import { useClusters } from './queries'
 import {
   type Axis,

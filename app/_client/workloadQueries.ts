@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
 import type { WorkloadItem, WorkloadName, WorkloadsResponse } from '@/lib/contract'
 import { type Query, type RangeParams, request } from './api'
-import { keepAcrossRanges } from './keepAnswer'
+import { keepAcrossRanges } from './keepAcrossRanges'
 import { useCluster } from './queries'
 
 /**

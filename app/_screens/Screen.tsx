@@ -2,7 +2,7 @@
 
 import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
 import { problemMessage } from '@/app/_client/apiProblem'
-import { useConnectivity } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/connectivity'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
 import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'

@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react'
 import { formatClock } from '@/app/_client/format'
-import { useConnectivity } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/connectivity'
 import { StatusMark, type StatusTone } from './StatusMark'
 
 export interface HeadlineProps {

@@ -6,7 +6,7 @@ import { createContext, type ReactNode, useContext, useEffect, useState } from '
 import type { ChangedFrame } from '@/lib/contract'
 import { basePath } from '@/lib/core/basePath'
 import { useUrlState } from '../useUrlState'
-import { connectivity, useConnectivity } from './contact'
+import { connectivity, useConnectivity } from './connectivity'
 import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from './refresh'
 import { type Channel, shareStream } from './sharedStream'
 

@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useRange } from '@/app/_client/range'
 
 const SPARK_POINTS = 90

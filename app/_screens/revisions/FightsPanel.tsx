@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Count } from '@/app/_ui/Figures'

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'react'
 import { formatClock } from '@/app/_client/format'
-import { useConnectivity } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/connectivity'
 import { retryNow } from '@/app/_client/live/LiveProvider'
 import { StatusMark } from '../StatusMark'
 

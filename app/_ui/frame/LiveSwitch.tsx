@@ -1,7 +1,7 @@
 'use client'
 
 import { formatClock } from '@/app/_client/format'
-import { useConnectivity } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/connectivity'
 import { useStreamState } from '@/app/_client/live/LiveProvider'
 import { useRange } from '@/app/_client/range'
 import { useUrlState } from '@/app/_client/useUrlState'

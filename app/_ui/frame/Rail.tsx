@@ -1,6 +1,6 @@
 'use client'
 
-import { useConnectivity } from '@/app/_client/live/contact'
+import { useConnectivity } from '@/app/_client/live/connectivity'
 import { goTo } from '@/app/_client/navigation'
 import { useClustersSelector } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'

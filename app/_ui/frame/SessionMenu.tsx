@@ -2,7 +2,7 @@
 
 import { useMutation } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
-import { describeGrantScope } from '@/app/_client/limitWords'
+import { describeGrantScope } from '@/app/_client/describeGrantScope'
 import { useSession } from '@/app/_client/session'
 import { withBasePath } from '@/lib/core/basePath'
 import { IconButton } from '../Button'

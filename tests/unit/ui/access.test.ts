@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeGrantScope } from '@/app/_client/limitWords'
+import { describeGrantScope } from '@/app/_client/describeGrantScope'
 import { changedFields, summarizeEntry, verbOf } from '@/app/_screens/settings/log/prepareLog'
 import { draftOfGrant, grantOfDraft } from '@/app/_screens/settings/people/grantDraft'
 import { visibleSections } from '@/app/_ui/frame/places'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { keepAcrossRanges } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 
 const queryOptions = (by: string, from: string, topic = 'changes') => ({
   queryKey: [topic, 'prod', 'activity', { by, from }],

@@ -1,5 +1,5 @@
+import { describeGrantScope } from '@/app/_client/describeGrantScope'
 import { formatTimestamp, plural } from '@/app/_client/format'
-import { describeGrantScope } from '@/app/_client/limitWords'
 import type { Column } from '@/app/_ui/DataTable'
 import type { ApiToken, User } from '@/lib/contract'
 

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { EncryptionUse } from '@/lib/contract'

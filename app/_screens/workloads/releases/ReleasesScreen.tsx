@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAnswer'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
