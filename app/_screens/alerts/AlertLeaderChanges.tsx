@@ -12,7 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
-import { causeTitle } from '../members/Causes'
+import { causeTitle } from '../members/leaderChanges/Causes'
 
 const SHOWN = 8
 

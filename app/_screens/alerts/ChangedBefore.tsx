@@ -7,8 +7,8 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Alert } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
-import { ChangeLine } from '../history/ChangeLine'
-import { configurationOf, withoutDerived } from '../overview/latelyChanged'
+import { ChangeLine } from '../history/change/ChangeLine'
+import { configurationOf, withoutDerived } from '../overview/recentConfigChanges'
 
 const beforeMs = 30 * 60_000
 const maxRows = 6

@@ -2,8 +2,8 @@ import { keyText } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import type { CompareItem } from '@/lib/contract'
-import { ChangeSummary, ObjectName, OpMark } from '../history/ChangeParts'
-import { objectTitle, significanceLabel } from '../history/objectWords'
+import { ChangeSummary, ObjectName, OpMark } from '../history/change/ChangeParts'
+import { objectTitle, significanceLabel } from '../history/objectNames'
 
 export const compareColumns: readonly Column<CompareItem>[] = [
   {

@@ -9,7 +9,7 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import type { Cluster, CompareItem } from '@/lib/contract'
-import { nearestRecordedPoint, pointInTimeParam } from '../keys/prepareMoment'
+import { nearestRecordedPoint, pointInTimeParam } from '../keys/pointInTime'
 import { isNoise } from './prepareCompare'
 
 const PAGE_ITEMS = 500

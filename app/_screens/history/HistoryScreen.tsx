@@ -8,18 +8,18 @@ import { type Range, widerRange } from '@/app/_client/urlState'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
-import { ChangesPanel } from './ChangesPanel'
 import { formatChangeId } from './changeId'
-import { ExportMenu } from './ExportMenu'
-import { FilterBar } from './FilterBar'
-import { type HistoryFilters, isSearching, requestParams } from './historyFilters'
-import { useHistogram } from './useCensus'
-import { useChangeLog } from './useChangeLog'
-import { useHistoryFilters } from './useHistoryFilters'
+import { FilterBar } from './filters/FilterBar'
+import { type HistoryFilters, isSearching, requestParams } from './filters/historyFilters'
+import { useHistoryFilters } from './filters/useHistoryFilters'
+import { ChangesPanel } from './log/ChangesPanel'
+import { ExportMenu } from './log/ExportMenu'
+import { useChangeLog } from './log/useChangeLog'
+import { useHistogram } from './log/useHistogram'
 import './history.css'
 
 /** Loaded when a change is first selected. */
-const ChangePanel = dynamic(async () => (await import('./ChangePanel')).ChangePanel, { ssr: false })
+const ChangePanel = dynamic(async () => (await import('./change/ChangePanel')).ChangePanel, { ssr: false })
 
 /** Shows the change log of one cluster, with the selected change in a side panel. */
 export function HistoryScreen({ cluster }: { cluster: string }) {

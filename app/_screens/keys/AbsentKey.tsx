@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { EmptyState } from '@/app/_ui/States'
 import type { KeyName } from '@/lib/contract'
 import { changeBefore, changeFrom } from './keysQueries'
-import type { SelectedPoint } from './useMoment'
+import type { SelectedPoint } from './useSelectedPoint'
 
 interface AbsentKeyProps {
   readonly cluster: string

@@ -5,9 +5,9 @@ import { type KeyboardEvent, useEffect, useMemo, useRef, useState } from 'react'
 import type { Sort } from '@/app/_ui/table'
 import type { KeyName } from '@/lib/contract'
 import { keyNodeId, type TreeRow } from './prepareTree'
-import { TreeHeader } from './TreeHead'
+import { TreeHeader } from './TreeHeader'
 import { TreeRowView } from './TreeRowView'
-import { findTyped, treeActionForKey } from './treeKeys'
+import { findTyped, treeActionForKey } from './treeKeyboard'
 
 export interface KeyTreeProps {
   readonly rows: readonly TreeRow[]

@@ -10,9 +10,9 @@ import type { KeyName } from '@/lib/contract'
 import { BranchActions } from './BranchActions'
 import { KeyTree } from './KeyTree'
 import { PrefixField } from './PrefixField'
-import { nearestRecordedPoint, pointInTimeLabel } from './prepareMoment'
+import { nearestRecordedPoint, pointInTimeLabel } from './pointInTime'
 import type { TreeRow } from './prepareTree'
-import type { SelectedPoint } from './useMoment'
+import type { SelectedPoint } from './useSelectedPoint'
 import type { useTree } from './useTree'
 
 export interface KeyTreePanelProps {

@@ -15,8 +15,8 @@ import { ExportLinks } from '../compare/ExportLinks'
 import { ValueView } from '../value/ValueView'
 import { AbsentKey } from './AbsentKey'
 import { ChangesLink } from './BranchActions'
-import type { SelectedPoint } from './useMoment'
-import { ValueMetadata } from './ValueFacts'
+import type { SelectedPoint } from './useSelectedPoint'
+import { ValueMetadata } from './ValueMetadata'
 
 interface ValuePanelProps {
   readonly cluster: string

@@ -12,7 +12,7 @@ import { queryState } from '@/app/_ui/States'
 import { missingQuotaLabel } from '@/lib/format/clusterStatus'
 import { memberMetrics } from './memberMetrics'
 import { isUnmeasured, maxSeries } from './prepareMemberSeries'
-import { useUnobservedGaps } from './useUnobserved'
+import { useUnobservedGaps } from './useUnobservedGaps'
 
 /** Charts the total and in-use database size of the largest member, which reaches the quota first. */
 export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {

@@ -15,11 +15,11 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
+import { comparisonWindows } from './leaderChanges/prepareComparison'
 import { ActivityTrack, MetricTracks } from './MetricTracks'
 import type { NamedMember } from './memberNames'
-import { comparisonWindows } from './prepareComparison'
 import { withLeaderless } from './prepareStates'
-import { useUnobservedGaps } from './useUnobserved'
+import { useUnobservedGaps } from './useUnobservedGaps'
 
 export interface LeaderPanelProps {
   readonly cluster: string

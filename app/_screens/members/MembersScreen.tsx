@@ -10,20 +10,22 @@ import { Deferred } from '@/app/_ui/Below'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { LeaderChangesList } from './ChangesList'
 import { DatabasePanel } from './DatabasePanel'
 import { LeaderPanel } from './LeaderPanel'
+import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
+import { useSelectedChange } from './leaderChanges/useSelectedChange'
 import { MaintenancePanel } from './MaintenancePanel'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
 import { sortMembers } from './memberNames'
-import { leaderSince } from './prepareVerdict'
+import { leaderSince } from './prepareMembersSummary'
 import { RoundTripPanel } from './RoundTripPanel'
-import { useSelectedChange } from './useSelectedChange'
 import './members.css'
 
 /** Loaded when a leader change is first selected. */
-const LeaderChangePanel = dynamic(async () => (await import('./ChangePanel')).LeaderChangePanel, { ssr: false })
+const LeaderChangePanel = dynamic(async () => (await import('./leaderChanges/LeaderChangePanel')).LeaderChangePanel, {
+  ssr: false,
+})
 
 const noChanges: readonly LeaderChange[] = []
 

@@ -16,7 +16,7 @@ import { memberColumns } from './memberColumns'
 import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName } from './memberNames'
 import { bugsByVersion, prepareMembers, type VersionBugs } from './prepareMembers'
-import { alarmMessages, describeMemberProblem } from './prepareVerdict'
+import { alarmMessages, describeMemberProblem } from './prepareMembersSummary'
 
 const NOW_STEP_MS = 15_000
 

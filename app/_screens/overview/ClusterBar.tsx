@@ -6,7 +6,7 @@ import { Chips, FilterChip, ToggleChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { Select } from '@/app/_ui/Select'
 import type { Cluster } from '@/lib/contract'
-import { labelsOf, selectedLabelValues, withLabelValues } from './chooseClusters'
+import { labelsOf, selectedLabelValues, withLabelValues } from './clusterLabels'
 
 /** Fewer clusters than this need no filter bar, unless they have labels. */
 const MIN_CLUSTERS_FOR_FILTERS = 6

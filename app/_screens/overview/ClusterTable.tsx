@@ -17,8 +17,8 @@ import { labelCaptions } from '@/lib/core/cluster/clusterLabels'
 import { clusterHealth } from '@/lib/format/clusterHealth'
 import { formatRecordingStatus, quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
-import { groupClusters } from './chooseClusters'
-import { newestRate } from './clusterFigures'
+import { groupClusters } from './clusterLabels'
+import { newestRate } from './newestRate'
 import type { OverviewFacts } from './useClusterFacts'
 
 const COLUMNS = 8

@@ -22,8 +22,8 @@ import { useApplications } from '../applications/useApplications'
 import { sortMembers } from '../members/memberNames'
 import { bridgeShortGaps, isUnmeasured, medianPoints, ratePerSecond } from '../members/prepareMemberSeries'
 import { withLeaderless } from '../members/prepareStates'
-import { useUnobservedGaps } from '../members/useUnobserved'
-import { useRangeEnd } from '../workloads/useEnd'
+import { useUnobservedGaps } from '../members/useUnobservedGaps'
+import { useRangeEnd } from '../workloads/useRangeEnd'
 
 interface ClusterProps {
   readonly cluster: string

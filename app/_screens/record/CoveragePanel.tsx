@@ -6,7 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
-import { PrunedNote } from '../ThinnedNote'
+import { PrunedNote } from '../PrunedNote'
 import { epochLines } from './prepareRecord'
 
 /** Shows the stored revision range of each epoch, and every gap with its reason. */

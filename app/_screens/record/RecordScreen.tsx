@@ -5,9 +5,9 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
 import { Headline } from '@/app/_ui/Verdict'
 import { CoveragePanel } from './CoveragePanel'
-import { NoHistoryPanel } from './NothingYet'
-import { VerifyPanel } from './ProofPanel'
+import { NoHistoryPanel } from './NoHistoryPanel'
 import { coverageHeadline } from './prepareRecord'
+import { VerifyPanel } from './VerifyPanel'
 import './record.css'
 
 /** Shows what is recorded and what is missing, and verifies that the history was not altered. */

@@ -5,7 +5,7 @@ import { Bytes, Count, Duration } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState } from '@/app/_ui/States'
 import { objectHref } from '@/lib/contract/plain'
-import type { HotLoop } from './prepareVerdict'
+import type { HotLoop } from './revisionsSummary'
 
 const maxRows = 12
 

@@ -9,8 +9,8 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import type { RetentionPolicy, RetentionResponse } from '@/lib/contract'
 import { recommendedRetention } from '@/lib/contract/plain'
-import { RetentionClassRow } from './ClassRow'
 import { keepsAll, limitOf, optionValueOf, retentionClassInfos, samePolicy, sizeOptions } from './prepareRetention'
+import { RetentionClassRow } from './RetentionClassRow'
 import { SaveRetention } from './SaveRetention'
 
 /** Edits the retention period of each class, and previews how much space the draft would free. */

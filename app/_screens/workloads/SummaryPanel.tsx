@@ -15,9 +15,9 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadGroup } from '@/lib/contract'
 import { notConverged } from '@/lib/format/clusterStatus'
 import { describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
-import { useRangeEnd } from './useEnd'
+import { useRangeEnd } from './useRangeEnd'
 import type { FilterActions } from './useWorkloadFilters'
-import { outcomeLabels } from './workloadWords'
+import { outcomeLabels } from './workloadLabels'
 
 const byOptions = [
   { value: 'namespace', label: 'By namespace' },

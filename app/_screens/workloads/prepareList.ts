@@ -11,7 +11,7 @@ import {
   isUnhealthy,
   namespacedName,
   worstTone,
-} from './workloadWords'
+} from './workloadLabels'
 
 /** Builds the grouped rows and the headline of the workload list. */
 

@@ -1,7 +1,7 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatDuration, plural } from '@/app/_client/format'
 import type { RolloutOutcome, WorkloadGroup } from '@/lib/contract'
-import { outcomeLabels } from './workloadWords'
+import { outcomeLabels } from './workloadLabels'
 
 /** Worst first, as in the workload list. */
 export const outcomeOrder: readonly RolloutOutcome[] = [

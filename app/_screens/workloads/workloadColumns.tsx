@@ -12,8 +12,8 @@ import type { WorkloadItem } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
-import { useRangeEnd } from './useEnd'
-import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadWords'
+import { useRangeEnd } from './useRangeEnd'
+import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadLabels'
 
 /** Adapts a column of workloads to list rows. Group headers span all columns and have no cells. */
 function workloadColumn(column: {

@@ -1,7 +1,7 @@
 import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
-import { objectNameParts } from '@/app/_screens/history/objectWords'
+import { objectNameParts } from '@/app/_screens/history/objectNames'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
 import { incidentHref, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'

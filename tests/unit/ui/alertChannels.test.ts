@@ -13,7 +13,7 @@ import {
   newChannel,
   parseIntervalMs,
 } from '@/app/_screens/alerts/channels/channelDraft'
-import { channelsSummary } from '@/app/_screens/alerts/channels/channelsVerdict'
+import { channelsSummary } from '@/app/_screens/alerts/channels/channelsSummary'
 import { silencedCountText, silenceTimeText } from '@/app/_screens/alerts/silences/silenceColumns'
 import {
   bodyOf as bodyOfSilence,

@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { draftOf, freeSeverity, isSame, listOf, newRule, pairsOf, pairsText } from '@/app/_screens/alerts/rules/draft'
-import { formatThreshold, parseThreshold } from '@/app/_screens/alerts/rules/figure'
-import { measureText, templatePreview, thresholdsText } from '@/app/_screens/alerts/rules/measureWords'
 import {
   backtestRequest,
   backtestSeries,
@@ -12,6 +10,8 @@ import {
   lookbackSpan,
   otherThresholds,
 } from '@/app/_screens/alerts/rules/prepareBacktest'
+import { measureText, templatePreview, thresholdsText } from '@/app/_screens/alerts/rules/ruleText'
+import { formatThreshold, parseThreshold } from '@/app/_screens/alerts/rules/thresholdValue'
 import { alertRuleInput, type LeaderChange } from '@/lib/contract'
 import { backtestOf, ruleOf } from './alertFixtures'
 

@@ -14,7 +14,7 @@ import { Headline } from '@/app/_ui/Verdict'
 import type { Channel } from '@/lib/contract'
 import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
-import { channelsSummary } from './channelsVerdict'
+import { channelsSummary } from './channelsSummary'
 import '../alerts.css'
 
 const none: readonly Channel[] = []

@@ -12,7 +12,6 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { AlertRuleInput, LeaderChange } from '@/lib/contract'
 import { FiringsTable } from './FiringsTable'
-import { formatThreshold } from './figure'
 import { OtherThresholds } from './OtherThresholds'
 import {
   backtestRequest,
@@ -25,6 +24,7 @@ import {
   lookbackSpan,
   lookbacks,
 } from './prepareBacktest'
+import { formatThreshold } from './thresholdValue'
 
 interface BacktestPanelProps {
   readonly cluster: string

@@ -5,7 +5,7 @@ import { useRef } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
-import { describeImport, type RuleImportResult } from './importWords'
+import { describeImport, type RuleImportResult } from './describeImport'
 
 /** Imports rules from an export or a configuration file. It previews the changes before it applies them. */
 export function ImportRules() {

@@ -8,7 +8,7 @@ import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames 
 import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
-import { alertStateLabels } from './measureWords'
+import { alertStateLabels } from './ruleText'
 import { churnOf, churnStates, kindConditions, stateCondition } from './templates'
 
 const kinds = [

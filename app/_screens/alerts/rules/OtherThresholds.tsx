@@ -1,5 +1,5 @@
 import type { BacktestResponse } from '@/lib/contract'
-import { formatThreshold } from './figure'
+import { formatThreshold } from './thresholdValue'
 
 interface OtherThresholdsProps {
   readonly rows: BacktestResponse['atThresholds']

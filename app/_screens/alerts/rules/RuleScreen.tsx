@@ -9,7 +9,7 @@ import { draftOf, newRuleFrom } from './draft'
 import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
 import './rules.css'
-import { shortExpression } from './measureWords'
+import { shortExpression } from './ruleText'
 
 /** Shows and edits one rule. The ID `new` creates a rule. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {

@@ -8,7 +8,7 @@ import { Select } from '@/app/_ui/Select'
 import { comparisons, severities } from '@/lib/contract/plain'
 import { freeSeverity, suggestedThreshold } from './draft'
 import { type FieldProps, InlineText } from './fields'
-import { formatThreshold, parseThreshold } from './figure'
+import { formatThreshold, parseThreshold } from './thresholdValue'
 
 const comparisonLabels = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
 

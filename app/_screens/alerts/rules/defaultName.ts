@@ -1,5 +1,5 @@
 import type { AlertMeasure } from '@/lib/contract'
-import { measureText } from './measureWords'
+import { measureText } from './ruleText'
 import { templateOf } from './templates'
 
 /** A valid and unused name for a rule that was left unnamed. It omits the threshold, which may be edited later. */

@@ -3,7 +3,7 @@ import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
-import { measureText, templatePreview, thresholdsText } from './measureWords'
+import { measureText, templatePreview, thresholdsText } from './ruleText'
 
 const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly label: string }>> = {
   firing: { rank: 0, label: 'Firing' },

@@ -12,10 +12,10 @@ import { IconButton } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { Change } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
-import { significanceLabel } from '../objectWords'
+import { significanceLabel } from '../objectNames'
 import { trackSpan } from './prepareTrack'
 import { shapeOf } from './prepareVersions'
-import type { VersionSelection } from './useEnds'
+import type { VersionSelection } from './useVersionSelection'
 import { ShapeGlyph, VersionTrack } from './VersionTrack'
 
 interface TrackPanelProps {

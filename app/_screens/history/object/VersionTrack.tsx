@@ -8,10 +8,10 @@ import { XAxisRow } from '@/app/_charts/XAxisRow'
 import { formatTimestamp } from '@/app/_client/format'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
-import { significanceLabel } from '../objectWords'
+import { significanceLabel } from '../objectNames'
 import { type LabelSide, labelSides, nearestVersion, prepareTrack } from './prepareTrack'
 import { type End, type Shape, type Step, stepVersion } from './prepareVersions'
-import type { VersionSelection } from './useEnds'
+import type { VersionSelection } from './useVersionSelection'
 
 export function ShapeGlyph({ shape }: { shape: Shape }) {
   return <i className="shape-glyph" data-shape={shape} aria-hidden="true" />

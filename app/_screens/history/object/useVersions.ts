@@ -5,7 +5,7 @@ import { useEffect } from 'react'
 import { request } from '@/app/_client/api'
 import type { RemovedChanges } from '@/lib/contract'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
-import { type Log, useLog } from '../useLog'
+import { type Log, useLog } from '../log/useLog'
 
 const FIRST_PAGE_SIZE = 100
 const OLDER_PAGE_SIZE = 500

@@ -14,7 +14,7 @@ import {
 } from '@/app/_screens/applications/prepareApplications'
 import { TakeoversPanel } from '@/app/_screens/applications/TakeoversPanel'
 import { useApplications } from '@/app/_screens/applications/useApplications'
-import { PrunedNote } from '@/app/_screens/ThinnedNote'
+import { PrunedNote } from '@/app/_screens/PrunedNote'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Headline } from '@/app/_ui/Verdict'

@@ -9,7 +9,7 @@ import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { GrantFields } from './GrantFields'
 import { grantOfDraft, newGrant } from './grantDraft'
-import { OneTimeSecret } from './ToldOnce'
+import { OneTimeSecret } from './OneTimeSecret'
 
 const fields = ['name', 'role', 'clusters', 'namespaces', 'expiresAt']
 

@@ -12,7 +12,7 @@ import type { User } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
 import { GrantFields } from './GrantFields'
 import { draftOfGrant, grantOfDraft, newGrant } from './grantDraft'
-import { OneTimeSecret } from './ToldOnce'
+import { OneTimeSecret } from './OneTimeSecret'
 
 interface UserFormProps {
   /** Null to create a user. */

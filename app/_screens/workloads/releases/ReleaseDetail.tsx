@@ -11,8 +11,8 @@ import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Headline } from '@/app/_ui/Verdict'
 import type { ReleaseResponse, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
-import { objectTitle } from '../../history/objectWords'
-import { authorOf, healthTone, isUnhealthy, namespacedName, outcomeLabels } from '../workloadWords'
+import { objectTitle } from '../../history/objectNames'
+import { authorOf, healthTone, isUnhealthy, namespacedName, outcomeLabels } from '../workloadLabels'
 import '../workload/workload.css'
 
 export function releaseTone(status: string | null): StatusTone {

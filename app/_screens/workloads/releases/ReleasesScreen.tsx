@@ -12,7 +12,7 @@ import { SearchField } from '@/app/_ui/SearchField'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { ReleaseRevision } from '@/lib/contract'
-import { authorOf, namespacedName } from '../workloadWords'
+import { authorOf, namespacedName } from '../workloadLabels'
 import { ReleaseDetail, releaseTone } from './ReleaseDetail'
 
 const idOf = (one: ReleaseRevision) => `${namespacedName(one)}/${one.version}/${one.fromRevision}`

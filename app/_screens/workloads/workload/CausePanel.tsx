@@ -5,8 +5,8 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { Change, WorkloadResponse } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
-import { GitopsRows } from '../../history/GitopsRows'
-import { authorOf, namespacedName } from '../workloadWords'
+import { GitopsRows } from '../../history/change/GitopsRows'
+import { authorOf, namespacedName } from '../workloadLabels'
 
 /** Shows when the current problem began, and the change or Node that caused it. */
 export function CausePanel({

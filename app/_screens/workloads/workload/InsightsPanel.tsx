@@ -5,7 +5,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Insight } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { insightLabels } from '../workloadWords'
+import { insightLabels } from '../workloadLabels'
 
 const MAX_OBJECT_LINKS = 4
 

@@ -8,9 +8,9 @@ import { Panel } from '@/app/_ui/Panel'
 import { Status, StatusMark } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { AuthorRows } from '../../history/AuthorRows'
-import { GitopsRows } from '../../history/GitopsRows'
-import { outcomeLabels } from '../workloadWords'
+import { AuthorRows } from '../../history/change/AuthorRows'
+import { GitopsRows } from '../../history/change/GitopsRows'
+import { outcomeLabels } from '../workloadLabels'
 import { compareWithUsual, failureGroups, rolloutDurationMs, rolloutTone } from './prepareRollouts'
 
 interface RolloutCardProps {

@@ -11,7 +11,7 @@ import { Status } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
-import { outcomeLabels } from '../workloadWords'
+import { outcomeLabels } from '../workloadLabels'
 import {
   compareWithUsual,
   describeConvergeHistory,

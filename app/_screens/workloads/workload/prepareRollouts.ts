@@ -1,7 +1,7 @@
 import { formatDuration, formatNumber } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
-import { isOverdue, outcomeLabels } from '../workloadWords'
+import { isOverdue, outcomeLabels } from '../workloadLabels'
 
 /** A bar that compares the duration of a rollout with that of earlier ones. */
 

@@ -4,7 +4,7 @@ import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatClock, formatDuration } from '@/app/_client/format'
 import type { Rollout, WorkloadResponse, WorkloadService } from '@/lib/contract'
 import { unhealthyIntervals } from '../prepareItemSteps'
-import { outcomeLabels } from '../workloadWords'
+import { outcomeLabels } from '../workloadLabels'
 
 /** Builds the series, unhealthy bands and rollout marks for the charts of one workload. */
 

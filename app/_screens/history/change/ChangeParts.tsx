@@ -1,0 +1,87 @@
+import { exactTimestamp } from '@/app/_client/format'
+import { Time } from '@/app/_ui/Figures'
+import { Summary } from '@/app/_ui/Summary'
+import type { Change } from '@/lib/contract'
+import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
+import { objectNameParts } from '../objectNames'
+
+/** Labels and icons that are shared by every list of changes. */
+
+const opMarks = {
+  create: { sign: '+', word: 'created' },
+  update: { sign: '~', word: 'updated' },
+  delete: { sign: '−', word: 'deleted' },
+  /** Used when retention has pruned one of the two compared versions. */
+  unknown: { sign: '?', word: 'not known' },
+} as const
+
+export function OpMark({ op }: { op: keyof typeof opMarks }) {
+  const { sign, word } = opMarks[op]
+  return (
+    <span className="op-mark" data-op={op} role="img" aria-label={word} title={word}>
+      {sign}
+    </span>
+  )
+}
+
+/** Renders "Deployment checkout shop" for a Kubernetes object, or the key itself for a plain key. */
+export function ObjectName({
+  change,
+}: {
+  change: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>
+}) {
+  const { kind, name, where } = objectNameParts(change)
+  return (
+    <span className="object-name" title={change.key ?? name}>
+      {kind !== null && <span className="dim">{kind} </span>}
+      <b className={kind === null ? 'mono' : undefined}>{name}</b>
+      {where !== null && <span className="dim"> {where}</span>}
+    </span>
+  )
+}
+
+/** Marks a time that was not observed as an estimate. */
+export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
+  if (change.atSource === 'observed') return <Time value={change.at} as={as} />
+  const tooltip = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`
+  return (
+    <span className="bound-time" title={tooltip}>
+      <span role="img" aria-label="about">
+        ≈
+      </span>
+      <Time value={change.at} as={as} />
+    </span>
+  )
+}
+
+export function ChangeSummary({ change }: { change: Pick<Change, 'summary'> & { readonly op: keyof typeof opMarks } }) {
+  return <Summary text={change.summary === '' ? opMarks[change.op].word : change.summary} />
+}
+
+export function Manager({ change }: { change: Change }) {
+  if (change.manager !== null) return <span title={change.manager}>{change.manager}</span>
+  return (
+    <span className="dim" title={unknownManagerReason(change)}>
+      unknown
+    </span>
+  )
+}
+
+/** Shows the user from the audit log if there is one, and otherwise the field manager, dimmed. */
+export function Writer({ change }: { change: Change }) {
+  const { by } = change
+  if (by === undefined) {
+    return (
+      <span className="dim">
+        <Manager change={change} />
+      </span>
+    )
+  }
+  return <span title={`${writerOf(change)}. ${certaintyText[by.certainty]}`}>{authorOf(by)}</span>
+}
+
+export function unknownManagerReason(change: Change): string {
+  if (change.op === 'delete') return 'etcd does not store who deleted a key'
+  return !isKubernetesObject(change) ? 'etcd does not store who wrote a key' : 'The object has no field manager'
+}

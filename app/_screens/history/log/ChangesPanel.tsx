@@ -1,0 +1,216 @@
+'use client'
+
+import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
+import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
+import type { ChartGap } from '@/app/_charts/prepareSeries'
+import { formatCount } from '@/app/_client/format'
+import { goTo } from '@/app/_client/navigation'
+import { useLeaderChanges } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { useHasKubernetes } from '@/app/_client/useContents'
+import { useSharedSearch } from '@/app/_client/useUrlState'
+import { DataTable } from '@/app/_ui/DataTable'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState, StaleNote } from '@/app/_ui/States'
+import type { Change } from '@/lib/contract'
+import { screenHref } from '@/lib/contract/plain'
+import { PrunedNote } from '../../PrunedNote'
+import { matchesChangeId, parseChangeId } from '../changeId'
+import { hidesNoise } from '../filters/historyFilters'
+import type { FilterActions } from '../filters/useHistoryFilters'
+import { changeColumns } from './changeColumns'
+import { EmptyLog } from './EmptyLog'
+import { type ChangeHistogram, formatTotal, withPlainKeyLabels } from './prepareHistogram'
+import { type LogRow, prepareRows } from './prepareRows'
+import { SpanningRow } from './SpanningRow'
+import type { HistogramResult } from './useHistogram'
+import type { Log } from './useLog'
+
+interface ChangesPanelProps {
+  readonly cluster: string
+  readonly actions: FilterActions
+  readonly log: Log
+  readonly histogram: HistogramResult
+  readonly selected: string | null
+  readonly newestEpoch: number
+  readonly onOpen: (change: Change) => void
+}
+
+/** Without an audit log only the field manager is known. With one, the more useful author column replaces it. */
+const columnsWithoutAuthor = changeColumns.filter(({ id }) => id !== 'by')
+const plainKeyColumns = columnsWithoutAuthor.filter(({ id }) => id !== 'manager')
+const columnsWithAuthor = changeColumns.map((column) =>
+  column.id === 'manager' ? { ...column, optional: true } : column,
+)
+
+/** Shows a histogram of the changes, followed by the list of changes with leader changes and gaps between them. */
+export function ChangesPanel(props: ChangesPanelProps) {
+  const { cluster, actions, log, selected, newestEpoch, onOpen } = props
+  const hasKubernetes = useHasKubernetes(cluster)
+  const { histogram, hiddenNoise, stepMs } = props.histogram
+  const { query, readOlder, olderFailed } = log
+  const search = useSharedSearch()
+  const rows = useLogRows(cluster, log)
+  const id = parseChangeId(selected)
+  const selectedKey =
+    id === null
+      ? null
+      : (rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))?.id ?? null)
+  const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
+  const changes = query.data?.items.length ?? 0
+  const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
+  return (
+    <Panel
+      className="history-log"
+      title={histogram === null ? 'Changes' : formatTotal(histogram)}
+      note={query.isError && query.data !== undefined ? <StaleNote>Outdated: the refresh failed</StaleNote> : undefined}
+      flush
+      foot={
+        query.data !== undefined && (
+          <Foot
+            cluster={cluster}
+            read={changes}
+            onRetry={olderFailed ? readOlder : null}
+            histogram={histogram}
+            hidden={hidesNoise(actions.filters) ? hiddenNoise : null}
+            onShow={() => actions.setNoise(true)}
+          />
+        )
+      }
+    >
+      <HistogramChart cluster={cluster} histogram={histogram} stepMs={stepMs} membersHref={membersHref} />
+      {queryState(query, { failed: 'The change log could not be loaded' }) ?? (
+        <DataTable
+          id="changes"
+          label="Changes, newest first"
+          rows={rows}
+          columns={hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns}
+          rowKey={(row) => row.id}
+          selectedKey={selectedKey}
+          onOpen={(row) => {
+            if (row.kind === 'change') onOpen(row.change)
+          }}
+          deferNewRows
+          spanning={(row) => (row.kind === 'change' ? null : <SpanningRow row={row} membersHref={membersHref} />)}
+          hasMore={query.data?.nextCursor != null}
+          onEnd={readOlder}
+        />
+      )}
+      {query.data !== undefined && changes === 0 && (
+        <EmptyLog cluster={cluster} actions={actions} hidden={hiddenNoise} />
+      )}
+    </Panel>
+  )
+}
+
+function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
+  const { span, params } = useRange()
+  const { gaps } = useChartScope()
+  const leaders = useLeaderChanges(cluster, params).data
+  const items = query.data?.items
+  const last = items?.[items.length - 1]
+  // Drop rows once the range has moved past them. Until then, keep `fromMs` constant so that clock ticks reuse the
+  // memo.
+  const isLastOutOfRange = last !== undefined && Date.parse(last.at) < span.fromMs
+  const fromMs = isLastOutOfRange ? span.fromMs : 0
+  const more = query.data !== undefined && query.data.nextCursor !== null
+  // Gaps that extend beyond the range are clipped again on every clock tick, so memoize on their values.
+  const gapsJson = JSON.stringify(gaps)
+  return useMemo(() => {
+    const clippedGaps: readonly ChartGap[] = JSON.parse(gapsJson)
+    return prepareRows({ changes: items ?? [], more, leaders: leaders ?? [], gaps: clippedGaps, fromMs })
+  }, [items, more, leaders, gapsJson, fromMs])
+}
+
+interface HistogramChartProps {
+  readonly cluster: string
+  readonly histogram: ChangeHistogram | null
+  readonly stepMs: number
+  readonly membersHref: (term: string) => string
+}
+
+const CHART_PX = 52
+const noSeries: ChangeHistogram['series'] = []
+
+function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramChartProps) {
+  const { gaps, marks } = useChartScope()
+  const { span } = useRange()
+  const shown = useMemo(() => {
+    if (histogram === null || histogram.complete) return gaps
+    const reason = `Not counted: more than ${formatCount(histogram.total)} changes match`
+    const uncounted: ChartGap = { fromMs: span.fromMs, toMs: histogram.fromMs, reason }
+    return [uncounted, ...gaps.filter((gap) => gap.toMs > histogram.fromMs)]
+  }, [histogram, gaps, span.fromMs])
+  const hasKubernetes = useHasKubernetes(cluster)
+  const series = useMemo(
+    () => (histogram === null ? noSeries : hasKubernetes ? histogram.series : withPlainKeyLabels(histogram.series)),
+    [histogram, hasKubernetes],
+  )
+  return (
+    <div className="history-chart">
+      <ChartScope cluster={cluster} marks={marks} gaps={shown}>
+        <Chart
+          kind="bars"
+          unit="count"
+          label="Changes over time by significance"
+          series={series}
+          stepMs={stepMs}
+          heightPx={CHART_PX}
+          markTags
+          onOpenMark={(mark) => {
+            if (mark.id.startsWith('leader-')) goTo(membersHref(mark.id.slice('leader-'.length)))
+          }}
+        />
+      </ChartScope>
+    </div>
+  )
+}
+
+interface FootProps {
+  readonly cluster: string
+  readonly read: number
+  readonly histogram: ChangeHistogram | null
+  /** Set when loading the next older page has failed. */
+  readonly onRetry: (() => void) | null
+  /** The number of hidden noise writes, or null if noise is shown. */
+  readonly hidden: number | null
+  readonly onShow: () => void
+}
+
+function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) {
+  return (
+    <>
+      {histogram !== null && read < histogram.total && (
+        <span>
+          {formatCount(read)} of {formatCount(histogram.total)}
+          {histogram.complete ? '' : '+'} read,{' '}
+          {onRetry === null ? (
+            'scroll for older changes'
+          ) : (
+            <>
+              older ones could not be loaded.{' '}
+              <button type="button" className="link" onClick={onRetry}>
+                Try again
+              </button>
+            </>
+          )}
+        </span>
+      )}
+      {hidden !== null && (
+        <span>
+          {formatCount(hidden)} heartbeat and status writes hidden in this range{' '}
+          {hidden > 0 && (
+            <button type="button" className="link" onClick={onShow}>
+              Show
+            </button>
+          )}
+        </span>
+      )}
+      {hidden === null && histogram !== null && read >= histogram.total && (
+        <span>All changes in this range are loaded</span>
+      )}
+      <PrunedNote cluster={cluster} />
+    </>
+  )
+}

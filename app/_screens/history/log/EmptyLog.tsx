@@ -1,0 +1,63 @@
+'use client'
+
+import { formatCount, formatTimestamp } from '@/app/_client/format'
+import { useChanges } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { Button, LinkButton } from '@/app/_ui/Button'
+import { objectHref } from '@/lib/contract/plain'
+import { activeFilters, hidesNoise, requestParams } from '../filters/historyFilters'
+import type { FilterActions } from '../filters/useHistoryFilters'
+
+interface EmptyLogProps {
+  readonly cluster: string
+  readonly actions: FilterActions
+  readonly hidden: number | null
+}
+
+/** The empty state of the change log. Links to the latest match, and offers to clear the filters or show noise. */
+export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
+  const { filters } = actions
+  const { nowMs } = useRange()
+  const latestMatch = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const isFiltered = activeFilters(filters).length > 0 || filters.q !== ''
+  const newestMs = latestMatch === undefined ? null : Date.parse(latestMatch.at)
+  return (
+    <div className="state">
+      <p>
+        <b>{isFiltered ? 'No change in this range matches' : 'No change in this range'}</b>
+      </p>
+      {newestMs !== null && latestMatch !== undefined && (
+        <p className="mid">
+          The latest match is from{' '}
+          <a className="link" href={aroundHref(newestMs)}>
+            {formatTimestamp(newestMs, nowMs)}
+          </a>
+          .
+        </p>
+      )}
+      {latestMatch === undefined && isFiltered && <p className="mid">No recorded change matches.</p>}
+      {hidesNoise(filters) && hidden !== null && hidden > 0 && (
+        <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
+      )}
+      <p className="empty-actions">
+        {hidesNoise(filters) && hidden !== null && hidden > 0 && (
+          <Button onClick={() => actions.setNoise(true)}>Show noise</Button>
+        )}
+        {latestMatch !== undefined && (filters.texts.key !== '' || filters.texts.keyBase64 !== '') && (
+          <LinkButton href={objectHref(cluster, latestMatch, {})}>All versions of this key</LinkButton>
+        )}
+        {isFiltered && <Button onClick={actions.clear}>Clear all filters</Button>}
+      </p>
+    </div>
+  )
+}
+
+const AROUND_MS = 5 * 60_000
+
+/** Returns a link with the same filters and a time range centered on `ms`. */
+function aroundHref(ms: number): string {
+  const params = new URLSearchParams(window.location.search)
+  params.delete('zoom')
+  params.set('range', `${new Date(ms - AROUND_MS).toISOString()}..${new Date(ms + AROUND_MS).toISOString()}`)
+  return `?${params.toString()}`
+}

@@ -1,0 +1,139 @@
+import { keyText } from '@/app/_client/keyName'
+import type { Column } from '@/app/_ui/DataTable'
+import { Bytes, Revision } from '@/app/_ui/Figures'
+import type { Change } from '@/lib/contract'
+import { authorOf } from '@/lib/format/author'
+import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
+import { objectTitle, significanceLabel } from '../objectNames'
+import type { LogRow } from './prepareRows'
+
+/** Defines a column that has cells only for changes. Leader changes and gaps span the whole row. */
+function column(
+  definition: Omit<Column<LogRow>, 'cell' | 'text'> & {
+    readonly cell: (change: Change) => React.ReactNode
+    readonly text: (change: Change) => string
+  },
+): Column<LogRow> {
+  return {
+    ...definition,
+    cell: (row) => (row.kind === 'change' ? definition.cell(row.change) : null),
+    text: (row) => (row.kind === 'change' ? definition.text(row.change) : ''),
+  }
+}
+
+/** The columns are not sortable, because leader changes and gaps are positioned by time. */
+export const changeColumns: readonly Column<LogRow>[] = [
+  column({
+    id: 'time',
+    narrow: 'side',
+    head: 'Time',
+    width: '142px',
+    cell: (change) => (
+      <span className="mono dim">
+        <ChangeTime change={change} as="second" />
+      </span>
+    ),
+    text: (change) => change.at,
+  }),
+  column({
+    id: 'revision',
+    head: 'Revision',
+    width: '112px',
+    align: 'end',
+    cell: (change) => <Revision value={change.revision} />,
+    text: (change) => change.revision,
+  }),
+  column({
+    id: 'op',
+    narrow: 'off',
+    head: 'Op',
+    width: '38px',
+    cell: (change) => <OpMark op={change.op} />,
+    text: (change) => change.op,
+  }),
+  column({
+    id: 'object',
+    narrow: 'title',
+    head: 'Object',
+    width: 'minmax(190px, 2.2fr)',
+    cell: (change) => (
+      <>
+        <ObjectName change={change} />
+        {change.origin === 'resync' && (
+          <small className="resync-tag" title="Reconstructed from the keyspace after a gap">
+            resync
+          </small>
+        )}
+      </>
+    ),
+    text: objectTitle,
+  }),
+  column({
+    id: 'change',
+    narrow: 'off',
+    head: 'Change',
+    width: '84px',
+    cell: (change) => (
+      <span className="significance" data-significance={change.significance}>
+        {significanceLabel(change)}
+      </span>
+    ),
+    text: (change) => change.significance,
+  }),
+  column({
+    id: 'what',
+    narrow: 'line',
+    head: 'What',
+    width: 'minmax(160px, 2.6fr)',
+    cell: (change) => <ChangeSummary change={change} />,
+    text: (change) => change.summary,
+  }),
+  column({
+    id: 'manager',
+    head: 'Manager',
+    width: 'minmax(96px, 1fr)',
+    cell: (change) => (
+      <span className="mid">
+        <Manager change={change} />
+      </span>
+    ),
+    text: (change) => change.manager ?? '',
+  }),
+  column({
+    id: 'by',
+    head: 'Author',
+    width: 'minmax(150px, 1.5fr)',
+    cell: (change) => <Writer change={change} />,
+    text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
+  }),
+  column({
+    id: 'size',
+    head: 'Size',
+    width: '80px',
+    align: 'end',
+    optional: true,
+    cell: (change) => (change.op === 'delete' ? null : <Bytes value={change.valueBytes} />),
+    text: (change) => String(change.valueBytes),
+  }),
+  column({
+    id: 'version',
+    head: 'Version',
+    width: '72px',
+    align: 'end',
+    optional: true,
+    cell: (change) => (change.op === 'delete' ? null : change.version === '0' ? 'unknown' : change.version),
+    text: (change) => change.version,
+  }),
+  column({
+    id: 'key',
+    head: 'Key',
+    width: 'minmax(200px, 2fr)',
+    optional: true,
+    cell: (change) => (
+      <span className="mono" title={keyText(change)}>
+        {keyText(change)}
+      </span>
+    ),
+    text: keyText,
+  }),
+]

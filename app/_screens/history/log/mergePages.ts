@@ -1,0 +1,40 @@
+import type { Change } from '@/lib/contract'
+import { rowIdOf } from '../changeId'
+
+/** `cluster` is set in lists that span several clusters. */
+export type LoggedChange = Change & { readonly cluster?: string }
+
+/**
+ * The loaded part of the change log, newest first. Recorded changes are immutable, so only the newest page is
+ * refetched, and older pages are loaded once.
+ */
+export interface ChangeLog {
+  readonly items: readonly LoggedChange[]
+  /** The cursor for the next older page, or null if there is none. */
+  readonly nextCursor: string | null
+}
+
+interface Page {
+  readonly items: readonly LoggedChange[]
+  readonly nextCursor: string | null
+}
+
+/** A larger log is reset to its newest page, which bounds memory in a tab that stays open for days. */
+export const MAX_ITEMS = 150_000
+
+/** Merges a refetched newest page. If it does not overlap the loaded items, they are dropped to avoid a hole. */
+export function mergeNewestPage(loaded: ChangeLog | undefined, head: Page): ChangeLog {
+  const last = head.items[head.items.length - 1]
+  if (loaded === undefined || last === undefined || head.nextCursor === null) return head
+  const overlap = loaded.items.findIndex((item) => rowIdOf(item) === rowIdOf(last))
+  if (overlap === -1 || loaded.items.length > MAX_ITEMS) return head
+  const byId = new Map(loaded.items.slice(0, overlap + 1).map((item) => [rowIdOf(item), item]))
+  const items = [...head.items.map((item) => byId.get(rowIdOf(item)) ?? item), ...loaded.items.slice(overlap + 1)]
+  return { items, nextCursor: loaded.nextCursor }
+}
+
+/** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
+export function appendOlderPage(loaded: ChangeLog, after: string, page: Page): ChangeLog {
+  if (loaded.nextCursor !== after) return loaded
+  return { items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
+}

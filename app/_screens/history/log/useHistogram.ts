@@ -1,0 +1,56 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { stepForSpan } from '@/app/_charts/prepareSeries'
+import type { Query } from '@/app/_client/api'
+import { changesQuery, useActivity } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
+import type { ChangeLog } from './mergePages'
+import { type ChangeHistogram, countHiddenNoise, histogramOfActivity, histogramOfChanges } from './prepareHistogram'
+
+/** The API's maximum page size. */
+const MAX_COUNTED = 1000
+const COUNT_EVERY_MS = 2000
+const BARS = 90
+
+export interface HistogramResult {
+  readonly histogram: ChangeHistogram | null
+  /** The number of noise writes in the whole time range, regardless of filters. Null while it is unknown. */
+  readonly hiddenNoise: number | null
+  readonly stepMs: number
+}
+
+/**
+ * Counts the matching changes by category and time. Uses the log if it is fully loaded, and otherwise a rate-limited
+ * query for up to MAX_COUNTED changes. Beyond that, an unfiltered log uses the server's totals.
+ */
+export function useHistogram(
+  cluster: string,
+  filters: HistoryFilters,
+  params: Query<'changes'>,
+  log: ChangeLog | undefined,
+): HistogramResult {
+  const { span, params: range } = useRange()
+  const stepMs = stepForSpan(span.toMs - span.fromMs, BARS)
+  // Unless the page is zoomed, this shares its request with the time ruler.
+  const activity = useActivity(cluster, { metric: 'changes', by: 'significance', ...range, stepMs, top: 8 })
+  const partial = log !== undefined && log.nextCursor !== null
+  const counted = useQuery({
+    ...changesQuery(cluster, { ...params, limit: MAX_COUNTED, order: 'desc' }),
+    enabled: partial,
+    meta: { everyMs: COUNT_EVERY_MS },
+  })
+  const histogram = useMemo(() => {
+    const buckets = { stepMs, fromMs: span.fromMs }
+    if (log === undefined) return null
+    if (log.nextCursor === null) return histogramOfChanges(log.items, buckets, true)
+    const page = counted.data
+    if (page !== undefined && page.nextCursor === null) return histogramOfChanges(page.items, buckets, true)
+    if (isClusterWide(filters) && activity.data !== undefined)
+      return histogramOfActivity(activity.data, shownSignificances(filters), span.fromMs)
+    return histogramOfChanges(page?.items ?? log.items, buckets, false)
+  }, [log, counted.data, activity.data, filters, stepMs, span.fromMs])
+  return { histogram, hiddenNoise: countHiddenNoise(activity.data), stepMs }
+}

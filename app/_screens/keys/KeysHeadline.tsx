@@ -1,0 +1,100 @@
+'use client'
+
+import type { UseQueryResult } from '@tanstack/react-query'
+import { ApiProblem } from '@/app/_client/apiProblem'
+import { useCluster } from '@/app/_client/queries'
+import { useSharedSearch } from '@/app/_client/useUrlState'
+import { LinkButton } from '@/app/_ui/Button'
+import { Revision, Time } from '@/app/_ui/Figures'
+import { Headline } from '@/app/_ui/Verdict'
+import { compareHref } from '@/lib/contract/plain'
+import { keysHeadlineText } from './keysHeadlineText'
+import type { Level } from './keysQueries'
+import { PointInTimeControl } from './PointInTimeControl'
+import { gapAt } from './pointInTime'
+import type { SelectedPoint } from './useSelectedPoint'
+
+interface KeysHeadlineProps {
+  readonly cluster: string
+  readonly shown: SelectedPoint
+  readonly root: UseQueryResult<Level>
+  readonly prefix: string
+}
+
+/** Shows the size of the keyspace at the selected point in time, and the control that selects it. */
+export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps) {
+  const gap = useGapAt(cluster, shown.revision)
+  const uncovered = root.error instanceof ApiProblem && root.error.code === 'NOT_COVERED'
+  const headline =
+    root.data !== undefined && !root.isError
+      ? keysHeadlineText(root.data, prefix)
+      : root.isError
+        ? uncovered
+          ? 'Not recorded at this time'
+          : 'The keyspace could not be loaded'
+        : 'Keys'
+  return (
+    <Headline
+      {...(uncovered ? { tone: 'unknown' as const } : {})}
+      sentence={headline}
+      reasons={
+        <>
+          <AsOf shown={shown} />
+          {gap !== null && ` Re-read after a gap: ${gap.fromRevision} to ${gap.toRevision} are not recorded.`}
+        </>
+      }
+      actions={
+        <>
+          <CompareWith cluster={cluster} shown={shown} prefix={prefix} />
+          <PointInTimeControl cluster={cluster} shown={shown} prefix={prefix} />
+        </>
+      }
+    />
+  )
+}
+
+/** Links to a comparison of the selected point with now. If that point is now, compares from the range start. */
+function CompareWith({ cluster, shown, prefix }: { cluster: string; shown: SelectedPoint; prefix: string }) {
+  const shared = useSharedSearch()
+  const times = shown.point.kind === 'now' ? { to: 'now' } : { from: shown.at, to: 'now' }
+  return (
+    <LinkButton href={compareHref(cluster, { prefix, ...times }, shared)} icon="split">
+      Compare with…
+    </LinkButton>
+  )
+}
+
+function AsOf({ shown }: { shown: SelectedPoint }) {
+  const { point, revision, writtenAt } = shown
+  if (point.kind === 'now') {
+    return (
+      <>
+        at revision <Revision value={revision} />, now.
+      </>
+    )
+  }
+  const time = point.kind === 'time' ? new Date(point.ms).toISOString() : writtenAt
+  return (
+    <>
+      as it was
+      {revision !== null && (
+        <>
+          {' '}
+          at revision <Revision value={revision} />
+        </>
+      )}
+      {time !== null && (
+        <>
+          {revision !== null && point.kind === 'revision' ? ', written ' : ' at '}
+          <Time value={time} />
+        </>
+      )}
+      .
+    </>
+  )
+}
+
+function useGapAt(cluster: string, revision: string | null) {
+  const clusterInfo = useCluster(cluster).data
+  return clusterInfo === undefined ? null : gapAt(clusterInfo, revision)
+}

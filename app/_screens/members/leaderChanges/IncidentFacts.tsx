@@ -1,0 +1,40 @@
+import type { LeaderChange } from '@/lib/contract'
+import { LeaderlessTime, LeaderMove } from './LeaderChangesList'
+
+const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
+
+export function IncidentFacts({ change }: { change: LeaderChange }) {
+  return (
+    <>
+      <div className="incident-move">
+        <LeaderMove change={change} />
+        <span className="dim">{formatTermChange(change)}</span>
+      </div>
+      <dl className="incident-facts">
+        <div>
+          <dt>Without leader</dt>
+          <dd className={change.classification === 'unplanned' ? 'tone-critical' : undefined}>
+            <LeaderlessTime change={change} />
+          </dd>
+        </div>
+        <div>
+          <dt>Planned</dt>
+          <dd>{plannedText[change.classification]}</dd>
+        </div>
+        <div>
+          <dt>Elections</dt>
+          <dd>{change.elections}</dd>
+        </div>
+      </dl>
+      {change.classification === 'unknown' && (
+        <p className="incident-none">There is not enough evidence to distinguish a planned handover from a failure.</p>
+      )}
+    </>
+  )
+}
+
+/** The term can advance by more than one if several elections happened between two polls. */
+function formatTermChange(change: LeaderChange): string {
+  const from = BigInt(change.term) - BigInt(Math.max(1, change.elections))
+  return `term ${from} to ${change.term}`
+}

@@ -1,0 +1,60 @@
+import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
+import type { StatusTone } from '@/app/_ui/StatusMark'
+import type { WorkloadResponse } from '@/lib/contract'
+import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
+
+/** The headline of one workload: its health, for how long, and its usual time to converge. */
+
+export interface WorkloadHeadline {
+  readonly tone: StatusTone
+  readonly sentence: string
+  readonly reasons: string
+}
+
+export interface WorkloadHeadlineInput {
+  readonly workload: Pick<WorkloadResponse, 'current' | 'deletedAt'>
+  /** The time at which the workload is shown. */
+  readonly endMs: number
+  readonly live: boolean
+  readonly nowMs: number
+}
+
+const HEADLINE_LENGTH = 140
+
+const joinSentences = (parts: readonly (string | null)[]): string =>
+  parts
+    .filter((part) => part !== null && part !== '')
+    .map((part) => (/[.!?]$/.test(part ?? '') ? part : `${part}.`))
+    .join(' ')
+
+export function workloadHeadline({ workload, endMs, live, nowMs }: WorkloadHeadlineInput): WorkloadHeadline {
+  const { current, deletedAt } = workload
+  if (current === null) {
+    const when = deletedAt === null ? '' : ` at ${formatTimestamp(Date.parse(deletedAt), nowMs)}`
+    return {
+      tone: 'info',
+      sentence: deletedAt === null ? 'It did not exist at this time' : `Deleted${when}`,
+      reasons: 'Its history in this range is shown below.',
+    }
+  }
+  const progress = formatReplicaProgress(current)
+  const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
+  const { healthReason, healthMessage } = current
+  const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
+  // A finding's message is self-explanatory, so the reason code is omitted.
+  const isFinding = current.insights.some(({ message }) => message === healthMessage)
+  const cause = [isBrief && isFinding ? null : healthReason, isBrief ? healthMessage.replace(/\.$/, '') : null]
+  const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress
+  const insights = current.insights.length
+  return {
+    tone: healthTone(current, endMs),
+    sentence: `${current.health} for ${formatSpan(healthForMs(current, endMs))}${detail === null ? '' : `: ${detail}`}`,
+    reasons: joinSentences([
+      live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`,
+      isBrief ? null : healthMessage,
+      detail === progress ? null : progress,
+      usual,
+      insights === 0 ? null : plural(insights, 'finding'),
+    ]),
+  }
+}

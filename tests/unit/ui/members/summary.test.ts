@@ -1,0 +1,250 @@
+import { describe, expect, it } from 'vitest'
+import { formatLeaderChangeCounts, prepareMembersSummary } from '@/app/_screens/members/prepareMembersSummary'
+import type { Cluster, LeaderChange, Member } from '@/lib/contract'
+import {
+  clusterOf,
+  type Letter,
+  leaderChange,
+  member,
+  NOW_MS,
+  threeMembers,
+  unreachableMember,
+} from '../membersFixtures'
+
+const summarize = (members: readonly Member[], cluster: Partial<Cluster> = {}, changes: readonly LeaderChange[] = []) =>
+  prepareMembersSummary({ cluster: clusterOf(members, cluster), members, changes, rangeLabel: '6 h', nowMs: NOW_MS })
+
+/** A member that cannot be polled directly, but that the other members report as healthy. */
+const unpollable = (letter: Letter) => ({ ...unreachableMember(letter), healthy: true, observed: false })
+/** A member that responds to Status but cannot serve reads. */
+const stuck = (letter: 'a' | 'b' | 'c') =>
+  member(letter, { isLeader: false, healthy: false, error: 'It answers, but knows no leader' })
+const singleMember = [member('b')]
+
+interface Case {
+  readonly name: string
+  readonly members: readonly Member[]
+  readonly cluster?: Partial<Cluster>
+  readonly tone: string
+  readonly sentence: string
+}
+
+const cases: readonly Case[] = [
+  { name: 'all healthy', members: threeMembers(), tone: 'ok', sentence: '3 of 3 members healthy, tolerates 1 failure' },
+  {
+    name: 'one member down',
+    members: [member('a'), member('b'), unreachableMember('c')],
+    tone: 'warn',
+    sentence: '2 of 3 members healthy, tolerates 0 failures',
+  },
+  {
+    name: 'no quorum: two members down',
+    members: [stuck('a'), unreachableMember('b'), unreachableMember('c')],
+    tone: 'critical',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
+  },
+  {
+    name: 'no quorum although a leader is still named',
+    members: [unreachableMember('a'), member('b'), unreachableMember('c')],
+    tone: 'critical',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
+  },
+  {
+    name: 'a majority responds, but reads fail',
+    members: [member('b'), stuck('a'), stuck('c')],
+    tone: 'critical',
+    sentence: 'No quorum: 1 of 3 members healthy, 2 needed',
+  },
+  {
+    name: 'no leader',
+    members: [stuck('a'), stuck('b'), stuck('c')],
+    tone: 'critical',
+    sentence: 'No leader: 3 of 3 members responding',
+  },
+  {
+    name: 'unreachable',
+    members: [unreachableMember('a'), unreachableMember('b'), unreachableMember('c')],
+    tone: 'critical',
+    sentence: 'Not reachable: no member responds',
+  },
+  {
+    name: 'two members that cannot be polled but are reported as healthy',
+    members: [member('b'), unpollable('a'), unpollable('c')],
+    tone: 'ok',
+    sentence: '3 of 3 members healthy, tolerates 1 failure',
+  },
+  {
+    name: 'healthy members whose leader this etcd user cannot read',
+    members: threeMembers(),
+    cluster: { leader: null, dbSizeBytes: null },
+    tone: 'ok',
+    sentence: '3 of 3 members healthy, tolerates 1 failure',
+  },
+  {
+    name: 'a learner neither votes nor counts',
+    members: [...threeMembers().slice(0, 2), member('c', { isLearner: true, healthy: false })],
+    tone: 'warn',
+    sentence: '2 of 2 members healthy, tolerates 0 failures',
+  },
+  {
+    name: 'a single member',
+    members: singleMember,
+    tone: 'ok',
+    sentence: '1 of 1 member healthy, tolerates 0 failures',
+  },
+  {
+    name: 'one member has diverged',
+    members: [member('a'), member('b'), member('c', { agrees: false })],
+    cluster: { alarms: [{ memberId: '0', type: 'CORRUPT' }] },
+    tone: 'critical',
+    sentence: 'Members have diverged: etcd-c differs from the others',
+  },
+  {
+    name: 'no two agree',
+    members: [member('a', { agrees: false }), member('b', { agrees: false })],
+    tone: 'critical',
+    sentence: 'Members have diverged: etcd-a and etcd-b differ',
+  },
+  {
+    name: 'CORRUPT as etcd raises it, for the whole cluster',
+    members: threeMembers(),
+    cluster: { alarms: [{ memberId: '0', type: 'CORRUPT' }] },
+    tone: 'critical',
+    sentence: 'CORRUPT alarm: etcd rejects writes because members have different data',
+  },
+  {
+    name: 'NOSPACE after space was freed',
+    members: threeMembers(),
+    cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
+    tone: 'critical',
+    sentence: 'NOSPACE alarm: space is available, but etcd rejects writes until you disarm the alarm',
+  },
+  {
+    name: 'CORRUPT takes precedence over NOSPACE',
+    members: threeMembers(),
+    cluster: {
+      alarms: [
+        { memberId: '1a', type: 'NOSPACE' },
+        { memberId: '1c', type: 'CORRUPT' },
+      ],
+    },
+    tone: 'critical',
+    sentence: 'CORRUPT alarm: etcd rejects writes because members have different data',
+  },
+  {
+    name: 'a lost quorum takes precedence over an alarm',
+    members: [stuck('a'), unreachableMember('b'), unreachableMember('c')],
+    cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
+    tone: 'critical',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
+  },
+  {
+    name: 'the apiserver as source',
+    members: [],
+    cluster: { source: 'apiserver' },
+    tone: 'unknown',
+    sentence: 'Members not visible: the source is the apiserver',
+  },
+  { name: 'nothing seen yet', members: [], tone: 'unknown', sentence: 'Members not seen yet: connecting' },
+  {
+    name: 'NOSPACE without compaction',
+    members: threeMembers(),
+    cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }], dbSizeBytes: 1990, compactRevision: '0' },
+    tone: 'critical',
+    sentence: 'NOSPACE alarm: etcd rejects writes, and its history has never been compacted',
+  },
+  {
+    name: 'a member with unknown health',
+    members: [member('a'), member('b'), { ...unreachableMember('c'), observed: false }],
+    tone: 'warn',
+    sentence: '2 of 3 members healthy, 1 unknown, may not tolerate a failure',
+  },
+  {
+    name: 'a member of another cluster',
+    members: [member('a'), member('b'), unreachableMember('c')],
+    cluster: { foreign: [{ endpoint: 'http://c:2379', clusterId: 'c2' }] },
+    tone: 'critical',
+    sentence: 'Cluster ID mismatch: http://c:2379 belongs to cluster c2, expected c1',
+  },
+  {
+    name: 'healthy members, but recording has stopped',
+    members: threeMembers(),
+    cluster: { state: 'reconnecting', error: 'The password was rejected.' },
+    tone: 'warn',
+    sentence: 'Not recorded: The password was rejected',
+  },
+  {
+    name: 'healthy members, but the database is nearly full',
+    members: threeMembers(),
+    cluster: {
+      dbSizeBytes: 1.5 * 2 ** 30,
+      quotaBytes: 2 ** 31,
+      quota: {
+        fullAt: new Date(NOW_MS + 17 * 60_000).toISOString(),
+        growthBytesPerDay: 1,
+        mainPrefix: '/jobs/',
+        reclaimableBytes: 0,
+      },
+    },
+    tone: 'critical',
+    sentence: 'Database full in about 17 min: 1.5 GiB of 2 GiB used, most writes go to /jobs/',
+  },
+]
+
+describe('members summary', () => {
+  it.each(cases)('summarizes the case: $name', ({ members, cluster, tone, sentence }) => {
+    expect(summarize(members, cluster)).toMatchObject({ tone, sentence })
+  })
+
+  it('does not report members as unhealthy while no collector is running', () => {
+    const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
+    const found = summarize(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
+    expect(found).toMatchObject({ tone: 'critical', sentence: 'Not recorded: No collector has reported for 40 s' })
+    expect(found.notes).toEqual([expect.stringMatching(/^Member health has been unknown since /)])
+    expect(found.leader).toBeNull()
+  })
+
+  it('names the leader, its start time and the term', () => {
+    expect(summarize(threeMembers()).leader).toMatchObject({ name: 'etcd-b' })
+    expect(summarize(threeMembers()).leader?.words).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
+  })
+
+  describe('when the collector started after the leader', () => {
+    const leader = { memberId: '1b', name: 'etcd-b', since: null }
+    const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.words
+
+    it('takes the start time from the recorded change to this term', () => {
+      expect(tenure([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
+    })
+    it.each([
+      { name: 'no change recorded', changes: [] },
+      { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
+      { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
+    ])('reports no start time for $name', ({ changes }) => {
+      expect(tenure(changes)).toBe('since before the collector started, term 118')
+    })
+  })
+
+  it('lists each unhealthy member with its error and when it last responded', () => {
+    const { notes } = summarize([member('a'), member('b'), unreachableMember('c')])
+    expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
+  })
+
+  it('names learners', () => {
+    const { notes } = summarize([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
+    expect(notes).toContain('Non-voting learner: ff')
+  })
+})
+
+describe('leader change counts', () => {
+  const planned = leaderChange({ planned: true, classification: 'planned' })
+  const unplanned = leaderChange()
+  it.each([
+    { changes: [], words: 'No leader change seen in 6 h' },
+    { changes: [unplanned], words: '1 unplanned change in 6 h' },
+    { changes: [planned, planned], words: '2 planned changes in 6 h' },
+    { changes: [unplanned, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
+  ])('formats "$words"', ({ changes, words: tenure }) => {
+    expect(formatLeaderChangeCounts(changes, '6 h')).toBe(tenure)
+  })
+})

@@ -1,0 +1,134 @@
+import { describe, expect, it } from 'vitest'
+import { formatShownCount, prepareActivity } from '@/app/_screens/revisions/prepareActivity'
+import { hotLoops, revisionsSummary } from '@/app/_screens/revisions/revisionsSummary'
+import type { SeriesResponse } from '@/lib/contract'
+
+const seriesResponse = (series: SeriesResponse['series'], total?: number): SeriesResponse => ({
+  metric: 'changes',
+  unit: 'count',
+  stepMs: 10_000,
+  series,
+  ...(total === undefined ? {} : { total }),
+})
+
+describe('prepareActivity', () => {
+  const counted = seriesResponse(
+    [
+      {
+        labels: { resource: 'pods' },
+        points: [
+          [0, 10],
+          [10_000, null],
+          [20_000, 30],
+        ],
+      },
+      {
+        labels: { resource: 'leases' },
+        points: [
+          [0, 50],
+          [10_000, null],
+          [20_000, 40],
+        ],
+      },
+      {
+        labels: { resource: '' },
+        points: [
+          [0, 1],
+          [10_000, null],
+          [20_000, 0],
+        ],
+      },
+      {
+        labels: { resource: 'other', other: 'true' },
+        points: [
+          [0, 5],
+          [10_000, null],
+          [20_000, 5],
+        ],
+      },
+    ],
+    9,
+  )
+
+  it('stacks the largest series first, and "other" last in grey', () => {
+    const series = prepareActivity(counted, 'resource', 60_000)
+    expect(series.map((one) => [one.name, one.color])).toEqual([
+      ['leases', 'var(--chart-1)'],
+      ['pods', 'var(--chart-2)'],
+      ['no resource', 'var(--chart-3)'],
+      ['other, 6', 'var(--chart-other)'],
+    ])
+  })
+
+  it('converts counts to rates, and leaves missing and incomplete buckets null', () => {
+    const pods = prepareActivity(counted, 'resource', 25_000).find((one) => one.id === 'pods')
+    expect(pods?.points).toEqual([
+      [0, 1],
+      [10_000, null],
+      [20_000, null],
+    ])
+  })
+
+  it('reports how many series are shown', () => {
+    expect(formatShownCount(prepareActivity(counted, 'resource', 60_000), counted)).toBe(
+      '3 of 9 shown, the rest as other',
+    )
+    expect(formatShownCount([], undefined)).toBe('all 0 shown')
+  })
+})
+
+const row = (label: string, changes: number, meaningless: number) => ({
+  label,
+  changes,
+  meaningless,
+  bytes: changes * 100,
+  bytesPerDay: 0,
+  share: 0,
+})
+
+describe('hotLoops', () => {
+  it.each([
+    ['a key that is only rewritten', row('/registry/configmaps/a/b', 100, 100), 1],
+    ['a key with occasional meaningful changes', row('/registry/configmaps/a/b', 100, 89), 0],
+    ['a key with too few rewrites', row('/registry/configmaps/a/b', 19, 19), 0],
+    ['a Lease, which is renewed by design', row('/registry/leases/kube-node-lease/n1', 500, 500), 0],
+    ['Endpoints, which track Pods by design', row('/registry/services/endpoints/shop/web', 500, 500), 0],
+  ])('classifies %s', (_, one, expected) => {
+    expect(hotLoops([one], 60_000).length).toBe(expected)
+  })
+
+  it('reports the interval between rewrites', () => {
+    expect(hotLoops([row('/x', 60, 60)], 60_000)[0]?.everyMs).toBe(1_000)
+  })
+})
+
+describe('revisions summary', () => {
+  const by = (spec: number, heartbeat: number) =>
+    seriesResponse([
+      { labels: { significance: 'spec' }, points: [[0, spec]] },
+      { labels: { significance: 'heartbeat' }, points: [[0, heartbeat]] },
+    ])
+
+  it('returns null until both responses have loaded', () => {
+    expect(revisionsSummary({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
+  })
+
+  it('reports the rate, the share of configuration changes and hot loops', () => {
+    const summary = revisionsSummary({
+      changes: by(10, 90),
+      bytes: by(1024, 1024),
+      loops: [{ key: '/x', rewrites: 60, bytes: 1024, everyMs: 1000 }],
+      spanMs: 10_000,
+    })
+    expect(summary?.sentence).toBe('10 changes/s, 205 B/s')
+    expect(summary?.reasons).toBe(
+      '10% change configuration. 1 hot loop rewrites an object without a meaningful change, 50% of all bytes.',
+    )
+  })
+
+  it('handles a range without writes', () => {
+    expect(revisionsSummary({ changes: by(0, 0), bytes: by(0, 0), loops: [], spanMs: 1000 })?.sentence).toBe(
+      'Nothing was written in this range',
+    )
+  })
+})
