@@ -8,7 +8,7 @@ import { withoutBasePath } from '@/lib/core/basePath'
 import { ApiProblem, isRetryable } from './_client/apiProblem'
 import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
-import { signInHref } from './sign-in/signInAddress'
+import { signInHref } from './sign-in/signInParams'
 
 // Radix menus read the CSP nonce from here for the style elements that they add.
 setNonce(pageNonce() ?? '')

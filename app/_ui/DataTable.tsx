@@ -7,7 +7,7 @@ import { Icon } from './Icon'
 import { TableActions, useHiddenColumns } from './TableActions'
 import { type ListProps, TableGrid } from './TableGrid'
 import { type Column, compareValues, parseSort, type Sort, sortText } from './table'
-import { useDeferredRows, useFrozenOrder } from './useHeld'
+import { useDeferredRows, useFrozenOrder } from './useStableRows'
 
 export type { Column } from './table'
 

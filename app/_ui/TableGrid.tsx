@@ -3,7 +3,7 @@
 import { type CSSProperties, memo, type ReactNode, useCallback, useEffect, useRef } from 'react'
 import type { Column } from './table'
 import { HEAD_ROW, joinHandlers, useGridKeys } from './useGridKeys'
-import type { useDeferredRows } from './useHeld'
+import type { useDeferredRows } from './useStableRows'
 import { OVERSCAN, useVirtualRows } from './useVirtualRows'
 
 /** The rows, columns and row actions of a table. */

@@ -8,7 +8,7 @@ import { FieldError } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
 import { LinkForm } from './LinkForm'
 import { PasswordForm } from './PasswordForm'
-import { readSignInParams, type SignInParams } from './signInAddress'
+import { readSignInParams, type SignInParams } from './signInParams'
 import './signIn.css'
 
 /** The sign-in page has no frame, because it must not show any cluster data. */

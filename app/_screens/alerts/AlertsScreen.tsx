@@ -3,7 +3,7 @@
 import { useAlerts, useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
-import { Headline } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Headline'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
 import { alertsSummary, sortAlerts } from './prepareAlerts'

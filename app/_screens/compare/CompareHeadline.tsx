@@ -3,7 +3,7 @@
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
-import { Headline } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Headline'
 import { clusterOpLabels, formatCounts } from './prepareCompare'
 import type { Comparison } from './useComparison'
 

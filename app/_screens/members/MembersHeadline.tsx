@@ -3,7 +3,7 @@
 import { formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { Headline } from '@/app/_ui/Verdict'
+import { Headline } from '@/app/_ui/Headline'
 import { type MembersSummaryInput, prepareMembersSummary } from './prepareMembersSummary'
 
 /** A separate component because it reads the database size, which changes often and should not redraw the charts. */

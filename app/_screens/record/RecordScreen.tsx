@@ -2,8 +2,8 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { Revision, Time } from '@/app/_ui/Figures'
+import { Headline } from '@/app/_ui/Headline'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
-import { Headline } from '@/app/_ui/Verdict'
 import { CoveragePanel } from './CoveragePanel'
 import { NoHistoryPanel } from './NoHistoryPanel'
 import { coverageHeadline } from './prepareRecord'

@@ -1,8 +1,8 @@
 'use client'
 
 import { useCluster, useRetention } from '@/app/_client/queries'
+import { Headline } from '@/app/_ui/Headline'
 import { EmptyState, FailedState, LoadingState } from '@/app/_ui/States'
-import { Headline } from '@/app/_ui/Verdict'
 import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'

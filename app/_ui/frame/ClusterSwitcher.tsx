@@ -10,7 +10,7 @@ import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
-import { type NavSection, navSections, sectionPath } from './places'
+import { type NavSection, navSections, sectionPath } from './navSections'
 
 /** Takes two letters from the last word of a cluster's name, so that prod-eu-1 and prod-us-1 differ. */
 export function clusterGlyph(name: string | null): string {

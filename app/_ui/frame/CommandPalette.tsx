@@ -4,7 +4,7 @@ import { Command } from 'cmdk'
 import { useEffect, useRef, useState } from 'react'
 import { goTo } from '@/app/_client/navigation'
 import { Icon } from '../Icon'
-import { usePaletteResults } from './useFound'
+import { usePaletteResults } from './usePaletteResults'
 
 interface PaletteProps {
   readonly open: boolean

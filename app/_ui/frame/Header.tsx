@@ -11,7 +11,7 @@ import { IconButton } from '../Button'
 import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
 import { LiveSwitch } from './LiveSwitch'
-import type { NavSection } from './places'
+import type { NavSection } from './navSections'
 import { Rail } from './Rail'
 import { RangePicker } from './RangePicker'
 

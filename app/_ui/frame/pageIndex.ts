@@ -1,7 +1,7 @@
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { endpointDenialReason, type Grant, type RouteName, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
-import { needsKubernetes, sectionPath, visibleSections } from './places'
+import { needsKubernetes, sectionPath, visibleSections } from './navSections'
 
 /** A screen, or a part of one, that the command palette finds by its title or keywords. */
 

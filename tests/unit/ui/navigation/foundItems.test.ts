@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type ClusterResults, groupResults } from '@/app/_ui/frame/foundItems'
+import { type ClusterResults, groupResults } from '@/app/_ui/frame/groupResults'
 
 const key = (text: string) => ({ key: text, resource: null, namespace: null, name: null, isLive: true })
 const object = (name: string, isLive = true) => ({

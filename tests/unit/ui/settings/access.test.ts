@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { describeGrantScope } from '@/app/_client/describeGrantScope'
 import { changedFields, summarizeEntry, verbOf } from '@/app/_screens/settings/log/prepareLog'
 import { draftOfGrant, grantOfDraft } from '@/app/_screens/settings/people/grantDraft'
-import { visibleSections } from '@/app/_ui/frame/places'
-import { readSignInParams, signInHref } from '@/app/sign-in/signInAddress'
+import { visibleSections } from '@/app/_ui/frame/navSections'
+import { readSignInParams, signInHref } from '@/app/sign-in/signInParams'
 import type { Grant, OperatorLogEntry } from '@/lib/contract'
 
 describe('grant form', () => {

@@ -5,7 +5,7 @@ import { useSession } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
-import { groupResults, type PaletteGroup, type PaletteItem } from './foundItems'
+import { groupResults, type PaletteGroup, type PaletteItem } from './groupResults'
 import { findPages } from './pageIndex'
 
 const MAX_RULES = 8

@@ -8,7 +8,7 @@ import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
 import { Tabs } from '../Tabs'
-import { type NavSection, needsKubernetes } from './places'
+import { type NavSection, needsKubernetes } from './navSections'
 
 interface SectionTabsProps {
   readonly cluster: string
