@@ -1,4 +1,4 @@
-import { textResponse } from '../api/_http/answers'
+import { textResponse } from '../api/_http/responses'
 import { publicRouteOf } from '../api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'

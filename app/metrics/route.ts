@@ -1,6 +1,6 @@
 import { exposition } from '@/lib/query/service/exposition'
 import { scopeOf } from '@/lib/query/service/serverContext'
-import { textResponse } from '../api/_http/answers'
+import { textResponse } from '../api/_http/responses'
 import { rawRouteOf } from '../api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'

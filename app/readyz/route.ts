@@ -1,5 +1,5 @@
 import { readiness } from '@/lib/query/service/readiness'
-import { textResponse } from '../api/_http/answers'
+import { textResponse } from '../api/_http/responses'
 import { publicRouteOf } from '../api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'

@@ -19,10 +19,10 @@ import {
   serverContext,
   serverContextIfProvided,
 } from '@/lib/query/service/serverContext'
-import { errorResponse, jsonResponse, problemResponse } from './answers'
-import { releaseWhenSent } from './heldPlace'
 import { parseBody } from './parseBody'
 import { parsePath, parseQuery } from './parseRequest'
+import { releaseWhenSent } from './releaseWhenSent'
+import { errorResponse, jsonResponse, problemResponse } from './responses'
 import { checkWrite } from './writeGuard'
 
 type Handler = (request: Request, context: { params: Promise<Record<string, string | string[]>> }) => Promise<Response>

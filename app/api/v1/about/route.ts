@@ -1,4 +1,4 @@
-import { jsonResponse } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/responses'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { about } from '@/lib/query/service/about'
 import { scopeOf } from '@/lib/query/service/serverContext'

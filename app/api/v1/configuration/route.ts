@@ -1,4 +1,4 @@
-import { jsonResponse } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/responses'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { configurationStatus } from '@/lib/query/service/about'
 

@@ -1,4 +1,4 @@
-import { jsonResponse } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/responses'
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { session } from '@/lib/access/handlers/session'
 

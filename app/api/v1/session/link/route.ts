@@ -1,4 +1,4 @@
-import { jsonResponse } from '@/app/api/_http/answers'
+import { jsonResponse } from '@/app/api/_http/responses'
 import { onRaw, routesOf } from '@/app/api/_http/routeOf'
 
 export const dynamic = 'force-dynamic'

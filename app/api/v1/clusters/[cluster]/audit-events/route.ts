@@ -1,5 +1,5 @@
-import { jsonResponse } from '@/app/api/_http/answers'
 import { readText } from '@/app/api/_http/parseBody'
+import { jsonResponse } from '@/app/api/_http/responses'
 import { onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { auditBatchBytes } from '@/lib/http/rejectedBatches'
 import { ingestAuditEvents } from '@/lib/query/audit/ingestAuditEvents'

@@ -1,4 +1,4 @@
-import { downloadResponse } from '@/app/api/_http/pieceStream'
+import { downloadResponse } from '@/app/api/_http/downloadResponse'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { exportChanges } from '@/lib/query/evidence/exportChanges'
 import { scopeOf } from '@/lib/query/service/serverContext'
