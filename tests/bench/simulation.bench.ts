@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { checkSeed } from '../simulation/support/judgeSeed'
+import { checkSeed } from '../simulation/support/checkSeed'
 import { openSharedDatabase } from '../simulation/support/runWorld'
 
 /**

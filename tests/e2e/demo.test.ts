@@ -11,4 +11,4 @@ describe('workloads', async () => void (await import('./demo/workloads')))
 // This suite has a long version. See support/longRun.ts.
 describe('journeys', async () => void (await import('./demo/journeys')))
 // This suite ends with a restart of the product.
-describe('UI consistency', async () => void (await import('./demo/trust')))
+describe('UI consistency', async () => void (await import('./demo/uiConsistency')))

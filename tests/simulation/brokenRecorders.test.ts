@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { checkWorld } from './support/judgeSeed'
+import { checkWorld } from './support/checkSeed'
 import { openSharedDatabase, runWorld, type SharedDatabase, type WorldPlan } from './support/runWorld'
 import { runSchedule } from './support/schedule'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { byRun } from '../support/longRun'
-import { checkSeed } from './support/judgeSeed'
+import { checkSeed } from './support/checkSeed'
 import { openSharedDatabase, type SharedDatabase } from './support/runWorld'
 
 let database: SharedDatabase

@@ -1,7 +1,7 @@
 import { hexOfId } from '@/lib/core/int64'
 import type { StoreReader } from '@/lib/store'
 import { recordedCluster } from '../../support/recordReading'
-import type { GroundTruth } from './witness'
+import type { GroundTruth } from './groundTruth'
 
 /**
  * Compares the recorded member states and leader changes with the ground truth. A responding member is never down, and

@@ -1,7 +1,7 @@
 import type { ClusterRow, GapRow, StoreReader } from '@/lib/store'
 import type { WitnessEvent } from '../../support/etcdOracle'
 import { allChanges, recordedCluster, recordedEvents, recordedState } from '../../support/recordReading'
-import type { GroundTruth, Incarnation } from './witness'
+import type { GroundTruth, Incarnation } from './groundTruth'
 
 /**
  * Compares the recorded history with the ground truth, and returns one message per violation. Every event must be

@@ -9,8 +9,8 @@ import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
 import { openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { seededRandom } from '../../support/seededRandom'
-import { FaultInjector } from './hostility'
-import { installVirtualTime, type VirtualTime } from './playedTime'
+import { FaultInjector } from './faultInjector'
+import { installVirtualTime, type VirtualTime } from './virtualTime'
 
 /** One simulation: a simulated etcd and the production collector, running in virtual time. */
 

@@ -1,8 +1,8 @@
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
 import { bytesOf, seededRandom } from '../../support/seededRandom'
+import { GroundTruth } from './groundTruth'
 import { memberNames, runWorld, type SharedDatabase, type World, type WorldPlan, type WorldResult } from './runWorld'
-import { GroundTruth } from './witness'
 
 /** A fault that a schedule can inject. The cluster has recovered when its promise resolves. */
 type Fault = (world: World, truth: GroundTruth) => Promise<void>

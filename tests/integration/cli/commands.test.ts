@@ -1,0 +1,162 @@
+// @module-tag etcd
+
+import { execFile, spawn } from 'node:child_process'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { runCli } from '../../support/commandLine'
+import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type Product, startProduct } from '../../support/product'
+import { until } from '../../support/until'
+
+/** Tests the CLI against a running instance, both over HTTP and directly on the database that the instance writes. */
+
+const program = path.resolve(import.meta.dirname, '../../../dist/etcdscope.js')
+const run = promisify(execFile)
+let etcd: EtcdCluster
+let product: Product
+type Source = { readonly env: Record<string, string> }
+let sources: { readonly http: Source; readonly record: Source }
+
+beforeAll(async () => {
+  etcd = await startEtcd({ version: '3.4' })
+  product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(','), ETCDSCOPE_CLUSTER: 'prod' })
+  sources = {
+    http: { env: { ETCDSCOPE_URL: product.address } },
+    record: { env: { DATABASE_URL: product.databaseUrl } },
+  }
+  await etcd.etcdctl('put', 'app/config', 'a\nb\n')
+  await etcd.etcdctl('put', 'app/config', 'a\nc\n')
+  await etcd.etcdctl('put', 'app/\u001b[31mred', '\u001b]0;renamed\u0007')
+  await waitForRevision(4)
+  await until('the workloads to be derived', async () => {
+    const { out } = await runCli(['workloads', '--json'], sources.record)
+    return JSON.parse(out).derivedThrough === '4'
+  })
+})
+afterAll(async () => {
+  await product?.dispose()
+  await etcd?.stop()
+})
+
+async function waitForRevision(revision: number) {
+  await until(`revision ${revision} to be recorded`, async () => {
+    const { out } = await runCli(['status', '--json'], sources.record)
+    return out !== '' && JSON.parse(out)[0]?.cluster.storedRevision === String(revision)
+  })
+}
+
+/** Returns the options for running the CLI as a child process. */
+const processOptions = (env: Record<string, string>) => ({
+  env: { ...env, PATH: process.env.PATH ?? '', NODE_ENV: 'production' as const },
+  cwd: tmpdir(),
+})
+
+it.each([
+  'changes',
+  'changes --json',
+  'history app/config',
+  'history app/config -o json',
+  'get app/config',
+  'get app/config --at 2',
+  'get app/config --raw',
+  'diff app/config',
+  'blame app/config',
+  'export app/ --format ndjson',
+  'export',
+  'workloads --at 2 --json',
+  'alerts',
+  'get app/none',
+  'get app/config --at 99',
+])('prints the same output for %s over HTTP and from the database, without terminal escapes', async (line) => {
+  const [http, record] = [await runCli(line.split(' '), sources.http), await runCli(line.split(' '), sources.record)]
+  expect(http).toEqual(record)
+  expect(`${http.out}${http.err}`).not.toBe('')
+  expect(http.out).not.toContain('\u001b')
+})
+
+/** Runs `changes --follow` as a child process and collects the keys that it prints. */
+function follow({ env }: Source) {
+  const child = spawn(process.execPath, [program, 'changes', '--follow', '--json', 'load/'], processOptions(env))
+  const keys: string[] = []
+  createInterface({ input: child.stdout }).on('line', (text) => keys.push(JSON.parse(text).key))
+  let complaint = ''
+  child.stderr.on('data', (data) => {
+    complaint += data
+  })
+  const ended = new Promise<{ code: number | null; complaint: string }>((resolve) =>
+    child.once('close', (code) => resolve({ code, complaint })),
+  )
+  return { child, keys, ended }
+}
+
+it('prints each change once with --follow across a server restart, and exits silently on SIGINT', async () => {
+  await etcd.etcdctl('put', 'load/first', '0')
+  await waitForRevision(5)
+  const followers = Object.values(sources).map(follow)
+  await until('both to follow', () => followers.every(({ keys }) => keys.length === 1))
+
+  const written = Array.from({ length: 60 }, (_, i) => `load/${i}`)
+  const writing = (async () => {
+    for (const key of written) await etcd.etcdctl('put', key, 'x')
+  })()
+  await until('the first to arrive', () => followers.every(({ keys }) => keys.length > 3))
+  await product.stop()
+  await product.start()
+  await writing
+  await until('all to arrive', () => followers.every(({ keys }) => keys.length > written.length), 30_000)
+
+  for (const { child, keys, ended } of followers) {
+    expect(keys).toEqual(['load/first', ...written])
+    child.kill('SIGINT')
+    expect(await ended).toEqual({ code: 130, complaint: '' })
+  }
+})
+
+it('creates a consistent backup during writes, which can be verified and restored', async () => {
+  const file = path.join(path.dirname(product.databaseUrl.slice('file:'.length)), "it's a copy.db")
+  const writing = setInterval(() => void etcd.etcdctl('put', 'load/meanwhile', 'x').catch(() => {}), 50)
+  const { stdout, stderr } = await run(
+    process.execPath,
+    [program, 'backup', file],
+    processOptions(sources.record.env),
+  ).finally(() => clearInterval(writing))
+  expect(stdout).toMatch(/ changes, checked\n$/)
+  expect(stderr).toContain('channels.key')
+  const copy = { env: { DATABASE_URL: `file:${file}` } }
+  expect((await runCli(['verify'], copy)).code).toBe(0)
+  const history = ['history', 'app/config', '--json']
+  expect(await runCli(history, copy)).toEqual(await runCli(history, sources.record))
+  expect((await runCli(['backup', file], sources.record)).code).toBe(2)
+
+  const restored = { env: { DATABASE_URL: `file:${path.join(path.dirname(file), 'restored/etcdscope.db')}` } }
+  expect(await runCli(['restore', file], restored)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/ changes restored\n$/),
+  })
+  expect(await runCli(history, restored)).toEqual(await runCli(history, copy))
+  // The key files in the backup's directory are restored too.
+  const folder = path.join(path.dirname(file), 'restored')
+  expect(existsSync(path.join(folder, 'channels.key'))).toBe(true)
+  expect(statSync(folder).mode & 0o077).toBe(0)
+  expect(await runCli(['restore', file], restored)).toMatchObject({ code: 1, out: '' })
+  writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
+  expect((await runCli(['restore', `${file}.gz`], restored)).err).toMatch(
+    /compressed\. Decompress it with gunzip first\.$/m,
+  )
+})
+
+it('stops --follow when its output pipe is closed', async () => {
+  const line = `'${process.execPath}' '${program}' changes --follow load/ | head -n 2; echo "\${PIPESTATUS[0]}"`
+  const following = run('bash', ['--norc', '-c', line], processOptions(sources.record.env))
+  // The closed pipe is detected at the next change.
+  const writing = setInterval(() => void etcd.etcdctl('put', 'load/more', 'x').catch(() => {}), 200)
+  const { stdout, stderr } = await following.finally(() => clearInterval(writing))
+  expect(stdout.trimEnd().split('\n')).toHaveLength(3)
+  expect(stdout).toMatch(/\n0\n$/)
+  expect(stderr).toBe('')
+})

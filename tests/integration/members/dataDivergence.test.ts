@@ -1,0 +1,51 @@
+// @module-tag etcd
+
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type MemberWatching, watchMembers } from '../../support/memberWatching'
+import { until } from '../../support/until'
+
+/** The members are restored from different snapshots, so they share a Raft log but have different data. */
+
+let cluster: EtcdCluster
+let watching: MemberWatching
+
+beforeAll(async () => {
+  cluster = await startEtcd({ version: '3.5', members: 3, args: ['--experimental-corrupt-check-time', '2s'] })
+  const saved = (name: string) => path.join(cluster.folder, name)
+  const save = (name: string) => cluster.etcdctl(`--endpoints=${cluster.endpoints[0]}`, 'snapshot', 'save', saved(name))
+  for (let i = 0; i < 3; i++) await cluster.etcdctl('put', `k${i}`, 'old')
+  await save('monday.db')
+  for (let i = 0; i < 3; i++) await cluster.etcdctl('put', `k${i}`, 'new')
+  await save('tuesday.db')
+  await cluster.restoreSnapshot(saved('tuesday.db'), { first: saved('monday.db') })
+  watching = watchMembers(cluster)
+  await watching.settled()
+})
+
+afterAll(async () => {
+  await watching?.watch.stop()
+  await cluster?.stop()
+})
+
+it("identifies the divergent member by its revision, and reports etcd's CORRUPT alarm", async () => {
+  await until('the difference', () => watching.member('m1').agrees === false, 20_000)
+  expect(watching.view().members.map((member) => member.agrees)).toEqual([false, true, true])
+  expect(watching.member('m1').difference).toMatch(/^After the same raft entries it is at revision 4, and m[23] at 7$/)
+  // etcd's corruption check compares hashes at the leader's revision. Only m1's revision exists on all members.
+  const leading = cluster.members.find(({ name }) => name === watching.view().leader?.name)
+  if (leading?.name !== 'm1') {
+    await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)
+  }
+  await until('the alarm', () => watching.view().alarms.length > 0, 20_000)
+  expect(watching.view()).toMatchObject({ alarms: [{ memberId: '0', type: 'CORRUPT' }], healthy: true })
+  const newest = (metric: string, labels: Record<string, string>) =>
+    watching.writer.samples
+      .flatMap(({ samples }) => samples)
+      .findLast(
+        (sample) => sample.metric === metric && Object.entries(labels).every(([k, v]) => sample.labels[k] === v),
+      )
+  await until('its sample', () => newest('etcdscope_alarm', { type: 'CORRUPT', member_id: '0' })?.value === 1)
+  expect(newest('etcdscope_hash_agrees', { member: 'm1' })?.value).toBe(0)
+})

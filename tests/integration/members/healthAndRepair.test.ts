@@ -1,0 +1,160 @@
+// @module-tag etcd
+import { exec } from 'node:child_process'
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { expect, it, onTestFinished } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
+import { evaluate } from '@/lib/alerts/evaluation/evaluate'
+import { prepareRule } from '@/lib/alerts/evaluation/preparedRule'
+import type { Cluster } from '@/lib/contract'
+import { maintenanceProcedures } from '@/lib/format/maintenance'
+import { clusterOf } from '@/lib/query/common/scope'
+import { members } from '@/lib/query/members/members'
+import { cluster } from '@/lib/query/service/clusters'
+import { createCollectorHarness, testClusterName } from '../../support/collectorHarness'
+import { runCli } from '../../support/commandLine'
+import { describeNewestEtcd } from '../../support/describeEachEtcd'
+import { etcdBinary } from '../../support/etcdBinaries'
+import { type StartEtcdOptions, startEtcd } from '../../support/etcdServer'
+import { until } from '../../support/until'
+
+/** Tests the API, `status` and the built-in rules on a real etcd, which is repaired with the suggested commands. */
+
+async function startMonitoredCluster(options: StartEtcdOptions) {
+  const etcd = await startEtcd(options)
+  const collector = await createCollectorHarness(etcd)
+  onTestFinished(async () => {
+    await collector.dispose()
+    await etcd.stop()
+  })
+  await collector.start()
+  await collector.recorded(1n)
+  const reader = await collector.reader()
+  const scope = () => ({ reader, nowMs: Date.now(), version: 'test' })
+  const input = { cluster: testClusterName }
+  const memberList = async () => (await members(scope(), input)).items
+  const PATH = `${path.dirname((await etcdBinary(options.version)).etcdctl)}:${process.env.PATH}`
+  return {
+    etcd,
+    memberList,
+    status: () => runCli(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
+    shell: (command: string) => promisify(exec)(command, { cwd: etcd.folder, env: { PATH, NODE_ENV: 'test' } }),
+    when: (what: string, test: (now: Cluster) => boolean) =>
+      until(what, () => cluster(scope(), input).then((now) => (test(now) ? now : null)), 40_000),
+    async advice() {
+      const [first] = maintenanceProcedures(await cluster(scope(), input), await memberList())
+      return first?.steps.flatMap(({ command }) => command ?? []) ?? []
+    },
+    async expectRule(name: string, values: readonly object[]) {
+      const rules = builtInRules.filter((rule) => rule.name === name).map(prepareRule)
+      expect(rules).toHaveLength(1)
+      const view = openClusterView(reader, await clusterOf(scope(), testClusterName))
+      view.setDependencies(rules.map(({ dependencies: needs }) => needs))
+      const measure = () => view.at(Date.now()).then((now) => rules.flatMap((rule) => evaluate(rule.expression, now)))
+      await expect.poll(measure, { timeout: 20_000, message: name }).toMatchObject(values)
+    },
+  }
+}
+
+it('follows a cluster through a wiped member, its replacement, a lost quorum and a forced new cluster', async () => {
+  // Without this flag, etcd rejects membership changes for five seconds after a member connects.
+  const { etcd, when, status, advice, shell, memberList, expectRule } = await startMonitoredCluster({
+    version: '3.5',
+    members: 3,
+    args: ['--strict-reconfig-check=false'],
+  })
+  const [m1, m2, m3] = etcd.members
+  if (!m1 || !m2 || !m3) throw new Error('Expected three members.')
+  const { clusterId } = await when('three healthy members', ({ quorum }) => quorum.healthy === 3)
+  const wipe = () => m1.kill('SIGKILL').then(() => rm(m1.dataDir, { recursive: true }))
+
+  await wipe()
+  await m1.start(['--initial-cluster', `m1=${m1.peerUrl}`])
+  const { header } = JSON.parse(
+    (await etcd.etcdctl(`--endpoints=${m1.endpoint}`, 'get', 'x', '-w', 'json')).replace(/:(\d+)/g, ':"$1"'),
+  )
+  const strayId = BigInt(header.cluster_id).toString(16)
+  const split = await when(
+    'the mismatch',
+    ({ foreign, quorum, leader }) =>
+      foreign.length > 0 &&
+      quorum.state === 'available' &&
+      quorum.healthy === 2 &&
+      leader !== null &&
+      leader.name !== 'm1',
+  )
+  expect(split).toMatchObject({ clusterId, epoch: 1, quorum: { voters: 3, unknown: 0, tolerates: 0 } })
+  expect((await memberList()).map(({ name, healthy }) => `${name} ${healthy}`)).toEqual([
+    'm1 false',
+    'm2 true',
+    'm3 true',
+  ])
+  expect(await status()).toMatchObject({ code: 1, out: expect.stringContaining(`${strayId}, expected ${clusterId}`) })
+  await expectRule('etcdClusterIdMismatch', [
+    { value: 1, details: { cluster_id: strayId, expected_cluster_id: clusterId } },
+  ])
+  await expectRule('etcdQuorumAtRisk', [{ value: 0 }])
+
+  const [save = '', remove = '', add = '', promote = ''] = await advice()
+  await shell(save)
+  await wipe()
+  await shell(remove)
+  const newId = /Member +(\w+) added/.exec((await shell(add)).stdout)?.[1] ?? ''
+  await until('the learner', async () => (await memberList()).some(({ isLearner }) => isLearner), 20_000)
+  await expectRule('etcdMembersDown', [{ value: 0 }])
+  await expectRule('etcdQuorumAtRisk', [])
+  m1.spawn(['--initial-cluster-state=existing'])
+  await until('the promotion', () => shell(promote.replace('NEW_ID', newId)).catch(() => null), 30_000)
+  await when('the repaired cluster', ({ quorum, foreign }) => quorum.healthy === 3 && foreign.length === 0)
+  await expectRule('etcdClusterIdMismatch', [])
+  await expectRule('etcdBackupTooOld', [{ value: expect.closeTo(0, 1) }])
+
+  await Promise.all([m1.kill('SIGKILL'), m2.kill('SIGKILL')])
+  await when('the lost quorum', ({ quorum }) => quorum.state === 'lost')
+  await expectRule('etcdInsufficientMembers', [{ value: 1 }])
+
+  await m3.kill('SIGKILL')
+  await m3.start(['--force-new-cluster'])
+  await when('a cluster of one', ({ quorum }) => quorum.voters === 1 && quorum.state === 'available')
+  await expectRule('etcdInsufficientMembers', [{ value: 0 }])
+  await expectRule('etcdMembersDown', [{ value: 0 }])
+})
+
+describeNewestEtcd('maintenance on etcd %s', (version) => {
+  it('clears NOSPACE and detects the snapshot', async () => {
+    const { etcd, when, status, advice, shell } = await startMonitoredCluster({
+      version,
+      args: ['--quota-backend-bytes=1000000'],
+    })
+    await until(
+      'a rejected write',
+      () =>
+        etcd.etcdctl('put', 'key', 'x'.repeat(100_000)).then(
+          () => false,
+          () => true,
+        ),
+      60_000,
+    )
+    const full = await when(
+      'the alarm',
+      (now) => now.alarms.length > 0 && now.compactRevision !== null && now.storedRevision === now.revision,
+    )
+    expect(full.backup?.lastSnapshotAt ?? null).toBeNull()
+    expect((await status()).out).toContain('its history has never been compacted')
+
+    const startedMs = Date.now()
+    const commands = await advice()
+    for (const command of commands.slice(0, -1)) await shell(command)
+    await when('the smaller file', ({ dbSizeBytes }) => dbSizeBytes !== null && dbSizeBytes < 500_000)
+    expect((await status()).out).toContain('space is available: disarm the alarm')
+    expect(await advice()).toEqual(commands.slice(-1))
+    await shell(commands.at(-1) ?? '')
+    await etcd.etcdctl('put', 'key', 'accepted')
+
+    const { backup, gaps } = await when('the snapshot', (now) => now.backup?.lastSnapshotAt != null)
+    expect(Date.parse(backup?.lastSnapshotAt ?? '')).toBeGreaterThan(startedMs - 1_000)
+    expect(gaps).toEqual([])
+  })
+})

@@ -1,0 +1,101 @@
+// @module-tag etcd
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { backtest } from '@/lib/alerts/evaluation/backtest'
+import { stallMetric } from '@/lib/contract'
+import { openReader, type StoreReader } from '@/lib/store'
+import { bundleCollector } from '../../support/collectorBundle'
+import { testClusterName } from '../../support/collectorHarness'
+import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { until } from '../../support/until'
+
+/** The collector is paused this long, as on a suspended or swapping machine, while etcd stays healthy. */
+
+const pauseMs = 8_000
+/** The rules about members and leadership. Without their pending periods, one wrong sample would fire them. */
+const rules = [
+  'etcdMembersDown',
+  'etcdInsufficientMembers',
+  'etcdQuorumAtRisk',
+  'etcdNoLeader',
+  'etcdUnplannedLeaderChange',
+]
+
+let cluster: EtcdCluster
+let folder: string
+let bundle: Awaited<ReturnType<typeof bundleCollector>>
+let collector: ChildProcess | null = null
+let reader: StoreReader | null = null
+
+beforeAll(async () => {
+  cluster = await startEtcd({ version: '3.5', members: 3 })
+  folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-paused-'))
+  bundle = await bundleCollector()
+})
+
+afterAll(async () => {
+  collector?.kill('SIGKILL')
+  await reader?.close()
+  await cluster?.stop()
+  await rm(folder, { recursive: true, force: true })
+  await bundle?.remove()
+})
+
+it('records a pause as unobserved time, without a member failure, leader change or alert', async () => {
+  const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
+  const fromMs = Date.now()
+  const child = spawn(process.execPath, [bundle.file, databaseUrl, cluster.endpoints.join(',')], { stdio: 'ignore' })
+  collector = child
+  const openedReader = await until('the database', () => openReader({ databaseUrl }).catch(() => null), 20_000)
+  reader = openedReader
+  const row = await until('the cluster', () => openedReader.cluster(testClusterName), 20_000)
+  const memberStates = () => openedReader.memberStates(row, fromMs, Date.now())
+  const seenThrough = async () => Math.max(0, ...(await memberStates()).map(({ toMs }) => toMs))
+  await until(
+    'all members to be recorded',
+    async () => new Set((await memberStates()).map((s) => s.memberId)).size === 3,
+  )
+
+  for (let round = 0; round < 2; round++) {
+    child.kill('SIGSTOP')
+    const pausedMs = Date.now()
+    await until('the pause', () => Date.now() - pausedMs >= pauseMs, pauseMs + 5_000)
+    child.kill('SIGCONT')
+    const resumedMs = Date.now()
+    await until('polls after the pause', async () => (await seenThrough()) > resumedMs + 3_000, 20_000)
+  }
+
+  const toMs = Date.now()
+  const states = await memberStates()
+  expect([...new Set(states.map(({ state }) => state))].sort()).toEqual(['follower', 'leader'])
+  // The two pauses split the timeline of each of the three members into three intervals.
+  expect(states).toHaveLength(9)
+  expect(await openedReader.leaderChanges(row, fromMs, toMs)).toEqual([])
+  const samples = async (metric: string) =>
+    (await openedReader.samples(row, { metrics: [metric], afterMs: fromMs, toMs })).flatMap((one) => one.samples)
+  expect([...new Set((await samples('up')).map(({ value }) => value))]).toEqual([1])
+  const pauses = await samples(stallMetric)
+  expect(pauses.filter(({ value }) => value * 1_000 >= pauseMs - 1_000)).toHaveLength(2)
+
+  for (const name of rules) {
+    const rule = builtInRules.find((one) => one.name === name)
+    if (rule === undefined) throw new Error(`no rule ${name}`)
+    const withoutPending = { ...rule, thresholds: rule.thresholds.map((threshold) => ({ ...threshold, forMs: 0 })) }
+    const options = {
+      reader: openedReader,
+      cluster: row,
+      fromMs,
+      toMs,
+      intervalMs: 1_000,
+      series: false,
+      thresholds: [],
+    }
+    const { firings } = await backtest({ ...options, rule: withoutPending, elapsedMs: () => performance.now() })
+    expect(firings, name).toEqual([])
+  }
+})

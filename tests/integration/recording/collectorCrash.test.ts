@@ -1,0 +1,85 @@
+// @module-tag etcd
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { openReader } from '../../../lib/store'
+import { bundleCollector } from '../../support/collectorBundle'
+import { testClusterName } from '../../support/collectorHarness'
+import { etcdBinary } from '../../support/etcdBinaries'
+import { headRevision, witnessEvents } from '../../support/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { byRun } from '../../support/longRun'
+import { recordedCluster, recordedEvents } from '../../support/recordReading'
+import { writeSeededLoad } from '../../support/seededLoad'
+import { seededRandom } from '../../support/seededRandom'
+import { until } from '../../support/until'
+
+/** A collector that is repeatedly killed with SIGKILL must neither lose nor duplicate changes. */
+
+const seed = 1_122
+const kills = byRun(8, 20)
+
+describe('a collector that is killed', () => {
+  let etcd: EtcdCluster
+  let folder: string
+  let bundle: Awaited<ReturnType<typeof bundleCollector>>
+  let child: ChildProcess | null = null
+
+  beforeAll(async () => {
+    etcd = await startEtcd({ version: '3.5', members: 1 })
+    folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-crash-'))
+    bundle = await bundleCollector()
+  })
+
+  afterAll(async () => {
+    child?.kill('SIGKILL')
+    await etcd?.stop()
+    await rm(folder, { recursive: true, force: true })
+    await bundle?.remove()
+  })
+
+  it(`stores the complete history after ${kills} kills at random times (seed ${seed})`, async () => {
+    const random = seededRandom(seed)
+    const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
+    const start = () =>
+      spawn(process.execPath, [bundle.file, databaseUrl, etcd.endpoints.join(',')], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+      })
+    let writing = true
+    const load = (async () => {
+      for (let round = 0; writing; round++) {
+        await writeSeededLoad(etcd.endpoints, { seed: seed + round, operations: 200, leases: false })
+        await new Promise((resolve) => setTimeout(resolve, 100))
+      }
+    })()
+    for (let kill = 0; kill < kills; kill++) {
+      child = start()
+      const exited = new Promise((resolve) => child?.once('exit', resolve))
+      const lifeMs = 350 + random() * 900
+      await new Promise((resolve) => setTimeout(resolve, lifeMs))
+      child.kill('SIGKILL')
+      await exited
+    }
+    writing = false
+    await load
+    const head = await headRevision(etcd)
+    child = start()
+    const reader = await openReader({ databaseUrl })
+    await until(
+      'the history to reach the head',
+      async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? 0n) >= head,
+      60_000,
+    )
+    const { etcdctl } = await etcdBinary('3.5')
+    const witness = await witnessEvents(etcd, etcdctl, 1n, head)
+    const cluster = await recordedCluster(reader, testClusterName)
+    const recorded = (await recordedEvents(reader, cluster, 1)).filter((e) => e.revision <= head)
+    expect(recorded).toEqual(witness)
+    expect(cluster.gaps).toEqual([])
+    expect((await reader.verify(cluster)).firstBad).toBeNull()
+    await reader.close()
+  })
+})

@@ -1,0 +1,70 @@
+// @module-tag etcd
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { StoreReader } from '../../../lib/store'
+import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
+import { describeEachEtcd } from '../../support/describeEachEtcd'
+import { etcdBinary } from '../../support/etcdBinaries'
+import { headRevision, witnessEvents, witnessState } from '../../support/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { byRun } from '../../support/longRun'
+import { recordedCluster, recordedEvents, recordedState } from '../../support/recordReading'
+import { writeSeededLoad } from '../../support/seededLoad'
+
+/** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
+
+describeEachEtcd('the history of etcd %s', (version) => {
+  describe.each(byRun<(1 | 3)[]>([version === '3.4' ? 1 : 3], [1, 3]))('with %i member(s)', (members) => {
+    const seed = 20_261_122 + members
+    let etcd: EtcdCluster
+    let harness: CollectorHarness
+    let reader: StoreReader
+    let head: bigint
+
+    beforeAll(async () => {
+      etcd = await startEtcd({ version, members })
+      harness = await createCollectorHarness(etcd)
+      // These writes precede the first start, so they must be backfilled.
+      await writeSeededLoad(etcd.endpoints, { seed, operations: 1_500 })
+      await harness.start()
+      // These writes happen during the backfill and the live watch.
+      await writeSeededLoad(etcd.endpoints, { seed: seed + 1, operations: 1_500 })
+      await harness.stop()
+      // These writes happen while the collector is stopped, so they must be caught up.
+      await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 500 })
+      await etcd.etcdctl('put', 'last', 'one')
+      await harness.start()
+      head = await headRevision(etcd)
+      await harness.recorded(head)
+      await harness.stop()
+      reader = await harness.reader()
+    })
+
+    afterAll(async () => {
+      await harness?.dispose()
+      await etcd?.stop()
+    })
+
+    it(`contains every event exactly once and in order (seed ${seed})`, async () => {
+      const { etcdctl } = await etcdBinary(version)
+      const cluster = await recordedCluster(reader, testClusterName)
+      const witness = await witnessEvents(etcd, etcdctl, 1n, head)
+      const recorded = (await recordedEvents(reader, cluster, 1)).filter((e) => e.revision <= head)
+      expect(witness.length).toBeGreaterThan(3_000)
+      expect(recorded).toEqual(witness)
+      expect(cluster.gaps).toEqual([])
+    })
+
+    it('returns the same state as etcd at any revision', async () => {
+      const cluster = await recordedCluster(reader, testClusterName)
+      for (const revision of [2n, head / 3n, head / 2n, head - 1n, head]) {
+        expect(await recordedState(reader, cluster, 1, revision)).toEqual(await witnessState(etcd, revision))
+      }
+    })
+
+    it('has an intact hash chain', async () => {
+      const cluster = await recordedCluster(reader, testClusterName)
+      expect((await reader.verify(cluster)).firstBad).toBeNull()
+    })
+  })
+})

@@ -1,0 +1,97 @@
+// @module-tag etcd
+
+import { execFile } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { Etcd3 } from 'etcd3'
+import { expect, it, onTestFinished } from 'vitest'
+import { runCli } from '../../support/commandLine'
+import { startEtcd } from '../../support/etcdServer'
+import { startHttpReceiver } from '../../support/httpReceiver'
+import { canary, hasCanary, planted } from '../../support/plantedCredentials'
+import { startProduct } from '../../support/product'
+import { until } from '../../support/until'
+
+it('stores no planted credential, and purges one that a later rule covers while it records', async () => {
+  const etcd = await startEtcd({ version: '3.4' })
+  const client = new Etcd3({ hosts: [...etcd.endpoints] })
+  onTestFinished(async () => {
+    client.close()
+    await etcd.stop()
+  })
+  const receiver = await startHttpReceiver()
+  const file = path.join(etcd.folder, 'etcdscope.yaml')
+  const measure = { kind: 'changes', where: {}, by: ['key'], windowMs: 600_000 }
+  const thresholds = [{ severity: 'warning', value: 0 }]
+  const alerts = {
+    allowPrivateTargets: true,
+    rules: [
+      { name: 'Changed', measure, comparison: '>', thresholds, annotations: { summary: '{{ labels.summary }}' } },
+    ],
+    channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url }, groupWaitMs: 0 }],
+  }
+  const configure = (redact: object) =>
+    writeFileSync(file, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints, redact }], alerts }))
+  configure({})
+  const late = 'late-value'
+  for (const value of ['early', late]) await client.put('/app/late').value(value)
+  for (const { key, value } of planted) await client.put(key).value(value)
+
+  const product = await startProduct({ ETCDSCOPE_CONFIG: file })
+  onTestFinished(product.dispose)
+  const env = { ETCDSCOPE_CONFIG: file, DATABASE_URL: product.databaseUrl, PATH: process.env.PATH ?? '' }
+  const run = async (line: string) => {
+    const { code, out, err } = await runCli(line.split(' '), { env })
+    expect(code, err).toBe(0)
+    return out
+  }
+  const api = async (route: string) => (await fetch(`${product.address}/api/v1/${route}`)).text()
+  const everythingShown = async () =>
+    [
+      await run('export --format ndjson --cluster prod'),
+      await run('export --cluster prod'),
+      await run('get /app/late --cluster prod'),
+      await api('clusters/prod/changes/export?format=ndjson'),
+      await api('clusters/prod/compare?from=2&to=now'),
+      await api('clusters/prod/value?key=/app/late&raw=true'),
+      await api('alerts?limit=500'),
+      await api('alerts/history?limit=500'),
+    ].join('\n')
+  const fileContent = () =>
+    ['', '-wal'].map((end) => readFileSync(`${product.databaseUrl.slice(5)}${end}`, 'latin1')).join()
+
+  await until('a notification of the change', () => receiver.requests.some(({ body }) => body.includes(late)), 60_000)
+  const shown = await everythingShown()
+  expect(shown.match(/fingerprint/g)?.length).toBeGreaterThan(planted.length)
+  expect(hasCanary([shown, ...product.output, ...receiver.requests.map(({ body }) => body)].join('\n'))).toBe(false)
+  expect([fileContent().includes(canary), fileContent().includes(late)]).toEqual([false, true])
+
+  await product.stop()
+  configure({ keyPrefixes: ['/app/late'] })
+  await product.start()
+  expect((await everythingShown()).match(/.{0,200}late-value/g)).toBeNull()
+  expect(await run('purge')).toContain('Dry run: 2 changes would be purged.')
+  expect(await run('purge --apply')).toContain('Purged 2 changes.')
+  expect(fileContent().includes(late)).toBe(false)
+
+  await client.put('/app/after').value('recorded')
+  await until('the next change', async () => (await api('clusters/prod/changes?limit=1')).includes('/app/after'))
+  expect(await run('verify')).toMatch(/purged: 2 changes.*intact.*matches etcd/s)
+
+  const snapshot = path.join(etcd.folder, 'snapshot.db')
+  await etcd.etcdctl('snapshot', 'save', snapshot)
+  const program = path.resolve(import.meta.dirname, '../../../dist/etcdscope.js')
+  await promisify(execFile)(process.execPath, [program, 'import-snapshot', snapshot, '--cluster', 'archive'], {
+    env,
+    cwd: etcd.folder,
+  })
+  // The purge reads every stored value, and finds nothing to remove.
+  expect(await run('purge --cluster archive')).toContain('No stored change')
+  const imported = await api('clusters/archive/changes/export?format=ndjson')
+  expect([imported.includes('/apisix/ssls/1'), hasCanary(imported), imported.includes(late)]).toEqual([
+    true,
+    false,
+    false,
+  ])
+})

@@ -1,0 +1,145 @@
+// @module-tag etcd
+// @module-tag postgresql
+
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
+import postgres from 'postgres'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { startEtcd } from '../../support/etcdServer'
+import { startHttpReceiver } from '../../support/httpReceiver'
+import { startPostgres } from '../../support/postgresServer'
+import { startProduct } from '../../support/product'
+import { startTcpProxy } from '../../support/tcpProxy'
+import { until } from '../../support/until'
+
+/** Tests the built product with a PostgreSQL server that is locked, refuses connections or stops responding. */
+
+const cleanups: (() => unknown)[] = []
+let [etcd, server, proxy, receiver, product] = []
+
+const get = (route: string) => fetch(`${product.address}${route}`)
+const changes = async () => (await (await get('/api/v1/clusters/prod/changes?limit=100')).json()).items ?? []
+const notified = () =>
+  receiver.requests.map(({ body }) => body).filter((body) => body.includes('etcdscopeStorageFailing'))
+
+async function moveLeader() {
+  const statuses = JSON.parse((await etcd.etcdctl('endpoint', 'status', '-w', 'json')).replace(/:(\d{16,})/g, ':"$1"'))
+  const follower = statuses.find(({ Status }) => Status.leader !== Status.header.member_id)
+  await etcd.etcdctl('move-leader', BigInt(follower.Status.header.member_id).toString(16))
+}
+
+beforeAll(async () => {
+  ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
+  proxy = await startTcpProxy(server.port)
+  cleanups.push(etcd.stop, server.dispose, proxy.stop)
+  const file = path.join(etcd.folder, 'etcdscope.yaml')
+  writeFileSync(
+    file,
+    JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }], alerts: { allowPrivateTargets: true } }),
+  )
+  const url = `postgresql://postgres@127.0.0.1:${proxy.port}/postgres?schema=scope&connection_limit=5`
+  product = await startProduct({ ETCDSCOPE_CONFIG: file, DATABASE_URL: url })
+  cleanups.push(product.dispose)
+  await etcd.etcdctl('put', '/first', 'x')
+  await until('the first change', async () => (await changes()).length > 0)
+})
+afterAll(async () => {
+  for (const cleanup of cleanups.reverse()) await cleanup()
+})
+
+it('applies the recommended retention to a new database', async () => {
+  const { policy } = await (await get('/api/v1/clusters/prod/retention')).json()
+  expect(policy).toMatchObject({ heartbeatsMs: 7 * 86_400_000, configurationMs: null })
+})
+
+it('keeps the individual times of changes that are committed together', async () => {
+  const client = new Etcd3({ hosts: etcd.endpoints[0] })
+  const sql = postgres(server.url, { max: 1 })
+  onTestFinished(async () => {
+    client.close()
+    await sql.end()
+  })
+  const commits = async () => (await sql`SELECT FROM scope.chain_link`).length
+  const before = await commits()
+  let written = 0
+  await until('more times than commits', async () => {
+    await client.put(`/timed/${written++}`).value('x')
+    const timed = (await changes()).filter(({ key }) => key.startsWith('/timed/'))
+    return new Set(timed.map(({ at }) => at)).size > (await commits()) - before
+  })
+})
+
+it('serves other requests while one waits for a lock', async () => {
+  const sql = postgres(server.url, { max: 1 })
+  await sql.unsafe('BEGIN; LOCK TABLE scope.silence').simple()
+  let isWaiting = true
+  const blocked = get('/api/v1/silences').finally(() => {
+    isWaiting = false
+  })
+  await until('the query to wait', async () => (await sql`SELECT FROM pg_locks WHERE NOT granted`).length > 0)
+  await sleep(300)
+  expect([(await get('/livez')).status, (await changes()).length > 0, isWaiting]).toEqual([200, true, true])
+  await sql.unsafe('ROLLBACK')
+  await sql.end()
+  expect((await blocked).status).toBe(200)
+})
+
+it('responds with 503 while the database refuses connections, and resumes recording afterwards', async () => {
+  const leaderChanges = async () =>
+    (await (await get(`/api/v1/clusters/prod/leader-changes?from=${Date.now() - 600_000}`)).json()).items
+  const before = (await leaderChanges()).length
+  proxy.refuse(true)
+  onTestFinished(() => proxy.refuse(false))
+  proxy.cut()
+  await sleep(3_000)
+  for (const route of ['clusters', 'silences', 'clusters/prod/changes']) {
+    const response = await get(`/api/v1/${route}`)
+    expect([route, response.status, response.headers.get('retry-after')]).toEqual([route, 503, '5'])
+  }
+  await moveLeader()
+  await etcd.etcdctl('put', '/refused', 'x')
+  await sleep(5_000)
+  expect((await get('/livez')).status).toBe(200)
+  proxy.refuse(false)
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/refused'), 90_000)
+  await until('the leader change', async () => (await leaderChanges())?.length === before + 1)
+})
+
+it('reports a frozen database, and afterwards records what happened during the freeze', async () => {
+  receiver = await startHttpReceiver()
+  const created = await fetch(`${product.address}/api/v1/channels`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
+  })
+  expect(created.status).toBeLessThan(300)
+  // The storage check reads the channels ten seconds after its previous run has ended.
+  await sleep(12_500)
+  proxy.stall(true)
+  const frozenMs = Date.now()
+  const response = await get('/api/v1/clusters')
+  expect([response.status, response.headers.get('retry-after')]).toEqual([503, '5'])
+  expect((await response.json()).detail).toBe('The database is not responding.')
+  expect([(await get('/livez')).status, (await get('/readyz')).status]).toEqual([200, 503])
+
+  await moveLeader()
+  await etcd.etcdctl('put', '/during', 'x')
+  await until('a notification', () => notified().length > 0, 90_000)
+  expect(notified()[0]).toContain('The database is not responding.')
+
+  // The long run outlasts the timeouts of the database connections.
+  if (process.env.ETCDSCOPE_TEST_LONG === '1') await sleep(frozenMs + 120_000 - Date.now())
+  expect((await get('/livez')).status).toBe(200)
+  const thawedMs = Date.now()
+  proxy.stall(false)
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/during'), 90_000)
+  await until('the leader change', async () => {
+    const { items = [] } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
+    return items.length > 0
+  })
+  const { items } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
+  expect(Date.parse(items[0].at), 'the members were polled during the freeze').toBeLessThan(thawedMs)
+  await until('the resolution', () => notified().some((body) => JSON.parse(body).status === 'resolved'))
+})
