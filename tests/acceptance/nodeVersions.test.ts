@@ -1,9 +1,9 @@
 // @module-tag etcd
 
 import { expect, it, onTestFinished } from 'vitest'
-import { startEtcd } from '../support/etcdServer'
-import { startProduct } from '../support/product'
-import { program } from '../support/programs'
+import { startEtcd } from '../support/etcd/etcdServer'
+import { program } from '../support/processes/programs'
+import { startProduct } from '../support/product/product'
 
 for (const node of ['node-20', 'node-26'] as const) {
   it(`records a cluster over mTLS by IP address on ${node}, without a Node.js warning`, { tags: [node] }, async () => {

@@ -6,12 +6,12 @@
 import { execFileSync } from 'node:child_process'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { launchBrowser, watchErrors } from '../support/browser'
-import { installedEtcd } from '../support/etcdBinaries'
-import { startEtcd } from '../support/etcdServer'
-import { startHttpReceiver } from '../support/httpReceiver'
-import { startPatroni } from '../support/patroni'
-import { startProduct } from '../support/product'
+import { startHttpReceiver } from '../support/alerts/httpReceiver'
+import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { installedEtcd } from '../support/etcd/etcdBinaries'
+import { startEtcd } from '../support/etcd/etcdServer'
+import { startPatroni } from '../support/postgresql/patroni'
+import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 it('follows a real Patroni through a switchover, a bad configuration and a crash', async () => {

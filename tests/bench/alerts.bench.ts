@@ -23,7 +23,7 @@ import {
   type StoreReader,
   type StoreWriter,
 } from '../../lib/store'
-import { seededRandom } from '../support/seededRandom'
+import { seededRandom } from '../support/generators/seededRandom'
 import { report } from './measure'
 
 const clusters = 10

@@ -7,8 +7,8 @@ import { createGzip, gunzipSync } from 'node:zlib'
 import { importAudit } from '../../lib/archive/importAudit'
 import { systemClock } from '../../lib/core/clock'
 import { openAuditStore, openReader, openWriter } from '../../lib/store'
-import { auditFile } from '../support/recordedAudit'
-import { openTables } from '../support/recordTables'
+import { openTables } from '../support/history/databaseTables'
+import { auditFile } from '../support/history/recordedAudit'
 import { report } from './measure'
 
 /**

@@ -1,7 +1,7 @@
 import { systemClock } from '../../lib/core/clock'
 import { connectMember, type KeyEvent, linearizableRead, scrapeMetrics, watchKeyspace } from '../../lib/etcd'
 import { openSqlite } from '../../lib/store/sql/engine/sqlite'
-import { clusterSettings } from '../support/collectorHarness'
+import { clusterSettings } from '../support/collector/collectorHarness'
 
 /**
  * A minimal recorder that serves as a baseline. Usage: `bareRecorder <endpoint> <file> <revision>`. It writes every

@@ -7,11 +7,11 @@
  *   BIG_ONLY=values BIG_VALUES=5400 npm run bench big     uses an 8 GiB etcd and 30 GB of temporary files
  */
 import { openReader } from '../../lib/store'
-import { headRevision } from '../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { createDatabase, startPostgres } from '../support/postgresServer'
-import { startProduct } from '../support/product'
-import { openTables } from '../support/recordTables'
+import { headRevision } from '../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
+import { openTables } from '../support/history/databaseTables'
+import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
+import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { report, storedRevision, watchMemory } from './measure'

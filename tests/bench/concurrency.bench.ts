@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import postgres from 'postgres'
 import { median } from '../../lib/core/median'
-import { startPostgres } from '../support/postgresServer'
-import { startProduct } from '../support/product'
-import { startLatencyProxy } from '../support/tcpProxy'
+import { startLatencyProxy } from '../support/network/tcpProxy'
+import { startPostgres } from '../support/postgresql/postgresServer'
+import { startProduct } from '../support/product/product'
 import { report, residentMiB } from './measure'
 import { writeHistory } from './writeHistory'
 

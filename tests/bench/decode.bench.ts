@@ -7,7 +7,7 @@
 import { createDescriber } from '../../lib/applications'
 import type { Described } from '../../lib/kubernetes'
 import { decodeObject, isKubernetesProtobuf } from '../../lib/kubernetes/decode/decodeObject'
-import { type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
+import { type RecordedEvent, readRecordedHistory } from '../support/history/recordedHistory'
 import { quantile, report } from './measure'
 
 const rounds = 5

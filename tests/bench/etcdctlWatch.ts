@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { etcdBinary } from '../support/etcdBinaries'
+import { etcdBinary } from '../support/etcd/etcdBinaries'
 import { startSizedEtcd } from './size'
 
 /** Runs `use` with the baseline for live recording, which is `etcdctl watch` on all keys of a new one-member etcd. */

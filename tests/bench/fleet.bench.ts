@@ -7,10 +7,10 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { startFleet } from '../support/fleet'
-import { startProduct } from '../support/product'
-import { writeSeededLoad } from '../support/seededLoad'
-import { seededRandom } from '../support/seededRandom'
+import { startFleet } from '../support/collector/fleet'
+import { writeSeededLoad } from '../support/etcd/seededLoad'
+import { seededRandom } from '../support/generators/seededRandom'
+import { startProduct } from '../support/product/product'
 import { report } from './measure'
 
 const durationMs = 10 * 60_000

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RecordedEvent } from '../support/recordedHistory'
+import type { RecordedEvent } from '../support/history/recordedHistory'
 
 /**
  * The baseline for storage size is a git repository with one file per key and one commit per change, packed with `git

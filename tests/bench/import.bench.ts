@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { median } from '../../lib/core/median'
-import { program as installed } from '../support/programs'
+import { program as installed } from '../support/processes/programs'
 import { report } from './measure'
 import { openMetrics } from './openMetrics'
 

@@ -1,6 +1,6 @@
 import { openReader } from '../../lib/store'
-import { headRevision } from '../support/etcdOracle'
-import { startProduct } from '../support/product'
+import { headRevision } from '../support/etcd/etcdOracle'
+import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { withEtcdctlWatch } from './etcdctlWatch'

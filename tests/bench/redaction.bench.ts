@@ -6,7 +6,7 @@ import { describeEvents } from '../../lib/collector/recording/describeEvents'
 import { systemClock } from '../../lib/core/clock'
 import { redactionDefaultNames } from '../../lib/core/cluster/redactionRule'
 import { openWriter } from '../../lib/store'
-import { readRecordedHistory } from '../support/recordedHistory'
+import { readRecordedHistory } from '../support/history/recordedHistory'
 import { report } from './measure'
 
 /**

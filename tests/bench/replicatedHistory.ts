@@ -9,7 +9,7 @@
  * Lengths do not change, so every value remains valid protobuf. Replica 0 is the fixture itself.
  */
 import { createHash } from 'node:crypto'
-import type { RecordedEvent } from '../support/recordedHistory'
+import type { RecordedEvent } from '../support/history/recordedHistory'
 
 /** A position in a key or value whose bytes differ between replicas. */
 interface Slot {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '../../lib/core/clock'
 import { type ChangeInput, type Cutoffs, openReader, openWriter } from '../../lib/store'
-import { seededRandom } from '../support/seededRandom'
+import { seededRandom } from '../support/generators/seededRandom'
 import { quantile, report } from './measure'
 
 /**

@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { launchBrowser } from '../support/browser'
-import { startRecordedProduct } from '../support/recordedProduct'
+import { launchBrowser } from '../support/browser/browser'
+import { startRecordedProduct } from '../support/product/recordedProduct'
 
 /**
  * Takes screenshots of every page in both themes and at four widths, for visual review. `npm run screens` writes them

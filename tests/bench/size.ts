@@ -1,5 +1,5 @@
-import { headRevision } from '../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { headRevision } from '../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { runLoad } from './benchProcess'
 
 /** `BENCH_SIZE=keys` or `values` multiplies the key count or value size of `cost`, `live` and `catchup` by ten. */

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
-import { launchBrowser } from '../support/browser'
-import { startProduct } from '../support/product'
+import { launchBrowser } from '../support/browser/browser'
+import { startProduct } from '../support/product/product'
 
 /**
  * Follows docs/getting-started/tutorial.md in Chromium and writes its screenshots to docs/images. It fails if the UI lacks

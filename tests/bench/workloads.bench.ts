@@ -13,8 +13,8 @@ import { workload } from '../../lib/query/workloads/detail'
 import { workloads } from '../../lib/query/workloads/list'
 import { workloadSummary } from '../../lib/query/workloads/summary'
 import type { ChangeInput } from '../../lib/store'
-import { seededRandom } from '../support/seededRandom'
-import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../support/workloadRecord'
+import { seededRandom } from '../support/generators/seededRandom'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../support/history/workloadDatabase'
 import { quantile, report } from './measure'
 
 const dayMs = 86_400_000

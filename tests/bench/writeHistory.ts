@@ -2,7 +2,7 @@ import { createDescriber } from '../../lib/applications'
 import { describeEvents } from '../../lib/collector/recording/describeEvents'
 import { systemClock } from '../../lib/core/clock'
 import { openWriter } from '../../lib/store'
-import { readRecordedHistory } from '../support/recordedHistory'
+import { readRecordedHistory } from '../support/history/recordedHistory'
 import { replicate } from './replicatedHistory'
 
 /** The number of changes per transaction. */

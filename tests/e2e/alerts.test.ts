@@ -4,11 +4,11 @@
 import { createServer, type Server } from 'node:http'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { seriousFindings } from '../support/axe'
-import { launchBrowser, watchErrors } from '../support/browser'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { horizontalOverflow } from '../support/narrowPage'
-import { type Product, startProduct } from '../support/product'
+import { seriousFindings } from '../support/browser/axe'
+import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { horizontalOverflow } from '../support/browser/horizontalOverflow'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
+import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 /** Tests the alerting pages in Chromium, with the built product and a real etcd. */

@@ -4,10 +4,10 @@
 import { readFile } from 'node:fs/promises'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { seriousFindings } from '../support/axe'
-import { launchBrowser, watchErrors } from '../support/browser'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { type Product, startProduct } from '../support/product'
+import { seriousFindings } from '../support/browser/axe'
+import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
+import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 /** Tests the built product in Chromium, with a real three-member etcd. */

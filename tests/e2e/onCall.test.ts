@@ -4,11 +4,11 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { incidentHref } from '../../lib/contract/api/pages'
-import { launchBrowser } from '../support/browser'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { startHttpReceiver } from '../support/httpReceiver'
-import { type Product, startProduct } from '../support/product'
-import { startSmtpSink } from '../support/smtpSink'
+import { startHttpReceiver } from '../support/alerts/httpReceiver'
+import { startSmtpSink } from '../support/alerts/smtpSink'
+import { launchBrowser } from '../support/browser/browser'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
+import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 /**

@@ -3,10 +3,10 @@
 
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { seriousFindings } from '../support/axe'
-import { launchBrowser } from '../support/browser'
-import { type EtcdCluster, startEtcd } from '../support/etcdServer'
-import { type Product, startProduct } from '../support/product'
+import { seriousFindings } from '../support/browser/axe'
+import { launchBrowser } from '../support/browser/browser'
+import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
+import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 /** Two users with different permissions use one instance, each in a separate browser context. */

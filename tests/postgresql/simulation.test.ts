@@ -5,9 +5,9 @@ import { openPostgres } from '@/lib/store/sql/engine/postgresql/openPostgres'
 import { compareRecord } from '../simulation/support/compareRecord'
 import { beforeWrites, openSharedDatabase, runWorld, type SharedDatabase } from '../simulation/support/runWorld'
 import { runSchedule } from '../simulation/support/schedule'
+import { seededRandom } from '../support/generators/seededRandom'
 import { byRun } from '../support/longRun'
-import { startPostgres } from '../support/postgresServer'
-import { seededRandom } from '../support/seededRandom'
+import { startPostgres } from '../support/postgresql/postgresServer'
 
 /**
  * Runs the simulation on a real PostgreSQL with injected faults. The faults are synchronous, so simulated time does not

@@ -1,7 +1,7 @@
 import { beforeAll, vi } from 'vitest'
 import { systemClock } from '../../lib/core/clock'
 import { openWriter } from '../../lib/store'
-import { createDatabase, startPostgres } from '../support/postgresServer'
+import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 
 /** Makes `freshDatabase` return PostgreSQL databases in this test file. */
 export function usePostgresql(): void {

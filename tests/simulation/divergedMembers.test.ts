@@ -2,8 +2,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterSnapshot } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
+import { recordedCluster, recordedState } from '../support/history/readHistory'
 import { byRun } from '../support/longRun'
-import { recordedCluster, recordedState } from '../support/recordReading'
 import { openSharedDatabase, runWorld, type SharedDatabase, type World } from './support/runWorld'
 
 /** Tests members that misreport the cluster's data. The history must be exact or have a gap. */

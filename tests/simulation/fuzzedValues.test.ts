@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { createDescriber } from '../../lib/applications'
 import { presentValue, printValue } from '../../lib/kubernetes'
+import { seededRandom } from '../support/generators/seededRandom'
+import { readRecordedHistory } from '../support/history/recordedHistory'
 import { byRun } from '../support/longRun'
-import { readRecordedHistory } from '../support/recordedHistory'
-import { seededRandom } from '../support/seededRandom'
 
 const inputs = byRun(8_000, 40_000)
 const seed = 20_261_122

@@ -7,11 +7,11 @@ import { createServer } from 'node:tls'
 import { afterEach, expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
-import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
-import { type Certificates, makeCertificates } from '../support/etcdCertificates'
-import { recordedCluster, recordedState } from '../support/recordReading'
-import { seededRandom } from '../support/seededRandom'
-import { startTcpProxy } from '../support/tcpProxy'
+import { createCollectorHarness, testClusterName } from '../support/collector/collectorHarness'
+import { seededRandom } from '../support/generators/seededRandom'
+import { recordedCluster, recordedState } from '../support/history/readHistory'
+import { type Certificates, makeCertificates } from '../support/network/certificates'
+import { startTcpProxy } from '../support/network/tcpProxy'
 
 /** Tests a plaintext etcd behind a TLS-terminating ingress and a load balancer, in real time. */
 

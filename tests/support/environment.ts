@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs'
 import { getPriority, setPriority, tmpdir } from 'node:os'
 import path from 'node:path'
-import { installedEtcd } from './etcdBinaries.ts'
+import { installedEtcd } from './etcd/etcdBinaries.ts'
 
 /** Adjusts the environment that every test and every process it starts inherits. */
 export function prepareEnvironment(env: NodeJS.ProcessEnv): void {

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
-import { etcdTag, installedEtcd, supportedEtcdVersions } from './etcdBinaries.ts'
-import { isInstalled, outputOf } from './programs.ts'
+import { etcdTag, installedEtcd, supportedEtcdVersions } from './etcd/etcdBinaries.ts'
+import { isInstalled, outputOf } from './processes/programs.ts'
 
 /** What a test can need besides Node.js and git. Each entry is a Vitest tag that skips its tests if it is not met. */
 

@@ -4,9 +4,9 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { onTestFinished } from 'vitest'
 import { auditWebhookFile } from '@/lib/format/auditWebhookFile'
-import { startControlPlane } from '../../support/controlPlane'
-import { freePorts } from '../../support/freePorts'
-import { startProduct } from '../../support/product'
+import { startControlPlane } from '../../support/kubernetes/controlPlane'
+import { freePorts } from '../../support/network/freePorts'
+import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
 /** The control plane and the product are configured with snippets from this page of the manual. */

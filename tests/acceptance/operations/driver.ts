@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EtcdVersion } from '../../support/etcdBinaries'
-import { seededRandom } from '../../support/seededRandom'
+import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { type Observer, startObserver } from './observer'
 import { hexId, type Node, TestCluster } from './testCluster'
 import { startWriter, type Writer } from './writer'

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { onTestFinished } from 'vitest'
 import type { AlertRule, Cluster, LeaderChange, Member } from '@/lib/contract'
-import { startHttpReceiver } from '../../support/httpReceiver'
-import { startProduct } from '../../support/product'
+import { startHttpReceiver } from '../../support/alerts/httpReceiver'
+import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 import type { TestCluster } from './testCluster'
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import type { Driver, Operation } from './driver'
 import { foreignRule, quorumRule } from './observer'
 import { hexId, type Node } from './testCluster'

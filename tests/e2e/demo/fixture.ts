@@ -1,9 +1,9 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll } from 'vitest'
-import { launchBrowser } from '../../support/browser'
-import { etcdBinary } from '../../support/etcdBinaries'
-import { type Product, startProduct } from '../../support/product'
-import { addAuditedCluster, addRecordedCluster } from '../../support/recordedProduct'
+import { launchBrowser } from '../../support/browser/browser'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import { type Product, startProduct } from '../../support/product/product'
+import { addAuditedCluster, addRecordedCluster } from '../../support/product/recordedProduct'
 import { until } from '../../support/until'
 
 export let product: Product

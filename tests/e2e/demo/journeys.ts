@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { watchErrors } from '../../support/browser'
+import { watchErrors } from '../../support/browser/browser'
 import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'

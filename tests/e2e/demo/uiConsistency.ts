@@ -1,8 +1,8 @@
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterEach, describe, expect, it } from 'vitest'
-import { watchErrors } from '../../support/browser'
-import { freePorts } from '../../support/freePorts'
-import { startProduct } from '../../support/product'
+import { watchErrors } from '../../support/browser/browser'
+import { freePorts } from '../../support/network/freePorts'
+import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 

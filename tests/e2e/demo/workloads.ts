@@ -1,8 +1,8 @@
 import type { Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
-import { seriousFindings } from '../../support/axe'
-import { watchErrors } from '../../support/browser'
-import { horizontalOverflow } from '../../support/narrowPage'
+import { seriousFindings } from '../../support/browser/axe'
+import { watchErrors } from '../../support/browser/browser'
+import { horizontalOverflow } from '../../support/browser/horizontalOverflow'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 

@@ -2,9 +2,9 @@
 
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type RunningAlerts, startAlerts, testRule } from '../../support/alertEngine'
-import { type CollectorHarness, createCollectorHarness } from '../../support/collectorHarness'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type RunningAlerts, startAlerts, testRule } from '../../support/alerts/alertEngine'
+import { type CollectorHarness, createCollectorHarness } from '../../support/collector/collectorHarness'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 
 /** Tests the alert engine with a real collector and a real etcd. */
 

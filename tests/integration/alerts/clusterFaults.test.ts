@@ -6,10 +6,14 @@ import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { causesOf } from '../../../lib/query/leaderCauses/causesOf'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../lib/store'
-import { type RunningAlerts, startAlerts, testRule } from '../../support/alertEngine'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import type { EtcdMember } from '../../support/etcdMember'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type RunningAlerts, startAlerts, testRule } from '../../support/alerts/alertEngine'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import type { EtcdMember } from '../../support/etcd/etcdMember'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /**

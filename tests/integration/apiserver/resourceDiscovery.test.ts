@@ -4,12 +4,20 @@ import { watchKinds } from '../../../lib/collector/apiserver/watchKinds'
 import { systemClock } from '../../../lib/core/clock'
 import { kindNames } from '../../../lib/query/common/kinds'
 import type { ChangeRow } from '../../../lib/store'
-import { clusterUid, database, databases, definition, paths, pod, smallCluster } from '../../support/apiCluster'
-import { type ApiRecording, createApiRecording, kubeconfigFor, quickLimits } from '../../support/apiRecording'
-import { type FakeApiserver, startApiserver } from '../../support/apiserver'
-import type { ApiserverModel } from '../../support/apiserverModel'
-import { testClusterName } from '../../support/collectorHarness'
-import { allChanges, recordedCluster } from '../../support/recordReading'
+import { type ApiRecording, createApiRecording, kubeconfigFor, quickLimits } from '../../support/apiserver/apiRecording'
+import type { ApiserverModel } from '../../support/apiserver/apiserverModel'
+import { type FakeApiserver, startApiserver } from '../../support/apiserver/fakeApiserver'
+import {
+  clusterUid,
+  database,
+  databases,
+  definition,
+  paths,
+  pod,
+  smallCluster,
+} from '../../support/apiserver/smallCluster'
+import { testClusterName } from '../../support/collector/collectorHarness'
+import { allChanges, recordedCluster } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /** Tests which kinds are recorded when they are added, removed, forbidden or stored in another etcd. */

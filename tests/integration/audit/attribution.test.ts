@@ -21,10 +21,10 @@ import {
   type StoreReader,
   type StoreWriter,
 } from '../../../lib/store'
-import { clusterSettings } from '../../support/collectorHarness'
-import { etcdBinary } from '../../support/etcdBinaries'
-import { auditFile, readAuditText } from '../../support/recordedAudit'
-import { recordedCluster } from '../../support/recordReading'
+import { clusterSettings } from '../../support/collector/collectorHarness'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import { recordedCluster } from '../../support/history/readHistory'
+import { auditFile, readAuditText } from '../../support/history/recordedAudit'
 import { until } from '../../support/until'
 
 /** Joins the captured audit log of a control plane to an etcd snapshot of the same period. */

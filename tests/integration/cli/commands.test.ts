@@ -8,9 +8,9 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { runCli } from '../../support/commandLine'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { type Product, startProduct } from '../../support/product'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { type Product, startProduct } from '../../support/product/product'
+import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 /** Tests the CLI against a running instance, both over HTTP and directly on the database that the instance writes. */

@@ -8,8 +8,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterFilePath, readClusterFile } from '@/lib/demo/etcd/clusterFile'
 import { runningDemo, startDemo } from '@/lib/demo/startDemo'
 import type { StoreReader } from '@/lib/store'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { recordedCluster, recordedState } from '../../support/recordReading'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /** Tests the demo on a machine where etcd is not on the PATH and cannot be installed. */

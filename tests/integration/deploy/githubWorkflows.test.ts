@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { program } from '../../support/programs'
+import { program } from '../../support/processes/programs'
 
 const lint = (input: string) => spawnSync(program('actionlint'), ['-'], { input, encoding: 'utf8' })
 

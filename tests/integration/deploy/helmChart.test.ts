@@ -13,8 +13,8 @@ import type {
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { readConfig } from '@/lib/config/file/configFile'
-import { chart, helm, renderChart } from '../../support/helmChart'
-import { find, type Manifest, renderOverlay } from '../../support/kubernetesManifests'
+import { chart, helm, renderChart } from '../../support/deploy/helmChart'
+import { find, type Manifest, renderOverlay } from '../../support/deploy/kubernetesManifests'
 
 /** Tests the manifests that the chart renders. helmInstall.test.ts installs and runs them. */
 

@@ -6,10 +6,9 @@ import path from 'node:path'
 import type { V1ClusterRole, V1ConfigMap, V1NetworkPolicy, V1Service, V1StatefulSet } from '@kubernetes/client-node'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadSettings } from '@/lib/config/loadSettings'
-import { smallCluster } from '../../support/apiCluster'
-import { createApiRecording } from '../../support/apiRecording'
-import { startApiserver } from '../../support/apiserver'
-import { makeCertificates } from '../../support/etcdCertificates'
+import { createApiRecording } from '../../support/apiserver/apiRecording'
+import { startApiserver } from '../../support/apiserver/fakeApiserver'
+import { smallCluster } from '../../support/apiserver/smallCluster'
 import {
   kustomizeFolder as deploy,
   find,
@@ -17,8 +16,9 @@ import {
   renderOverlay as render,
   renderManifests,
   schemaErrors,
-} from '../../support/kubernetesManifests'
-import { readRecordedLists } from '../../support/recordedHistory'
+} from '../../support/deploy/kubernetesManifests'
+import { readRecordedLists } from '../../support/history/recordedHistory'
+import { makeCertificates } from '../../support/network/certificates'
 
 /** Tests the manifests that `kubectl apply -k` renders from `deploy/kubernetes`. */
 

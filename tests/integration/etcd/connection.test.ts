@@ -14,13 +14,13 @@ import {
   readKeyspace,
   scrapeMetrics,
 } from '../../../lib/etcd'
-import { describeNewestEtcd } from '../../support/describeEachEtcd'
-import { headRevision } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { clientTls, clusterSettings } from '../../support/etcdSettings'
-import { startWatch } from '../../support/etcdWatching'
-import { freePorts } from '../../support/freePorts'
-import { startTcpProxy } from '../../support/tcpProxy'
+import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
+import { headRevision } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { clientTls, clusterSettings } from '../../support/etcd/etcdSettings'
+import { startWatch } from '../../support/etcd/watchSession'
+import { freePorts } from '../../support/network/freePorts'
+import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
 const opened: { close(): void }[] = []

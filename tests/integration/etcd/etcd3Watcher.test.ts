@@ -4,9 +4,9 @@ import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '../../../lib/core/clock'
 import { watchKeyspace } from '../../../lib/etcd'
-import { startEtcd } from '../../support/etcdServer'
-import { clusterSettings } from '../../support/etcdSettings'
-import { startTcpProxy } from '../../support/tcpProxy'
+import { startEtcd } from '../../support/etcd/etcdServer'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
 /** Shows why etcdscope has its own watch. If etcd3 stops losing events here, revisit ADR 0020. */

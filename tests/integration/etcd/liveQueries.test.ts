@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../../lib/config/settings'
 import { systemClock } from '../../../lib/core/clock'
 import { createLiveEtcd } from '../../../lib/runtime/liveEtcd'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { clientTls, clusterSettings } from '../../support/etcdSettings'
-import { freePorts } from '../../support/freePorts'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { clientTls, clusterSettings } from '../../support/etcd/etcdSettings'
+import { freePorts } from '../../support/network/freePorts'
 
 /** Tests the queries that go directly to etcd: leases, users and the connection check. */
 

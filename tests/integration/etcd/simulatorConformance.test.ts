@@ -4,10 +4,10 @@ import { Etcd3, type ICompare, type IRequestOp } from 'etcd3'
 import { expect, it } from 'vitest'
 import { systemClock } from '../../../lib/core/clock'
 import { startSimulatedEtcd } from '../../../lib/simulation'
-import { startEtcd } from '../../support/etcdServer'
-import { clusterSettings } from '../../support/etcdSettings'
-import { asWitnessed, startWatch } from '../../support/etcdWatching'
-import { bytesOf, seededRandom } from '../../support/seededRandom'
+import { startEtcd } from '../../support/etcd/etcdServer'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { asWitnessed, startWatch } from '../../support/etcd/watchSession'
+import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 
 /** Sends the same calls to the simulated etcd and a real one, and compares the responses. */
 

@@ -12,11 +12,15 @@ import { outsideWritePrefix } from '../../../lib/kubernetes/describe/outsideWrit
 import { asServed } from '../../../lib/kubernetes/restore/asServed'
 import { encryption } from '../../../lib/query/values/encryption'
 import type { StoreReader } from '../../../lib/store'
-import { type ApiRecording, createApiRecording } from '../../support/apiRecording'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { runCli } from '../../support/commandLine'
-import { type ControlPlane, startControlPlane } from '../../support/controlPlane'
-import { allChanges, recordedCluster, recordedState } from '../../support/recordReading'
+import { type ApiRecording, createApiRecording } from '../../support/apiserver/apiRecording'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
+import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
+import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
 /**

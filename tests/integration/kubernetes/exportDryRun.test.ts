@@ -5,10 +5,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runCli } from '../../support/commandLine'
-import { type ControlPlane, startControlPlane } from '../../support/controlPlane'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
+import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
 import { byRun } from '../../support/longRun'
-import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
+import { runCli } from '../../support/product/runCli'
 
 /**
  * Restores the final state of the captured cluster behind a real API server, and dry-runs the exports of earlier

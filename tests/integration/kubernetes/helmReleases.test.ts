@@ -7,9 +7,9 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type ControlPlane, startControlPlane } from '../../support/controlPlane'
-import { type Product, startProduct } from '../../support/product'
-import { program } from '../../support/programs'
+import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
+import { program } from '../../support/processes/programs'
+import { type Product, startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
 /** Runs Helm on a real control plane. There are no Nodes, so a Deployment with replicas never becomes ready. */

@@ -2,8 +2,8 @@
 
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { type MemberWatching, watchMembers } from '../../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /** The members are restored from different snapshots, so they share a Raft log but have different data. */

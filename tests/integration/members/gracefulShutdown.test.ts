@@ -3,12 +3,12 @@
 import { readFile } from 'node:fs/promises'
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import type { EtcdVersion } from '../../support/etcdBinaries'
-import { startEtcd } from '../../support/etcdServer'
-import { clusterSettings } from '../../support/etcdSettings'
-import { startWatch } from '../../support/etcdWatching'
-import { watchMembers } from '../../support/memberWatching'
+import { watchMembers } from '../../support/collector/memberWatching'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
+import { startEtcd } from '../../support/etcd/etcdServer'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { startWatch } from '../../support/etcd/watchSession'
 import { until } from '../../support/until'
 
 /** How long etcd waits for open streams at shutdown, with the default election timeout. */

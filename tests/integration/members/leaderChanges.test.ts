@@ -1,9 +1,9 @@
 // @module-tag etcd
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { type MemberWatching, watchMembers } from '../../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /** Tests how leader changes of a real three-member cluster are recorded. */

@@ -2,8 +2,8 @@
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { member as memberContract } from '../../../lib/contract'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { type MemberWatching, watchMembers } from '../../support/memberWatching'
+import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /** Tests what member polling reports for a real three-member cluster. */

@@ -9,9 +9,9 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { stallMetric } from '@/lib/contract'
 import { openReader, type StoreReader } from '@/lib/store'
-import { bundleCollector } from '../../support/collectorBundle'
-import { testClusterName } from '../../support/collectorHarness'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { bundleCollector } from '../../support/collector/collectorBundle'
+import { testClusterName } from '../../support/collector/collectorHarness'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /** The collector is paused this long, as on a suspended or swapping machine, while etcd stays healthy. */

@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { clusterSnapshot } from '../../../lib/contract'
 import type { ClusterRow, StoreReader } from '../../../lib/store'
-import { type CollectorHarness, createCollectorHarness } from '../../support/collectorHarness'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type CollectorHarness, createCollectorHarness } from '../../support/collector/collectorHarness'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 /** Tests the member data that the complete collector writes, by reading it back from the store. */

@@ -13,14 +13,18 @@ import { ruleFileOf } from '../../../lib/alerts/rules/ruleFile'
 import type { AlertRuleInput } from '../../../lib/contract'
 import { snapshotOf } from '../../../lib/query/common/recordedSnapshot'
 import { queryOf } from '../../../lib/query/service/grafanaDashboard'
-import { type RunningAlerts, startAlerts, testRule } from '../../support/alertEngine'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { freePorts } from '../../support/freePorts'
-import { startHttpReceiver } from '../../support/httpReceiver'
-import { program } from '../../support/programs'
-import { type RunningProgram, startPrometheusProgram } from '../../support/prometheusPrograms'
-import { recordedCluster } from '../../support/recordReading'
+import { type RunningAlerts, startAlerts, testRule } from '../../support/alerts/alertEngine'
+import { startHttpReceiver } from '../../support/alerts/httpReceiver'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { recordedCluster } from '../../support/history/readHistory'
+import { freePorts } from '../../support/network/freePorts'
+import { program } from '../../support/processes/programs'
+import { type RunningProgram, startPrometheusProgram } from '../../support/prometheus/prometheusPrograms'
 import { until } from '../../support/until'
 import { fakeChannel } from '../../unit/alerts/notify/notifyFixture'
 

@@ -2,10 +2,10 @@
 // @module-tag prometheus
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { freePorts } from '../../support/freePorts'
-import { type Product, startProduct } from '../../support/product'
-import { type RunningProgram, startPrometheusProgram } from '../../support/prometheusPrograms'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { freePorts } from '../../support/network/freePorts'
+import { type Product, startProduct } from '../../support/product/product'
+import { type RunningProgram, startPrometheusProgram } from '../../support/prometheus/prometheusPrograms'
 import { until } from '../../support/until'
 
 /** Runs the queries of the Grafana dashboard on a Prometheus that scrapes the product twice, like two replicas. */

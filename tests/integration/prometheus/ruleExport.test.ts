@@ -6,9 +6,9 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { ruleFileOf } from '../../../lib/alerts/rules/ruleFile'
 import type { AlertRuleInput } from '../../../lib/contract'
-import { testRule } from '../../support/alertEngine'
-import { program } from '../../support/programs'
-import { seededRandom } from '../../support/seededRandom'
+import { testRule } from '../../support/alerts/alertEngine'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { program } from '../../support/processes/programs'
 import { temporaryFolder } from '../../unit/store/recordFixture'
 
 /** Checks and evaluates the exported rules with promtool, using series in etcd's format. */

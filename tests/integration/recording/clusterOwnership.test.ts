@@ -5,8 +5,8 @@ import { Etcd3 } from 'etcd3'
 import postgres from 'postgres'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { residentMiB } from '../../bench/measure'
-import { type Fleet, startFleet } from '../../support/fleet'
-import { recordedCluster } from '../../support/recordReading'
+import { type Fleet, startFleet } from '../../support/collector/fleet'
+import { recordedCluster } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /** Tests collectors of one cluster on PostgreSQL with a slow server, clock skew and a pause inside a transaction. */

@@ -2,14 +2,18 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StoreReader } from '../../../lib/store'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { etcdBinary } from '../../support/etcdBinaries'
-import { headRevision, witnessEvents, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import { headRevision, witnessEvents, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { writeSeededLoad } from '../../support/etcd/seededLoad'
+import { recordedCluster, recordedEvents, recordedState } from '../../support/history/readHistory'
 import { byRun } from '../../support/longRun'
-import { recordedCluster, recordedEvents, recordedState } from '../../support/recordReading'
-import { writeSeededLoad } from '../../support/seededLoad'
 
 /** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
 

@@ -2,13 +2,17 @@
 
 import path from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { describeNewestEtcd } from '../../support/describeEachEtcd'
-import type { EtcdVersion } from '../../support/etcdBinaries'
-import { headRevision, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { allChanges, recordedCluster, recordedState } from '../../support/recordReading'
-import { writeSeededLoad } from '../../support/seededLoad'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
+import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
+import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { writeSeededLoad } from '../../support/etcd/seededLoad'
+import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /** Revisions that cannot be recorded must become one gap with exact bounds. The states after the gap must be exact. */

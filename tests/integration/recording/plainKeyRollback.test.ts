@@ -6,11 +6,15 @@ import path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exportKeys } from '@/lib/query/changes/export'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { installedEtcd } from '../../support/etcdBinaries'
-import { headRevision, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { installedEtcd } from '../../support/etcd/etcdBinaries'
+import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 describeEachEtcd('plain keys on etcd %s', (version) => {

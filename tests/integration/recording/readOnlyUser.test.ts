@@ -3,11 +3,15 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type ClusterSnapshot, clusterSnapshot } from '@/lib/contract'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { headRevision, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { recordedCluster, recordedState } from '../../support/recordReading'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /** A user with the role from the README, which can only read keys. The tested etcd 3.5 restricts Status to root. */

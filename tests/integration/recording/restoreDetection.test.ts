@@ -3,10 +3,14 @@
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { StoreReader } from '@/lib/store'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../../support/collectorHarness'
-import { headRevision, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { recordedCluster, recordedState } from '../../support/recordReading'
+import {
+  type CollectorHarness,
+  createCollectorHarness,
+  testClusterName,
+} from '../../support/collector/collectorHarness'
+import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 
 /**

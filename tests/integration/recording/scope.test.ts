@@ -15,14 +15,14 @@ import {
   clusterSettings,
   createCollectorHarness,
   testClusterName,
-} from '../../support/collectorHarness'
-import { startControlPlane } from '../../support/controlPlane'
-import { describeEachEtcd } from '../../support/describeEachEtcd'
-import { headRevision, witnessState } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { allChanges, recordedCluster, recordedState } from '../../support/recordReading'
-import { openTables } from '../../support/recordTables'
-import { startTcpProxy } from '../../support/tcpProxy'
+} from '../../support/collector/collectorHarness'
+import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { openTables } from '../../support/history/databaseTables'
+import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
+import { startControlPlane } from '../../support/kubernetes/controlPlane'
+import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
 const scoped = (lists) => scopeOf(lists, (list) => list)

@@ -8,14 +8,14 @@ import {
   clusterSettings,
   createCollectorHarness,
   testClusterName,
-} from '../../support/collectorHarness'
-import { describeNewestEtcd } from '../../support/describeEachEtcd'
-import type { EtcdVersion } from '../../support/etcdBinaries'
-import { headRevision } from '../../support/etcdOracle'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
-import { recordedCluster } from '../../support/recordReading'
-import { openTables } from '../../support/recordTables'
-import { writeSeededLoad } from '../../support/seededLoad'
+} from '../../support/collector/collectorHarness'
+import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
+import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
+import { headRevision } from '../../support/etcd/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { writeSeededLoad } from '../../support/etcd/seededLoad'
+import { openTables } from '../../support/history/databaseTables'
+import { recordedCluster } from '../../support/history/readHistory'
 
 /** Tests `compareState`, which compares the latest stored state with etcd and reports the first key that differs. */
 

@@ -1,9 +1,9 @@
 // @module-tag etcd
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type EtcdCluster, startEtcd } from '../../support/etcdServer'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { isLongRun } from '../../support/longRun'
-import { type Product, startProduct } from '../../support/product'
+import { type Product, startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
 /** Tests deeply nested and very large input on a product whose processes have a 384 MB heap. */

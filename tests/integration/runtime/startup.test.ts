@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openWriter } from '../../../lib/store'
-import { isRunning, processTree } from '../../support/processTable'
-import { startProduct } from '../../support/product'
-import { openTables } from '../../support/recordTables'
+import { openTables } from '../../support/history/databaseTables'
+import { isRunning, processTree } from '../../support/processes/processTable'
+import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
 /** Tests startup and shutdown of the built program. `npm test` builds it first. */

@@ -2,9 +2,9 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
-import { startEtcd } from '../../support/etcdServer'
-import { startHttpReceiver } from '../../support/httpReceiver'
-import { startProduct } from '../../support/product'
+import { startHttpReceiver } from '../../support/alerts/httpReceiver'
+import { startEtcd } from '../../support/etcd/etcdServer'
+import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
 const span = z.object({

@@ -1,6 +1,6 @@
 import { hexOfId } from '@/lib/core/int64'
 import type { StoreReader } from '@/lib/store'
-import { recordedCluster } from '../../support/recordReading'
+import { recordedCluster } from '../../support/history/readHistory'
 import type { GroundTruth } from './groundTruth'
 
 /**

@@ -1,6 +1,6 @@
 import type { ClusterRow, GapRow, StoreReader } from '@/lib/store'
-import type { WitnessEvent } from '../../support/etcdOracle'
-import { allChanges, recordedCluster, recordedEvents, recordedState } from '../../support/recordReading'
+import type { WitnessEvent } from '../../support/etcd/etcdOracle'
+import { allChanges, recordedCluster, recordedEvents, recordedState } from '../../support/history/readHistory'
 import type { GroundTruth, Incarnation } from './groundTruth'
 
 /**

@@ -1,6 +1,6 @@
 import { hexOfId } from '@/lib/core/int64'
 import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/simulation'
-import type { WitnessEvent } from '../../support/etcdOracle'
+import type { WitnessEvent } from '../../support/etcd/etcdOracle'
 
 /** The ground truth of one incarnation of the cluster, including compacted events. A restore starts a new one. */
 export interface Incarnation {

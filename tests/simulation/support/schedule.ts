@@ -1,6 +1,6 @@
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
-import { bytesOf, seededRandom } from '../../support/seededRandom'
+import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 import { GroundTruth } from './groundTruth'
 import { memberNames, runWorld, type SharedDatabase, type World, type WorldPlan, type WorldResult } from './runWorld'
 

@@ -8,8 +8,8 @@ import { identityOfClaims } from '@/lib/access/identity'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { systemClock } from '@/lib/core/clock'
 import { type AccessStore, type OperatorWriter, openAccessStore, openOperatorWriter } from '@/lib/store'
-import { freePorts } from '../../support/freePorts'
-import { type ProviderShape, startIdentityProvider } from '../../support/identityProvider'
+import { freePorts } from '../../support/network/freePorts'
+import { type ProviderShape, startIdentityProvider } from '../../support/network/identityProvider'
 import { openTemporaryStore } from '../api/recordedStore'
 
 /** oidc-provider simulates each provider, with the claims and client authentication that the provider documents. */

@@ -4,8 +4,8 @@ import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { alertRuleInput } from '@/lib/contract'
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
-import { changeRow, clusterRow } from '../../support/fakeReader'
-import { eventsOf, recordPlain } from '../../support/plainHistory'
+import { changeRow, clusterRow } from '../../support/fakes/fakeReader'
+import { eventsOf, recordPlain } from '../../support/history/plainHistory'
 import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './fakeHistory'
 
 /** The minute at which a fault starts. A gauge is affected in that sample, and a counter from the next one. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ChangeFeed } from '@/lib/alerts/evaluation/changeFeed'
 import { ChangeTally } from '@/lib/alerts/evaluation/changeTally'
-import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakes/fakeReader'
 
 it('counts changes with future timestamps immediately, and expires them after the window', async () => {
   const record = { ...emptyRecord(), clusters: [clusterRow()], rows: [changeRow('a', 10), changeRow('a', 11)] }

@@ -4,7 +4,7 @@ import type { Measured } from '@/lib/alerts/evaluation/measured'
 import type { ClusterView } from '@/lib/alerts/evaluation/view'
 import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
 import { type AlertStore, type OperatorWriter, openAlertStore, openOperatorWriter } from '@/lib/store'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
 import { type TestRecord, testRecord } from '../store/recordFixture'
 
 /** Runs alert engines on a real store. The test controls the clock and the measured values. */

@@ -2,7 +2,7 @@ import { healthOfStatus } from '@/lib/kubernetes/kinds/health/builtInHealth'
 import type { StoredSample, StoredSeries } from '@/lib/store'
 import type { RolloutRow, StatusLane, StepStatus } from '@/lib/store/interfaces/workloads'
 import type { LeaderChangeInput, StoreReader } from '@/lib/store/store'
-import { clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
+import { clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakes/fakeReader'
 
 /** An in-memory history to evaluate rules on. It has a sample every 15 s, and times are minutes since `start`. */
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
-import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/testObjects'
 
 /** A workload state may only depend on changes up to the evaluation time. */

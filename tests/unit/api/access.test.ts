@@ -5,7 +5,7 @@ import { type Endpoint, type EndpointName, endpoints, type Grant, keepAll } from
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openAccessStore, openAuditStore, openOperatorWriter } from '@/lib/store'
-import { accessSettings, noChannels, openToAll } from '../../support/fakeOperator'
+import { accessSettings, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore, scenario } from './recordedStore'
 import { callRoute } from './routes'
 

@@ -11,7 +11,7 @@ import {
   openOperatorWriter,
   type StoreWriter,
 } from '@/lib/store'
-import { noChannels, openToAll } from '../../support/fakeOperator'
+import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore } from './recordedStore'
 import { callRoute } from './routes'
 

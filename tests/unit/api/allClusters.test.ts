@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { ChangeInput } from '@/lib/store'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
 import { callRoute } from './routes'
 

@@ -9,7 +9,7 @@ import { systemClock } from '@/lib/core/clock'
 import type { KeyEvent } from '@/lib/etcd'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
-import { noChannels, openToAll } from '../../support/fakeOperator'
+import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { testRecord } from '../store/recordFixture'
 import { callRoute } from './routes'
 

@@ -3,7 +3,7 @@ import { limitedReader } from '@/lib/access/limitedReader'
 import { deletions } from '@/lib/query/changes/deletions'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { StoreReader } from '@/lib/store'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
 import { callRoute } from './routes'
 

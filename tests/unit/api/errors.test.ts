@@ -3,8 +3,15 @@ import type { z } from 'zod'
 import { type Endpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
 import { createHostPolicy } from '@/lib/http/hostPolicy'
 import { provideServerContext } from '@/lib/query/service/serverContext'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
-import { changeRow, clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
+import {
+  changeRow,
+  clusterRow,
+  emptyRecord,
+  epochRow,
+  type FakeRecord,
+  fakeReader,
+} from '../../support/fakes/fakeReader'
 import { callRoute, callUnknownRoute } from './routes'
 
 let record: FakeRecord

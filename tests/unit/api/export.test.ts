@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { restorableObject } from '@/lib/kubernetes/restore/restorableObject'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { ChangeInput, StoreReader } from '@/lib/store'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
 import { callRoute } from './routes'
 

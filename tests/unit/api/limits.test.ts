@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { limits } from '@/lib/http/limits'
 import { provideServerContext } from '@/lib/query/service/serverContext'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 import { callRoute } from './routes'
 
 it("keeps an export's slot until it ends, and returns 429 with Retry-After above the limit", async () => {

@@ -2,9 +2,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Caller } from '@/lib/access'
 import { type EndpointName, endpoints } from '@/lib/contract'
 import { provideServerContext } from '@/lib/query/service/serverContext'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
+import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 import { callRoute } from './routes'
 
 /** Compares what an unrestricted caller and a caller limited to one namespace see of a recorded cluster. */

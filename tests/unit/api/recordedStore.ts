@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@/lib/core/clock'
 import { type ChangeInput, openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
-import { createDatabase } from '../../support/postgresServer'
+import { createDatabase } from '../../support/postgresql/postgresServer'
 
 /** Opens a new database: PostgreSQL after `usePostgresql`, and a SQLite file otherwise. */
 export async function openTemporaryStore(): Promise<{

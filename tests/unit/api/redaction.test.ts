@@ -8,7 +8,7 @@ import type { KeyEvent } from '@/lib/etcd'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
-import { noChannels, openToAll } from '../../support/fakeOperator'
+import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { testRecord } from '../store/recordFixture'
 import { callRoute } from './routes'
 

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { type EndpointName, endpoints } from '@/lib/contract'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { ClusterRef, Ownership, StoreWriter } from '@/lib/store'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore, scenario, startMs } from './recordedStore'
 import { callRoute } from './routes'
 

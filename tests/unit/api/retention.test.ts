@@ -3,7 +3,7 @@ import { endpoints, keepAll, type ResponseOf, type RetentionPolicy } from '@/lib
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
-import { noChannels, openToAll } from '../../support/fakeOperator'
+import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
 import { callRoute } from './routes'
 

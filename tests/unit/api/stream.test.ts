@@ -2,9 +2,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { changedFrame, resyncFrame } from '@/lib/contract'
 import { eventStream, LiveHub } from '@/lib/live'
 import { provideServerContext } from '@/lib/query/service/serverContext'
-import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
-import { clusterRow, emptyRecord, type FakeRecord, fakeReader } from '../../support/fakeReader'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
+import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
+import { clusterRow, emptyRecord, type FakeRecord, fakeReader } from '../../support/fakes/fakeReader'
 import { callRoute } from './routes'
 
 let record: FakeRecord

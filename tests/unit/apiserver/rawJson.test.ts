@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { linesOf } from '@/lib/apiserver/linesOf'
 import { parseWatchLine, storedValueOf } from '@/lib/apiserver/parseObject'
 import { elementsOf, withoutMember } from '@/lib/apiserver/rawJson'
-import { readRecordedStreams } from '../../support/recordedStreams'
+import { readRecordedStreams } from '../../support/apiserver/recordedStreams'
 
 describe('withoutMember', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type Mergeable, type MergerLimits, RevisionMerger } from '@/lib/apiserver/revisionMerger'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 const limits: MergerLimits = { holdMs: 1_000, holdUnopenedMs: 10_000, settleMs: 100, heldBytes: 1_000 }
 

@@ -4,7 +4,7 @@ import { applicationsResponse } from '@/lib/contract'
 import { applications } from '@/lib/query/applications/applications'
 import { exportKeys } from '@/lib/query/changes/export'
 import { cluster } from '@/lib/query/service/clusters'
-import { eventsOf, patroniEvents, recordPlain } from '../../support/plainHistory'
+import { eventsOf, patroniEvents, recordPlain } from '../../support/history/plainHistory'
 
 /** The expected values are the operations that tests/fixtures/patroni/README.md lists. */
 

@@ -5,7 +5,7 @@ import { readConfig } from '@/lib/config/file/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
 import { diff } from '@/lib/query/values/diff'
-import { eventsOf, recordPlain } from '../../support/plainHistory'
+import { eventsOf, recordPlain } from '../../support/history/plainHistory'
 
 async function record(writes, options?) {
   const recorded = await recordPlain(eventsOf(writes), options)

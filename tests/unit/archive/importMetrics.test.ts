@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { importMetrics, type MetricImportOptions } from '@/lib/archive/importMetrics'
 import { systemClock } from '@/lib/core/clock'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { type TestRecord, temporaryFolder, testRecord } from '../store/recordFixture'
 
 const start = Date.UTC(2026, 0, 5)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { attribute } from '@/lib/audit/attribution/attribute'
 import { type RecordedChange, versionsOf } from '@/lib/audit/attribution/versions'
-import { configMapRequest, type EventOptions } from '../../support/auditEvents'
+import { configMapRequest, type EventOptions } from '../../support/history/auditEvents'
 
 const startMs = Date.parse('2026-01-05T09:00:00Z')
 type Change = [op: RecordedChange['op'], recordedMs: number, manager: string | null, name?: string, origin?: 'resync']

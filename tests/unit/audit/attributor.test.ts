@@ -2,9 +2,9 @@ import { expect, it, onTestFinished } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { systemClock } from '@/lib/core/clock'
 import { type AuditRequest, openAuditStore, openReader, upgradeDatabase } from '@/lib/store'
-import { configMapRequest } from '../../support/auditEvents'
-import { openTables } from '../../support/recordTables'
-import { unpackDatabase } from '../../support/releasedRecord'
+import { configMapRequest } from '../../support/history/auditEvents'
+import { openTables } from '../../support/history/databaseTables'
+import { unpackDatabase } from '../../support/history/releasedDatabase'
 import { change, temporaryFolder, testRecord } from '../store/recordFixture'
 
 const { signal } = new AbortController()

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { readAuditBatches } from '@/lib/archive/auditFile'
 import { requestOf } from '@/lib/audit/requestOf'
 import type { AuditRequest } from '@/lib/store'
-import { auditFile, readAuditRequests, readAuditText } from '../../support/recordedAudit'
+import { auditFile, readAuditRequests, readAuditText } from '../../support/history/recordedAudit'
 
 const signal = new AbortController().signal
 const lines = readAuditText('audit.log.gz').trimEnd().split('\n')

@@ -4,7 +4,7 @@ import { type RecordedChange, versionsOf } from '@/lib/audit/attribution/version
 import { parseKey } from '@/lib/kubernetes/decode/parseKey'
 import { deletionRequested } from '@/lib/kubernetes/describe/phrases'
 import type { AuditRequest } from '@/lib/store'
-import { readAuditRequests, readAuditRevisions, readAuditTruth } from '../../support/recordedAudit'
+import { readAuditRequests, readAuditRevisions, readAuditTruth } from '../../support/history/recordedAudit'
 
 /** Tests the hardest case: no field managers and no values, as if everything were encrypted. */
 

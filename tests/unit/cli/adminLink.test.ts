@@ -2,8 +2,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import { hashOfSecret } from '@/lib/access/secret'
 import { systemClock } from '@/lib/core/clock'
 import { openOperatorWriter } from '@/lib/store'
-import { runCli } from '../../support/commandLine'
-import { unpackDatabase } from '../../support/releasedRecord'
+import { unpackDatabase } from '../../support/history/releasedDatabase'
+import { runCli } from '../../support/product/runCli'
 import { temporaryFolder } from '../store/recordFixture'
 
 it('admin-link prints a single-use link that creates an admin', async () => {

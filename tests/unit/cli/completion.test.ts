@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { scripts } from '@/lib/cli/completion/scripts'
-import { runCli } from '../../support/commandLine'
-import { unpackDatabase } from '../../support/releasedRecord'
+import { unpackDatabase } from '../../support/history/releasedDatabase'
+import { runCli } from '../../support/product/runCli'
 
 let folder = ''
 let env: Record<string, string> = {}

@@ -3,7 +3,7 @@ import { followChanges } from '@/lib/cli/followChanges'
 import { openDatabaseSource } from '@/lib/cli/source/databaseSource'
 import type { Source } from '@/lib/cli/source/source'
 import { ScopeError } from '@/lib/core/errors'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { change, testRecord } from '../store/recordFixture'
 
 /** Wraps a source so that requests fail and the stream disconnects at random, as during server restarts. */

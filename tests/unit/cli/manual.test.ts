@@ -5,7 +5,7 @@ import { exitCodeDescriptions } from '@/lib/cli/exitCodes'
 import { formatOption } from '@/lib/cli/help'
 import { usageOf } from '@/lib/cli/parseCommandLine'
 import { formatOptions, sourceOptions } from '@/lib/cli/queryCommand'
-import { code, generatedNotice, markdownTable } from '../../support/referencePage'
+import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 
 const specs = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)
 const commonOptions: Record<string, OptionSpec> = { ...sourceOptions, ...formatOptions }

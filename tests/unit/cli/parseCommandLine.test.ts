@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { commands } from '@/lib/cli/commands'
 import { parseCommandLine } from '@/lib/cli/parseCommandLine'
-import { runCli } from '../../support/commandLine'
+import { runCli } from '../../support/product/runCli'
 
 const head = 'aB'.repeat(32)
 

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { changesResponse, historyResponse } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
-import { runCli } from '../../support/commandLine'
-import { unpackDatabase } from '../../support/releasedRecord'
+import { unpackDatabase } from '../../support/history/releasedDatabase'
+import { runCli } from '../../support/product/runCli'
 import { change } from '../store/recordFixture'
 
 /** Runs the query commands in this process against the recorded history of a Kubernetes cluster. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { runCli } from '../../support/commandLine'
-import { freePorts } from '../../support/freePorts'
-import { startHttpReceiver } from '../../support/httpReceiver'
+import { startHttpReceiver } from '../../support/alerts/httpReceiver'
+import { freePorts } from '../../support/network/freePorts'
+import { runCli } from '../../support/product/runCli'
 
 const empty = JSON.stringify({ items: [], nextCursor: null })
 const problemResponse = (status: number, code: string, detail: string) => ({

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { deriveUnwatched } from '@/lib/collector/deriveUnwatched'
 import { systemClock } from '@/lib/core/clock'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 
 /** The history of an unwatched cluster, which an older version left without derived workloads. */
 let record: WorkloadDatabase

@@ -11,8 +11,8 @@ import { RevisionChecker } from '@/lib/collector/members/consistency/revisionChe
 import type { MemberStatus } from '@/lib/collector/members/memberTransport'
 import { clusterSamples } from '@/lib/collector/members/metrics/clusterSamples'
 import type { KnownMember } from '@/lib/collector/members/polling/knownMembers'
-import { statusOf } from '../../support/fakeMembers'
-import { seededRandom } from '../../support/seededRandom'
+import { statusOf } from '../../support/fakes/fakeMembers'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 const reading = (revision: number, applied: number, committed = applied): IndexReading => {
   return { revision: BigInt(revision), appliedIndex: BigInt(applied), committedIndex: BigInt(committed) }

@@ -3,9 +3,9 @@ import { Membership } from '@/lib/collector/etcd/membership'
 import { startMembers } from '@/lib/collector/members'
 import { healthOf, quorumOf } from '@/lib/contract'
 import { ScopeError } from '@/lib/core/errors'
-import { clusterSettings } from '../../support/collectorHarness'
-import { metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
-import { createFakeWriter } from '../../support/fakeWriter'
+import { clusterSettings } from '../../support/collector/collectorHarness'
+import { metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
+import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
 const noQuorum = new ScopeError('UNREACHABLE', 'timed out')
 const stray = statusOf('c', 'c', { clusterId: 'c2' })

@@ -4,7 +4,7 @@ import type { ListedMember, MemberSource } from '@/lib/collector/members/memberT
 import { matchMembers } from '@/lib/collector/members/polling/knownMembers'
 import { MemberRoutes } from '@/lib/collector/members/polling/memberRoutes'
 import type { RouteResult } from '@/lib/collector/members/polling/statusRound'
-import { statusOf } from '../../support/fakeMembers'
+import { statusOf } from '../../support/fakes/fakeMembers'
 
 const listed = (id: string, url?: string): ListedMember => ({
   id,

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { type MemberWatch, startMembers } from '@/lib/collector/members'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { ScopeError } from '@/lib/core/errors'
-import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
-import { createFakeWriter } from '../../support/fakeWriter'
+import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
+import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
 /** Starts a complete member watch on a fake clock, with accessors for what it records. */
 

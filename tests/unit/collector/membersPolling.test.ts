@@ -4,7 +4,7 @@ import { MemberRoutes } from '@/lib/collector/members/polling/memberRoutes'
 import { StatusPoller } from '@/lib/collector/members/polling/statusPoller'
 import { VitalsTracker } from '@/lib/collector/members/polling/vitals'
 import { ScopeError } from '@/lib/core/errors'
-import { type FakeMembers, listedAs, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
+import { type FakeMembers, listedAs, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 
 function pollerOf(world: FakeMembers, ...endpoints: string[]) {
   const { timing, clock } = world

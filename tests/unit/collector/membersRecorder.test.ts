@@ -3,7 +3,7 @@ import { MemberRecorder } from '@/lib/collector/members/memberRecorder'
 import { ScopeError } from '@/lib/core/errors'
 import { FailureLog } from '@/lib/core/failureLog'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
-import { createFakeWriter } from '../../support/fakeWriter'
+import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
 const states: MemberStateInput[] = [{ memberId: 'a', name: 'm1', state: 'leader', term: 2n }]
 const change = (term: bigint): LeaderChangeInput => ({

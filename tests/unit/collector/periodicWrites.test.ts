@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createPeriodicWrites, writeIntervalMs } from '@/lib/collector/periodicWrites'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
 
 function running() {
   const clock = new FakeClock()

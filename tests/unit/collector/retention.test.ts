@@ -4,7 +4,7 @@ import { clusterDefaults } from '@/lib/config/clusters/clusterDefaults'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { keepAll, type RetentionPolicy } from '@/lib/contract'
 import { openOperatorWriter } from '@/lib/store'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
 
 const hourMs = 3_600_000

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { followingEvents } from '@/lib/collector/recording/eventBatch'
 import { boundTimes, observedTime, type TimedChange } from '@/lib/collector/recording/writeTimes'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 const changes = (...rows: [revision: number, ms: number | null][]): TimedChange[] =>
   rows.map(([revision, ms]) => ({ revision: BigInt(revision), written: ms === null ? null : { ms, stamped: true } }))

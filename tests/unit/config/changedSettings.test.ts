@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { describeChanges, isSameSetting, reloadedSettings, settingsNeedingRestart } from '@/lib/config/changedSettings'
 import { withFileContents } from '@/lib/config/file/namedFile'
 import { loadSettings } from '@/lib/config/loadSettings'
-import { runCli } from '../../support/commandLine'
+import { runCli } from '../../support/product/runCli'
 import { temporaryFolder } from '../store/recordFixture'
 
 let cwd = ''

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { readTls } from '@/lib/config/file/tlsFiles'
-import { makeCertificates } from '../../support/etcdCertificates'
+import { makeCertificates } from '../../support/network/certificates'
 
 it('keeps the last valid TLS files during a partial update, and follows a symlink swap', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-reload-'))

@@ -4,7 +4,7 @@ import { secretNames } from '@/lib/config/alerts/configChannels'
 import { configFile } from '@/lib/config/schema/configSchema'
 import { alertRuleInput, channelInput } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/alerts/channelKinds'
-import { code, generatedNotice, markdownTable } from '../../support/referencePage'
+import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 
 interface Schema {
   readonly description?: string

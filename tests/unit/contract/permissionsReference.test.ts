@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { z } from 'zod'
 import { type Endpoint, endpoints } from '@/lib/contract'
 import { endpointDenialReason } from '@/lib/contract/access/permissions'
-import { code, generatedNotice, markdownTable } from '../../support/referencePage'
+import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 
 type AnyEndpoint = Endpoint<z.ZodObject, z.ZodObject, unknown>
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createBoundedCache } from '@/lib/core/boundedCache'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 describe('createBoundedCache', () => {
   it('returns only the latest value of a key, regardless of evictions', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { compileLinearRegex, regexError } from '@/lib/core/parse/linearRegex'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 describe('linear regular expressions', () => {
   it.each<[string, string, boolean]>([

@@ -14,8 +14,8 @@ import { connectionEnd } from '@/lib/etcd/connection/connectionEnd'
 import { withMember } from '@/lib/etcd/connection/memberConnection'
 import { scrapeMetrics } from '@/lib/etcd/metrics/scrapeMetrics'
 import { otlpCredentials } from '@/lib/runtime/otlpCredentials'
-import { type Certificates, makeCertificates } from '../../support/etcdCertificates'
-import { clusterSettings } from '../../support/etcdSettings'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { type Certificates, makeCertificates } from '../../support/network/certificates'
 
 let folder: string
 let certificates: Certificates

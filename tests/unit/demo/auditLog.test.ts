@@ -6,7 +6,7 @@ import { openAuditLog } from '@/lib/demo/audit/auditLog'
 import { createReaders } from '@/lib/demo/audit/readers'
 import { requestForWrite } from '@/lib/demo/audit/requestForWrite'
 import { createDirector } from '@/lib/demo/story/director'
-import { createDemoWorld } from '../../support/demoWorld'
+import { createDemoWorld } from '../../support/fakes/demoWorld'
 import { temporaryFolder } from '../store/recordFixture'
 
 describe('the demo’s audit log', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { keepLease } from '@/lib/demo/leases'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
 
 it('revokes overdue leases, including those of an earlier run, even if etcd never expires them', async () => {
   const clock = new FakeClock()

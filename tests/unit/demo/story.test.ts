@@ -4,7 +4,7 @@ import { setCondition } from '@/lib/demo/controllers/conditions'
 import { createDirector } from '@/lib/demo/story/director'
 import { nextVersion } from '@/lib/demo/story/episodes'
 import { decodeObject } from '@/lib/kubernetes/decode/decodeObject'
-import { createDemoWorld } from '../../support/demoWorld'
+import { createDemoWorld } from '../../support/fakes/demoWorld'
 
 const seed = 20260115
 

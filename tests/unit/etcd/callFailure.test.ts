@@ -4,7 +4,7 @@ import { status } from '@grpc/grpc-js'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { explainFailure, isStaleToken, RevisionCompactedError } from '@/lib/etcd/connection/callFailure'
 import { parseEndpoint } from '@/lib/etcd/connection/endpoint'
-import { clusterSettings } from '../../support/etcdSettings'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
 
 const endpoint = parseEndpoint('http://10.0.4.13:2379')
 const anonymous = clusterSettings([endpoint.url])

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { connectMember, historyTooLarge } from '@/lib/etcd'
 import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
-import { clusterSettings } from '../../support/etcdSettings'
-import { seededRandom } from '../../support/seededRandom'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 let etcd: SimulatedEtcd
 const serverWithoutMetrics = createServer((_, response) => response.writeHead(404).end())

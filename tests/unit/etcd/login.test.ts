@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
 import { createLogin, type LoginConnection, loginOf } from '@/lib/etcd/connection/login'
-import { clusterSettings } from '../../support/etcdSettings'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { clusterSettings } from '../../support/etcd/etcdSettings'
+import { FakeClock } from '../../support/fakes/fakeClock'
 
 const rejected = new ScopeError('UNAUTHENTICATED', 'refused')
 const unreachable = new ScopeError('UNREACHABLE', 'down')

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { KnownMember } from '@/lib/collector/members/polling/knownMembers'
 import { headOf } from '@/lib/collector/members/polling/knownMembers'
 import { majorityRevision } from '@/lib/etcd'
-import { listedAs, statusOf } from '../../support/fakeMembers'
+import { listedAs, statusOf } from '../../support/fakes/fakeMembers'
 
 it.each([
   { what: 'no member responds', revisions: [], head: null },

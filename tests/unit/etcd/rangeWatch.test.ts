@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { wholeKeyspace } from '@/lib/etcd/reads/keyRanges'
 import { mergeWatches } from '@/lib/etcd/watch/mergeWatches'
 import { RangeWatcher } from '@/lib/etcd/watch/rangeWatcher'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 const event = (revision: number, key = 'k') => ({ modRevision: BigInt(revision), key })
 

@@ -5,7 +5,7 @@ import { WatchAssembly } from '@/lib/etcd/watch/watchAssembly'
 import { defaultWatchLimits, type WatchLimits } from '@/lib/etcd/watch/watchLimits'
 import type { KeyEvent } from '@/lib/etcd/wire/keyValue'
 import type { WatchRequest, WatchResponse } from '@/lib/etcd/wire/watch'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { WatchServerModel } from './watchServerModel'
 
 const batchRevisions = 10

@@ -4,7 +4,7 @@ import { connect } from 'node:tls'
 import { expect, it, onTestFinished } from 'vitest'
 import { serverTls } from '@/lib/config/server/serverTls'
 import { createTlsServer } from '@/lib/http/tlsServer'
-import { makeCertificates } from '../../support/etcdCertificates'
+import { makeCertificates } from '../../support/network/certificates'
 import { until } from '../../support/until'
 import { temporaryFolder } from '../store/recordFixture'
 

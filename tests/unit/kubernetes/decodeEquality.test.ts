@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { presentValue } from '@/lib/kubernetes'
-import { liveKeysAt, readRecordedHistory, readRecordedLists } from '../../support/recordedHistory'
+import { liveKeysAt, readRecordedHistory, readRecordedLists } from '../../support/history/recordedHistory'
 
 type Item = { metadata: { uid: string; resourceVersion: string; name: string } } & Record<string, unknown>
 

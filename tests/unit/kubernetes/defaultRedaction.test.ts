@@ -6,9 +6,9 @@ import { parseKey } from '@/lib/kubernetes/decode/parseKey'
 import { recordedResource } from '@/lib/kubernetes/decode/storagePrefix'
 import { findProbableCredentials } from '@/lib/kubernetes/redact/findProbableCredentials'
 import { restorePart } from '@/lib/query/changes/exportLines'
-import { canary, hasCanary, pemOf, planted, protobufOf } from '../../support/plantedCredentials'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { bytesOf, seededRandom } from '../../support/seededRandom'
+import { canary, hasCanary, pemOf, planted, protobufOf } from '../../support/generators/plantedCredentials'
+import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { change } from '../store/recordFixture'
 
 const fingerprintKey = Buffer.alloc(32, 7)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { decodeObject } from '@/lib/kubernetes/decode/decodeObject'
 import { messageOfKind } from '@/lib/kubernetes/decode/tables'
 import descriptors from '@/lib/kubernetes/decode/tables/descriptors.json'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 /**
  * The recording has only about fifty kinds. These tests encode every kind in the tables with every field set, using

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
-import { readRecordedHistory } from '../../support/recordedHistory'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 /** Direct writes to etcd must be detected, and writes through the API server must never be flagged. */
 

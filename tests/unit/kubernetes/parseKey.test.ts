@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { isSecretKey, parseKey, plainResource } from '@/lib/kubernetes/decode/parseKey'
-import { readRecordedHistory } from '../../support/recordedHistory'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const bytes = (text: string) => Buffer.from(text)
 

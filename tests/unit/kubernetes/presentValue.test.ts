@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { presentValue, printValue } from '@/lib/kubernetes'
 import { goDuration } from '@/lib/kubernetes/decode/goDuration'
-import { readRecordedHistory } from '../../support/recordedHistory'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const key = Buffer.from('/app/x')
 const present = (value: Buffer | string) => presentValue(key, Buffer.from(value), 7n)

@@ -5,8 +5,8 @@ import { redactOf } from '@/lib/config/clusters/redactSettings'
 import type { Described } from '@/lib/kubernetes'
 import { decodeObject } from '@/lib/kubernetes/decode/decodeObject'
 import { readFingerprint } from '@/lib/kubernetes/redact/fingerprint'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { bytesOf, seededRandom } from '../../support/seededRandom'
+import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const fingerprintKey = Buffer.from('a key of this installation')
 const canary = 'hunter2-canary'

@@ -6,7 +6,7 @@ import type { Described } from '@/lib/kubernetes'
 import { objectTypeOf } from '@/lib/kubernetes/decode/objectType'
 import { resolveTypedResource } from '@/lib/kubernetes/decode/typedResource'
 import { containsSecret } from '@/lib/kubernetes/redact/containsSecret'
-import { readRecordedHistory } from '../../support/recordedHistory'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const canary = 'hunter2-canary'
 type Redact = Parameters<typeof redactOf>[0]['redact']

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'
-import { readRecordedHistory, readRecordedTimeline } from '../../support/recordedHistory'
+import { readRecordedHistory, readRecordedTimeline } from '../../support/history/recordedHistory'
 
 /** The recording's driver logged each action and its manager. The description of that revision must agree. */
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { LiveHub } from '@/lib/live'
 import { type Frame, type Subscription, stalledAfterMs, waitingLimit } from '@/lib/live/subscription'
-import { emptyRecord, type FakeRecord, fakeReader } from '../../support/fakeReader'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
+import { emptyRecord, type FakeRecord, fakeReader } from '../../support/fakes/fakeReader'
 
 function setup(): { record: FakeRecord; hub: LiveHub; clock: FakeClock; write: typeof write } {
   const record = emptyRecord()

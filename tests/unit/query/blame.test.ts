@@ -8,8 +8,8 @@ import { attributeRemaining, type BlameNode, blameTree, compareWithOlder } from 
 import { diff } from '@/lib/query/values/diff'
 import { value } from '@/lib/query/values/value'
 import type { ValueRow } from '@/lib/store/store'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
-import { seededRandom } from '../../support/seededRandom'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
+import { seededRandom } from '../../support/generators/seededRandom'
 
 type Json = Record<string, unknown>
 const encode = (value: unknown) => new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { changes } from '@/lib/query/changes/changes'
-import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakes/fakeReader'
 
 it('includes future-dated changes in a range that ends now', async () => {
   const rows = [changeRow('a', 10), changeRow('a', 100), changeRow('a', 101, { atMs: 9_000_000, atSource: 'bound' })]

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { encryption } from '@/lib/query/values/encryption'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const encrypted = (key: string) => Buffer.concat([Buffer.from(`k8s:enc:aescbc:v1:${key}:`), Buffer.alloc(64, 7)])
 const secretKey = new Uint8Array(32)

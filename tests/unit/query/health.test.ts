@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { listClusters } from '@/lib/query/service/clusters'
 import { health } from '@/lib/query/service/health'
 import { probeWrite, storeError } from '@/lib/store/sql/engine/openDatabase'
-import { clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
+import { clusterRow, emptyRecord, fakeReader } from '../../support/fakes/fakeReader'
 import { temporaryFolder } from '../store/recordFixture'
 
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
 import { etcdUsers, leases } from '@/lib/query/members/liveEtcd'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
-import { eventsOf, recordPlain } from '../../support/plainHistory'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
+import { eventsOf, recordPlain } from '../../support/history/plainHistory'
 
 const encoder = new TextEncoder()
 const leaseRow = (namespace: string, name: string, revision: number, spec: object, summary: string | null = null) =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { listManagerConflicts } from '@/lib/query/changes/managerConflicts'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const encoder = new TextEncoder()
 

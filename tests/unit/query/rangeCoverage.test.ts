@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkRangeCoverage } from '@/lib/query/record/rangeCoverage'
-import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const at = (seconds: number) => seconds * 1000
 const iso = (seconds: number) => new Date(at(seconds)).toISOString()

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { prefixRange } from '@/lib/query/common/keyBytes'
 import { resolveCoveredPoint, resolvePoint } from '@/lib/query/common/resolvePoint'
 import type { Scope } from '@/lib/query/common/scope'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 /**
  * Epoch 1 has revisions 10..19 and 30..40. Revisions 20..29 are a gap, with a keyspace read at 29. After a restore,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { search } from '@/lib/query/changes/search'
 import type { Scope } from '@/lib/query/common/scope'
-import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const object = (resource: string, namespace: string, name: string, more = {}) =>
   changeRow(`/registry/${resource}/${namespace}/${name}`, 7, { resource, namespace, name, ...more })

@@ -6,7 +6,7 @@ import { fullAt, growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import { onGrid, series } from '@/lib/query/members/series'
 import { upSeries } from '@/lib/query/members/upSeries'
 import { topWriters } from '@/lib/query/record/topWriters'
-import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const hour = 3_600_000
 

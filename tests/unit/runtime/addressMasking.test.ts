@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { networkOf, withAddressMasking } from '@/lib/runtime/addressMasking'
 import type { AuditRequest, AuditStore } from '@/lib/store'
-import { clusterSettings } from '../../support/collectorHarness'
-import { readAuditRequests } from '../../support/recordedAudit'
+import { clusterSettings } from '../../support/collector/collectorHarness'
+import { readAuditRequests } from '../../support/history/recordedAudit'
 
 describe('audit address masking', () => {
   it.each([

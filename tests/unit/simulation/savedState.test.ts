@@ -6,7 +6,7 @@ import { Cluster, type SavedState } from '@/lib/simulation/cluster'
 import { compactPeriodically } from '@/lib/simulation/compactPeriodically'
 import type { Commit, Keyspace } from '@/lib/simulation/keyspace'
 import { MemberDisk, readSavedState } from '@/lib/simulation/memberDisk'
-import { FakeClock } from '../../support/fakeReaderClock'
+import { FakeClock } from '../../support/fakes/fakeClock'
 import { until } from '../../support/until'
 
 const names = ['a', 'b', 'c']

@@ -3,8 +3,8 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type AuditRequest, openAuditStore } from '@/lib/store'
 import { unpackRequests } from '@/lib/store/audit/requestPage'
-import { readAuditRequests, readAuditText } from '../../support/recordedAudit'
-import { openTables } from '../../support/recordTables'
+import { openTables } from '../../support/history/databaseTables'
+import { readAuditRequests, readAuditText } from '../../support/history/recordedAudit'
 import { testRecord } from './recordFixture'
 
 let requests: AuditRequest[]

@@ -1,5 +1,5 @@
 import type { ChangeInput } from '@/lib/store'
-import { seededRandom } from '../../support/seededRandom'
+import { seededRandom } from '../../support/generators/seededRandom'
 import { bytes, change, text } from './recordFixture'
 
 /** A seeded history of puts, deletes and re-creations, with an in-memory model of the expected read results. */

@@ -5,9 +5,9 @@ import { snapshotOf } from '@/lib/query/common/recordedSnapshot'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { clusterTables, type OwnedTable } from '@/lib/store/sql/clusters/eraseClusters'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { openTables } from '../../support/recordTables'
-import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
+import { openTables } from '../../support/history/databaseTables'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
+import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 import { change, testRecord } from './recordFixture'
 
 const isPostgres = () => process.env.ETCDSCOPE_TEST_POSTGRESQL !== undefined

@@ -6,8 +6,8 @@ import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
-import { readRecordedHistory } from '../../support/recordedHistory'
-import { type DatabaseTables, openTables } from '../../support/recordTables'
+import { type DatabaseTables, openTables } from '../../support/history/databaseTables'
+import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { temporaryFolder } from './recordFixture'
 
 /** The fixture has the first 600 changes of the recorded history, as stored before the "size" migration. */

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 import { findMigrations, readMigrations } from '@/lib/store/sql/engine/migrations'
-import { openTables } from '../../support/recordTables'
+import { openTables } from '../../support/history/databaseTables'
 import { temporaryFolder } from './recordFixture'
 
 const clock = systemClock

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest'
 import { type Clock, systemClock } from '@/lib/core/clock'
 import type { ChangeInput, ClusterRef, Ownership, StoreReader, StoreWriter } from '@/lib/store'
 import { openReader, openWriter } from '@/lib/store'
-import { createDatabase } from '../../support/postgresServer'
+import { createDatabase } from '../../support/postgresql/postgresServer'
 
 /** A temporary database with one leased cluster. It is deleted when the test ends. */
 export interface TestRecord {

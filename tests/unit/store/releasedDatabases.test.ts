@@ -8,8 +8,8 @@ import { clusterItem } from '@/lib/query/service/clusters'
 import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openAccessStore, openReader, openWriter, upgradeDatabase } from '@/lib/store'
-import { openTables } from '../../support/recordTables'
-import { releasedDatabases, unpackDatabase } from '../../support/releasedRecord'
+import { openTables } from '../../support/history/databaseTables'
+import { releasedDatabases, unpackDatabase } from '../../support/history/releasedDatabase'
 import { change, temporaryFolder } from './recordFixture'
 
 /** The databases of later formats continue this one. */

@@ -6,9 +6,9 @@ import { workload } from '@/lib/query/workloads/detail'
 import { insightsAt } from '@/lib/query/workloads/insightItems'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput, TrackedRow, WorkloadStepRow } from '@/lib/store'
-import { openTables } from '../../support/recordTables'
-import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { openTables } from '../../support/history/databaseTables'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './testObjects'
 
 /** Tests the derivation on synthetic histories. */

@@ -1,4 +1,4 @@
-import { openTables } from '../../support/recordTables'
+import { openTables } from '../../support/history/databaseTables'
 
 /** Returns all derived rows as text, so that two derivations can be compared. */
 export function derivedRows(databaseUrl: string): string[] {

@@ -13,7 +13,7 @@ import { commitUrl } from '@/lib/query/delivery/syncs'
 import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
 import { createDeriver } from '@/lib/workloads/deriver'
-import { openTables } from '../../support/recordTables'
+import { openTables } from '../../support/history/databaseTables'
 import { testRecord } from '../store/recordFixture'
 import { change, deployment, isoOf, pod, replicaSet, running, timeOf } from './testObjects'
 

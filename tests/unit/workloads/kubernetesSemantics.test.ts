@@ -5,7 +5,7 @@ import { workload } from '@/lib/query/workloads/detail'
 import { insightsAt } from '@/lib/query/workloads/insightItems'
 import { workloads } from '@/lib/query/workloads/list'
 import type { ChangeInput } from '@/lib/store'
-import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/workloadRecord'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, isoOf, pod, replicaSet, running, type TestObject, timeOf } from './testObjects'
 
 /** Intended Kubernetes behaviour must not be reported as a problem, and real problems must show their root cause. */

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import type { ChangeInput, GapInput, StoreWriter } from '@/lib/store'
 import { createDeriver, type Deriver } from '@/lib/workloads/deriver'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { byRun } from '../../support/longRun'
-import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
 
 /** Changes and gaps that arrive behind the derivation cursor must produce the same rows as if they arrived in order. */

@@ -7,8 +7,8 @@ import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
 import { workloadSummary } from '@/lib/query/workloads/summary'
 import type { ChangeInput, RolloutRow } from '@/lib/store'
-import { readRecordedTimeline } from '../../support/recordedHistory'
-import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/workloadRecord'
+import { readRecordedTimeline } from '../../support/history/recordedHistory'
+import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 
 /** Checks the derived state against the recording driver's log (timeline.json) and a reference model. */
 

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import type { StoreWriter } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
-import { seededRandom } from '../../support/seededRandom'
-import { openWorkloadDatabase, recordedChanges } from '../../support/workloadRecord'
+import { seededRandom } from '../../support/generators/seededRandom'
+import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 import { derivedRows } from './derivedRows'
 
 it('derives the same rows despite random restarts and failed writes', async () => {

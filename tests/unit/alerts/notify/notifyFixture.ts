@@ -5,8 +5,8 @@ import { type Notifier, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
 import type { AlertInput, Ownership, StoredPhase } from '@/lib/store'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
-import { FakeClock } from '@/tests/support/fakeReaderClock'
-import { seededRandom } from '@/tests/support/seededRandom'
+import { FakeClock } from '@/tests/support/fakes/fakeClock'
+import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { testRecord } from '../../store/recordFixture'
 
 /** Runs a notifier on a real database, with alerts written as the engine would and with fake receivers. */

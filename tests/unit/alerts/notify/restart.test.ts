@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type AlertInput, openAlertStore } from '@/lib/store'
-import { startHttpReceiver } from '@/tests/support/httpReceiver'
-import { seededRandom } from '@/tests/support/seededRandom'
+import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
+import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { until } from '@/tests/support/until'
 import { testRecord } from '../../store/recordFixture'
 
@@ -35,7 +35,7 @@ describe('a notifier process', () => {
       await store.writeEvaluation(ownership, { alerts, steps, faults: null })
     }
     const start = (): ChildProcess => {
-      const script = fileURLToPath(new URL('../../../support/notifierProcess.ts', import.meta.url))
+      const script = fileURLToPath(new URL('../../../support/alerts/notifierProcess.ts', import.meta.url))
       const args = [databaseUrl, receiver.url, ownership.owner, String(ownership.token)]
       const child = spawn(process.execPath, ['--import', 'tsx', script, ...args], {
         stdio: ['ignore', 'ignore', 'inherit'],

@@ -9,9 +9,9 @@ import { compilePolicy, type TargetPolicy } from '@/lib/alerts/notify/network/ad
 import type { Notification, NotifiedAlert } from '@/lib/alerts/notify/notification'
 import { signatureOf } from '@/lib/alerts/notify/senders/webhook'
 import { channelTarget } from '@/lib/contract'
-import { type Certificates, makeCertificates } from '@/tests/support/etcdCertificates'
-import { startHttpReceiver } from '@/tests/support/httpReceiver'
-import { startSmtpSink } from '@/tests/support/smtpSink'
+import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
+import { startSmtpSink } from '@/tests/support/alerts/smtpSink'
+import { type Certificates, makeCertificates } from '@/tests/support/network/certificates'
 import { fakeChannel } from './notifyFixture'
 
 const nowMs = Date.parse('2026-11-28T12:00:00Z')

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest'
 import type { ChangeInput } from '@/lib/store'
 import { openWriter } from '@/lib/store'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { historyModel } from '../historyModel'
 import { bytes, change, type TestRecord, testRecord } from '../recordFixture'
 

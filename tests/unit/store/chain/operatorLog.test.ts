@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { keepAll } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openOperatorWriter } from '@/lib/store'
-import { openTables } from '../../../support/recordTables'
+import { openTables } from '../../../support/history/databaseTables'
 import { testRecord } from '../recordFixture'
 
 const all = { role: 'viewer', clusters: null, namespaces: null } as const

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { hashOf } from '@/lib/store/value/encoding'
-import { type DatabaseTables, openTables } from '../../../support/recordTables'
+import { type DatabaseTables, openTables } from '../../../support/history/databaseTables'
 import { bytes, change, type TestRecord, testRecord, text } from '../recordFixture'
 import { chainedHistory } from './chainedHistory'
 

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createWriter } from '@/lib/store/sql/writer'
-import { openTables } from '../../../support/recordTables'
+import { openTables } from '../../../support/history/databaseTables'
 import { bytes, change, testRecord, text } from '../recordFixture'
 
 const everything = { order: 'asc', limit: 1000, after: null } as const

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeInput, DifferenceRow } from '@/lib/store'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { byRun } from '../../../support/longRun'
-import { seededRandom } from '../../../support/seededRandom'
 import { type HistoryModel, historyModel } from '../historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
 

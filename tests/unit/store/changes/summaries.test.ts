@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import type { ChangeFilter, ChangeInput } from '@/lib/store'
 import { needleOf, packSummaries, unpackSummaries } from '@/lib/store/summary/page'
 import { filterBits, packFilter } from '@/lib/store/summary/textFilter'
-import { openTables } from '../../../support/recordTables'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
+import { openTables } from '../../../support/history/databaseTables'
 import { bytes, change, noEnd, type TestRecord, testRecord } from '../recordFixture'
 
 const seed = 20

@@ -2,7 +2,7 @@ import { writeSync } from 'node:fs'
 import { systemClock } from '@/lib/core/clock'
 // Avoids the store's index, which imports Prisma. Loading that would take most of this process's short life.
 import { openWriter } from '@/lib/store/sql/writer'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { changesOfRevision } from './crashModel'
 
 /**

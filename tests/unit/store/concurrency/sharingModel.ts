@@ -1,5 +1,5 @@
 import type { ChangeInput } from '@/lib/store'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { bytes, change } from '../recordFixture'
 
 /** A few similar contents, so that clusters share equal values and encode theirs against those of other clusters. */

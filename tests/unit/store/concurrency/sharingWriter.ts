@@ -1,6 +1,6 @@
 import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store/sql/writer'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { sharedChange } from './sharingModel'
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { readText, storedText } from '@/lib/store/sql/engine/postgresql/messages'
 import { translate } from '@/lib/store/sql/engine/postgresql/placeholders'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 
 /** Tests the conversion of SQL and values for PostgreSQL. They need no server. */
 

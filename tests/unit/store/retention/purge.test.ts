@@ -11,7 +11,7 @@ import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabas
 import { createStatements } from '@/lib/store/sql/engine/statements'
 import { createValueReader } from '@/lib/store/sql/values/valueReader'
 import { unpackSummaries } from '@/lib/store/summary/page'
-import { canary, hasCanary, planted } from '../../../support/plantedCredentials'
+import { canary, hasCanary, planted } from '../../../support/generators/plantedCredentials'
 import { change, testRecord } from '../recordFixture'
 
 const fingerprintKey = Buffer.alloc(32, 7)

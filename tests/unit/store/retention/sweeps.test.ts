@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type Cutoffs, openWriter } from '@/lib/store'
 import { createBitset } from '@/lib/store/sql/retention/bitset'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 import { bytes, change, noEnd, testRecord, text } from '../recordFixture'
 
 const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { encodeHistogram } from '@/lib/store/samples/histogram'
 import { packSamples, type SamplePage, unpackSamples } from '@/lib/store/samples/samplePage'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 
 /** A page with every kind of number that a metric can have, in both uniform and mixed columns. */
 function randomPage(seed: number): SamplePage {

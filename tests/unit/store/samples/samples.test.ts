@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SampleInput, SeriesPoints } from '@/lib/store'
-import { openTables } from '../../../support/recordTables'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
+import { openTables } from '../../../support/history/databaseTables'
 import { type TestRecord, testRecord } from '../recordFixture'
 
 type Agg = Parameters<TestRecord['reader']['series']>[1]['agg']

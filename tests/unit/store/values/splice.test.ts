@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { applySplice, spliceOf } from '@/lib/store/value/splice'
-import { bytesOf, seededRandom } from '../../../support/seededRandom'
+import { bytesOf, seededRandom } from '../../../support/generators/seededRandom'
 
 const bytes = (text: string) => Buffer.from(text)
 const uid = '22cd3bb6-9ae6-4897-a1e2-0da57de791aa'

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
-import { readRecordedHistory } from '../../../support/recordedHistory'
-import { openTables } from '../../../support/recordTables'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
+import { openTables } from '../../../support/history/databaseTables'
+import { readRecordedHistory } from '../../../support/history/recordedHistory'
 import { bytes, change, testRecord } from '../recordFixture'
 
 const random = seededRandom(7)

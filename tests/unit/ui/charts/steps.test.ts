@@ -3,7 +3,7 @@ import { joinBands } from '@/app/_charts/prepareBands'
 import type { StepPoint } from '@/app/_charts/prepareSeries'
 import { prepareSteps, type StepRun, stepPaths } from '@/app/_charts/prepareSteps'
 import { timeScale } from '@/app/_charts/xScale'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 
 const scale = timeScale({ fromMs: 0, toMs: 1000 })
 const steps = (points: readonly StepPoint[], more: Partial<Parameters<typeof prepareSteps>[1]> = {}) =>

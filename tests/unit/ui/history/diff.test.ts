@@ -6,7 +6,7 @@ import { lineWordDiff, wordDiff } from '@/app/_screens/history/change/wordDiff'
 import { foldLabel, inlineItems, prepareDiffItems } from '@/app/_screens/history/object/prepareFolds'
 import { countLines, type LineRow, parseUnified } from '@/app/_screens/history/object/prepareLines'
 import { plainDiff } from '@/lib/query/values/unifiedDiff'
-import { seededRandom } from '../../../support/seededRandom'
+import { seededRandom } from '../../../support/generators/seededRandom'
 
 const rowsOf = (before: string, after: string): readonly LineRow[] => {
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY }

@@ -1,0 +1,33 @@
+import { type Browser, chromium, type Page } from 'playwright-core'
+import { program } from '../processes/programs'
+
+/** Starts the installed Chromium or Chrome with its background traffic turned off. */
+export function launchBrowser(): Promise<Browser> {
+  return chromium.launch({
+    executablePath: program('chromium'),
+    args: [
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+    ],
+  })
+}
+
+/** Collects the console errors, uncaught errors and Content-Security-Policy violations of a page. */
+export function watchErrors(page: Page): string[] {
+  const errors: string[] = []
+  page.on('console', (message) => {
+    if (message.type() === 'error') errors.push(`console: ${message.text()}`)
+  })
+  page.on('pageerror', (error) => errors.push(`page: ${error.message}`))
+  // A violation is not logged to the console if a script catches its error.
+  void page.addInitScript(() =>
+    document.addEventListener('securitypolicyviolation', (event) =>
+      console.error(`${event.effectiveDirective} stopped ${event.blockedURI} in ${event.sourceFile}`),
+    ),
+  )
+  return errors
+}

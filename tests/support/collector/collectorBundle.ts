@@ -1,0 +1,18 @@
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { build } from 'esbuild'
+
+/** Bundles `collectorProcess.ts` for Node into `dist`, where it can resolve packages and migrations. */
+export async function bundleCollector(): Promise<{ readonly file: string; remove(): Promise<void> }> {
+  const file = path.resolve(import.meta.dirname, `../../../dist/test-collector-${process.pid}.mjs`)
+  await build({
+    entryPoints: [path.resolve(import.meta.dirname, 'collectorProcess.ts')],
+    outfile: file,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+    logLevel: 'error',
+  })
+  return { file, remove: () => rm(file, { force: true }) }
+}

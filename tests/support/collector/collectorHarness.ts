@@ -1,0 +1,98 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { type Collector, startCollector } from '../../../lib/collector'
+import type { ClusterSettings } from '../../../lib/config/settings'
+import { systemClock } from '../../../lib/core/clock'
+import { openReader, openWriter, type StoreReader } from '../../../lib/store'
+import type { EtcdCluster } from '../etcd/etcdServer'
+import { until } from '../until'
+
+export const testClusterName = 'under-test'
+
+export function clusterSettings(
+  endpoints: readonly string[],
+  overrides: Partial<ClusterSettings> = {},
+): ClusterSettings {
+  return {
+    name: testClusterName,
+    endpoints,
+    tls: null,
+    auth: null,
+    metricsUrls: [],
+    statusIntervalMs: 250,
+    metricsIntervalMs: 1_000,
+    hashIntervalMs: 60_000,
+    commitIntervalMs: 20,
+    kubernetesPrefixes: ['/registry'],
+    demo: false,
+    ...overrides,
+  }
+}
+
+/** An in-process collector with a store in a temporary folder, composed as in the product. */
+export interface CollectorHarness {
+  readonly databaseUrl: string
+  readonly log: readonly string[]
+  /** Starts a collector on the harness's store. Only one can run at a time. */
+  start(overrides?: Partial<ClusterSettings>): Promise<void>
+  stop(): Promise<void>
+  reader(): Promise<StoreReader>
+  /** Waits until the revision is stored. */
+  recorded(revision: bigint, deadlineMs?: number): Promise<void>
+  dispose(): Promise<void>
+}
+
+export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoints'>): Promise<CollectorHarness> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-record-'))
+  const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
+  const log: string[] = []
+  let running: { collector: Collector; close: () => Promise<void> } | null = null
+  let reader: StoreReader | null = null
+
+  const stop = async () => {
+    const previous = running
+    running = null
+    await previous?.collector.stop()
+    await previous?.close()
+  }
+  const openedReader = async (): Promise<StoreReader> => {
+    const opened = reader ?? (await openReader({ databaseUrl }))
+    reader = opened
+    return opened
+  }
+  return {
+    databaseUrl,
+    log,
+    stop,
+    reader: openedReader,
+    async start(overrides = {}) {
+      if (running !== null) throw new Error('the collector is already running')
+      const writer = await openWriter({ databaseUrl, clock: systemClock })
+      const collector = startCollector({
+        clusters: [clusterSettings(cluster.endpoints, overrides)],
+        writer,
+        fingerprintKey: Buffer.alloc(32, 7),
+        clock: systemClock,
+        log: (message) => log.push(message),
+      })
+      running = { collector, close: () => writer.close() }
+    },
+    async recorded(revision, deadlineMs = 30_000) {
+      const from = await openedReader()
+      await until(
+        `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
+        async () => {
+          const row = await from.cluster(testClusterName)
+          return (row?.epochs.at(-1)?.storedRevision ?? -1n) >= revision
+        },
+        deadlineMs,
+      )
+    },
+    async dispose() {
+      await stop()
+      await reader?.close()
+      await rm(folder, { recursive: true, force: true })
+    },
+  }
+}

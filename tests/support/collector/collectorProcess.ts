@@ -1,0 +1,21 @@
+import { startCollector } from '../../../lib/collector'
+import { systemClock } from '../../../lib/core/clock'
+import { openCollectorStores } from '../../../lib/store'
+import { clusterSettings, testClusterName } from './collectorHarness'
+
+/** A standalone collector for tests that kill it. Usage: `node <bundle> <databaseUrl> [name=]<endpoint,…> …`. */
+const [databaseUrl, ...clusters] = process.argv.slice(2)
+if (databaseUrl === undefined || clusters.length === 0) throw new Error('usage: databaseUrl endpoints')
+const aheadMs = Number(process.env.CLOCK_AHEAD_MS ?? 0)
+const clock = { ...systemClock, nowMs: () => Date.now() + aheadMs }
+const { writer } = await openCollectorStores(databaseUrl)
+startCollector({
+  clusters: clusters.map((cluster) => {
+    const [endpoints = '', name = testClusterName] = cluster.split('=').toReversed()
+    return clusterSettings(endpoints.split(','), { name })
+  }),
+  writer,
+  fingerprintKey: Buffer.alloc(32, 7),
+  clock,
+  log: (message) => process.stderr.write(`${message}\n`),
+})

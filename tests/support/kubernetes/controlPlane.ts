@@ -1,0 +1,184 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { type EtcdCluster, startEtcd } from '../etcd/etcdServer'
+import { freePorts } from '../network/freePorts'
+import { program } from '../processes/programs'
+import { until } from '../until'
+
+/** A real API server and controller manager with their own etcd, on loopback. There is no node or kubelet. */
+
+export interface ControlPlane {
+  readonly etcd: EtcdCluster
+  readonly address: string
+  readonly kubeconfig: string
+  /** Returns kubectl's output, or rejects with its errors. `input` is written to its standard input. */
+  kubectl(args: readonly string[], input?: string): Promise<string>
+  /** Like `kubectl`, but does not reject on failure. `create` continues with the rest of a list after an error. */
+  tryKubectl(args: readonly string[], input?: string): Promise<KubectlResult>
+  /** Restarts the API server with these additional flags. */
+  restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
+  stop(): Promise<void>
+}
+
+export interface KubectlResult {
+  readonly code: number | null
+  readonly out: string
+  readonly err: string
+}
+
+const token = 'token-of-the-test-administrator'
+
+/**
+ * `snapshot` is an etcd snapshot to restore. The controllers are then not started, because they would change its
+ * objects. `users` are administrators with the tokens `token-of-NAME`.
+ */
+export async function startControlPlane(
+  options: { readonly snapshot?: string; readonly users?: readonly string[] } = {},
+): Promise<ControlPlane> {
+  const binaries = {
+    apiserver: program('kube-apiserver'),
+    controllerManager: program('kube-controller-manager'),
+    kubectl: program('kubectl'),
+  }
+  const etcd = await startEtcd({ version: '3.5', tls: 'server' })
+  if (options.snapshot !== undefined) await etcd.restoreSnapshot(options.snapshot)
+  const file = (name: string) => path.join(etcd.folder, name)
+  const certificates = etcd.certificates
+  if (certificates === null) throw new Error('the etcd has no certificates')
+  const [port = 0, managerPort = 0] = await freePorts(2)
+  const address = `https://127.0.0.1:${port}`
+  const kubeconfig = file('kubeconfig')
+  await writeFile(
+    file('tokens.csv'),
+    [`${token},administrator,1`, ...(options.users ?? []).map((name) => `token-of-${name},${name},${name}`)]
+      .map((line) => `${line},system:masters\n`)
+      .join(''),
+  )
+  await writeFile(kubeconfig, kubeconfigOf(address, certificates.caFile))
+
+  const running = new Set<ChildProcess>()
+  const start = (program: string, args: readonly string[], name: string) => {
+    const log = openSync(file(`${name}.log`), 'a')
+    const child = spawn(program, args, { stdio: ['ignore', log, log] })
+    closeSync(log)
+    running.add(child)
+    child.once('exit', () => running.delete(child))
+    child.once('error', () => running.delete(child))
+    return child
+  }
+  const end = async (child: ChildProcess | null, signal: NodeJS.Signals = 'SIGKILL') => {
+    if (child === null || !running.has(child)) return
+    const exited = new Promise((resolve) => child.once('exit', resolve))
+    child.kill(signal)
+    await exited
+  }
+  const killAll = () => {
+    for (const child of running) child.kill('SIGKILL')
+  }
+  process.on('exit', killAll)
+
+  let apiserver: ChildProcess | null = null
+  const startApiserver = async (extraFlags: readonly string[]) => {
+    const baseFlags = [
+      `--etcd-servers=${etcd.endpoints.join(',')}`,
+      `--etcd-cafile=${certificates.caFile}`,
+      `--secure-port=${port}`,
+      '--bind-address=127.0.0.1',
+      '--advertise-address=127.0.0.1',
+      '--service-cluster-ip-range=10.96.0.0/16',
+      `--tls-cert-file=${certificates.serverCertFile}`,
+      `--tls-private-key-file=${certificates.serverKeyFile}`,
+      '--service-account-issuer=https://kubernetes.default.svc',
+      `--service-account-signing-key-file=${certificates.serverKeyFile}`,
+      `--service-account-key-file=${certificates.serverCertFile}`,
+      `--token-auth-file=${file('tokens.csv')}`,
+      '--authorization-mode=RBAC',
+    ]
+    const child = start(binaries.apiserver, [...baseFlags, ...extraFlags], 'apiserver')
+    apiserver = child
+    await until(
+      'the apiserver to be ready',
+      async () => {
+        if (!running.has(child)) throw new Error(`the apiserver ended:\n${await lastLines(file('apiserver.log'))}`)
+        return (await tryKubectl(['get', '--raw', '/readyz'])).out === 'ok'
+      },
+      60_000,
+    )
+  }
+  const tryKubectl = (args: readonly string[], input = '') =>
+    new Promise<KubectlResult>((resolve, reject) => {
+      const child = spawn(binaries.kubectl, ['--kubeconfig', kubeconfig, ...args], { stdio: 'pipe' })
+      let out = ''
+      let err = ''
+      child.stdout.setEncoding('utf8').on('data', (text) => {
+        out += text
+      })
+      child.stderr.setEncoding('utf8').on('data', (text) => {
+        err += text
+      })
+      child.once('error', reject)
+      child.once('close', (code) => resolve({ code, out, err }))
+      child.stdin.end(input)
+    })
+  const plane: ControlPlane = {
+    etcd,
+    address,
+    kubeconfig,
+    tryKubectl,
+    async kubectl(args, input) {
+      const { code, out, err } = await tryKubectl(args, input)
+      if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${err}`)
+      return out
+    },
+    async restartApiserver(extraFlags = [], signal = 'SIGKILL') {
+      await end(apiserver, signal)
+      await startApiserver(extraFlags)
+    },
+    async stop() {
+      await Promise.all([...running].map((child) => end(child)))
+      process.off('exit', killAll)
+      await etcd.stop()
+    },
+  }
+  try {
+    await startApiserver([])
+    if (options.snapshot !== undefined) return plane
+    const managerFlags = [
+      `--kubeconfig=${kubeconfig}`,
+      '--bind-address=127.0.0.1',
+      `--secure-port=${managerPort}`,
+      `--cert-dir=${file('manager')}`,
+      '--leader-elect=false',
+      '--use-service-account-credentials=false',
+      `--service-account-private-key-file=${certificates.serverKeyFile}`,
+      `--root-ca-file=${certificates.caFile}`,
+    ]
+    start(binaries.controllerManager, managerFlags, 'controller-manager')
+    await until(
+      'the controllers to run',
+      async () => (await tryKubectl(['get', 'serviceaccount', 'default', '-n', 'default'])).code === 0,
+      60_000,
+    )
+  } catch (error) {
+    await plane.stop()
+    throw error
+  }
+  return plane
+}
+
+function kubeconfigOf(server: string, caFile: string): string {
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name: 'test', cluster: { server, 'certificate-authority': caFile } }],
+    users: [{ name: 'administrator', user: { token } }],
+    contexts: [{ name: 'test', context: { cluster: 'test', user: 'administrator' } }],
+    'current-context': 'test',
+  })
+}
+
+async function lastLines(logFile: string): Promise<string> {
+  return (await readFile(logFile, 'utf8')).split('\n').slice(-8).join('\n')
+}

@@ -1,0 +1,40 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { startListening } from '../processes/listeningProgram'
+import { program } from '../processes/programs'
+import type { Certificates } from './certificates'
+
+interface NginxOptions {
+  readonly folder: string
+  readonly port: number
+  readonly upstreamPort: number
+  readonly basePath: string
+  readonly certificates: Certificates
+}
+
+/** Starts nginx with TLS and the manual's `location` block for the base path. Only the upstream port is changed. */
+export function startNginx({ folder, port, upstreamPort, basePath, certificates }: NginxOptions) {
+  const manual = readFileSync(path.resolve(import.meta.dirname, '../../../docs/operations/network.md'), 'utf8')
+  const location = new RegExp(`^location ${basePath}/ \\{[^}]+\\}`, 'm').exec(manual)?.[0]
+  if (location === undefined) throw new Error(`The manual has no nginx configuration for ${basePath}/.`)
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
+  const config = path.join(folder, 'nginx.conf')
+  writeFileSync(
+    config,
+    `daemon off;
+    master_process off;
+    pid nginx.pid;
+    events {}
+    http {
+      access_log off;
+      ${temporary.join(' ')}
+      server {
+        listen 127.0.0.1:${port} ssl;
+        ssl_certificate ${certificates.serverCertFile};
+        ssl_certificate_key ${certificates.serverKeyFile};
+        ${location.replace(':4380', `:${upstreamPort}`)}
+      }
+    }`,
+  )
+  return startListening(program('nginx'), ['-p', folder, '-e', 'stderr', '-c', config], port)
+}
