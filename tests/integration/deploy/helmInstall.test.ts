@@ -1,16 +1,17 @@
 // @module-tag etcd
 // @module-tag helm
 // @module-tag kubernetes
-// @module-tag mount
 
+import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { chmodSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get as getHttp } from 'node:http'
 import { get as getHttps } from 'node:https'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
 import type { V1Deployment, V1Pod } from '@kubernetes/client-node'
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { openReader } from '@/lib/store'
 import { chart, helm } from '../../support/deploy/helmChart'
 import { allChanges } from '../../support/history/readHistory'
@@ -18,9 +19,14 @@ import { type ControlPlane, startControlPlane } from '../../support/kubernetes/c
 import { type LocalPod, runPod } from '../../support/kubernetes/localPod'
 import { byRun, isLongRun } from '../../support/longRun'
 import { startPostgres } from '../../support/postgresql/postgresServer'
+import { program } from '../../support/processes/programs'
+import { type Product, startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 
-/** Installs the chart on a real control plane under Pod Security `restricted`, and runs the Pods that it creates. */
+/**
+ * Runs Helm on one real control plane. The first suite records the releases of a small chart. The second installs the
+ * etcdscope chart under Pod Security `restricted`, and runs the Pods that it creates.
+ */
 
 let plane: ControlPlane
 const claimsFolder = (namespace = '') => path.join(plane.etcd.folder, 'claims', namespace)
@@ -103,102 +109,208 @@ async function recordedKeys(databaseUrl: string, clusterName: string, key: strin
   }).finally(() => reader.close())
 }
 
-it('installs, records its own cluster, upgrades, and keeps the history after an uninstall', async () => {
-  const namespace = await createNamespace('etcdscope')
-  const databaseUrl = sqliteOf('etcdscope')
-  expect(await namespace.helm('install', {})).toContain('port-forward service/etcdscope 4380:80')
-  const [first] = await namespace.pods()
-  const running = await start(first)
-  await passesProbes(first, running)
-  await namespace.kubectl('create', 'configmap', 'before')
-  await recordedKeys(databaseUrl, 'kubernetes', '/registry/configmaps/etcdscope/before')
-  expect(running.log()).toMatch(/sign in +http/)
-  expect(running.log()).not.toMatch(/not permitted|EROFS|EACCES/i)
+const tillTemplates = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: till }
+spec:
+  replicas: {{ .Values.replicas }}
+  selector: { matchLabels: { app: till } }
+  template:
+    metadata: { labels: { app: till } }
+    spec: { containers: [{ name: till, image: "till:{{ .Values.tag }}" }] }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: constant }
+data: { a: b }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: pin }
+stringData: { pin: "canary-{{ .Values.tag }}" }
+`
 
-  const clusters = [{ name: 'second', kubernetes: { inCluster: true } }]
-  await namespace.helm('upgrade', { config: { clusters } })
-  expect((await namespace.pods())[0]?.metadata?.uid).toBe(first?.metadata?.uid)
-  await running.syncVolumes()
-  await recordedKeys(databaseUrl, 'second', '/registry/configmaps/etcdscope/before')
+// There are no Nodes, so a Deployment with replicas never becomes ready.
+describe('recorded Helm releases', () => {
+  let product: Product
+  let tillChart: string
 
-  const ingress = { enabled: true, host: 'etcdscope.example', tlsSecret: 'certificate' }
-  const proxy = { httpsProxy: 'http://127.0.0.1:1' }
-  await namespace.helm('upgrade', { ingress, proxy, config: { clusters, access: { openMetrics: true } } })
-  const [second] = await namespace.pods()
-  expect(second?.metadata?.uid).not.toBe(first?.metadata?.uid)
-  expect(await running.stop()).toBe(0)
-  const upgraded = await start(second)
-  await passesProbes(second, upgraded)
-  await namespace.kubectl('create', 'configmap', 'after')
-  await recordedKeys(databaseUrl, 'kubernetes', '/registry/configmaps/etcdscope/after')
-  expect(await request(upgraded, '/metrics', 'HTTP', ingress.host)).toEqual({
-    status: 200,
-    body: expect.stringContaining('etcdscope_collector_state{cluster="second"'),
+  async function runHelm(...args: string[]): Promise<string> {
+    const env = { ...process.env, KUBECONFIG: plane.kubeconfig, HOME: plane.etcd.folder }
+    return (await promisify(execFile)(program('helm'), [...args, '--namespace', 'shop'], { env })).stdout
+  }
+  const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/default/${route}`)).json()
+
+  beforeAll(async () => {
+    product = await startProduct({
+      ETCDCTL_ENDPOINTS: plane.etcd.endpoints.join(),
+      ETCDCTL_CACERT: plane.etcd.certificates.caFile,
+    })
+    tillChart = path.join(plane.etcd.folder, 'chart')
+    mkdirSync(path.join(tillChart, 'templates'), { recursive: true })
+    writeFileSync(path.join(tillChart, 'Chart.yaml'), 'apiVersion: v2\nname: till\nversion: 1.0.0\n')
+    writeFileSync(path.join(tillChart, 'templates/all.yaml'), tillTemplates)
+    await plane.kubectl(['create', 'namespace', 'shop'])
+    await until(
+      'live recording',
+      async () => (await (await fetch(`${product.address}/api/v1/clusters/default`)).json()).state === 'live',
+    )
   })
+  afterAll(() => product?.dispose())
 
-  await namespace.helm('uninstall')
-  expect(await namespace.kubectl('get', 'pvc', "-ojsonpath={.items[*].metadata['name', 'deletionTimestamp']}")).toBe(
-    'etcdscope',
-  )
-  expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
-})
+  it('explains a failed upgrade, and lists the revisions as Helm does', async () => {
+    await runHelm('install', 'till', tillChart, '--set', 'replicas=0,tag=1', '--wait')
+    await plane.kubectl(['create', 'quota', 'none', '--hard=pods=0', '--namespace', 'shop'])
+    await expect(
+      runHelm('upgrade', 'till', tillChart, '--set', 'replicas=1,tag=2', '--wait', '--timeout', '5s'),
+    ).rejects.toThrow('UPGRADE FAILED')
 
-// The short run starts fewer Pods.
-for (const [name, rbac] of Object.entries(
-  byRun<object>({ role: {} }, { role: {}, view: { existingClusterRole: 'view' } }),
-))
-  it(`records one namespace without cluster-wide permissions (${name})`, async () => {
-    const [namespace, team] = await Promise.all([createNamespace(name), createNamespace(`${name}-team`)])
-    await namespace.helm('install', { cluster: { namespaces: [`${name}-team`] }, rbac })
-    const account = `--as=system:serviceaccount:${name}:etcdscope`
-    expect((await plane.tryKubectl(['auth', 'can-i', 'list', 'pods', '--all-namespaces', account])).out).toBe('no\n')
-    const [pod] = await namespace.pods()
-    await passesProbes(pod, await start(pod))
-    await team.kubectl('create', 'configmap', 'settings')
-    const keys = await recordedKeys(sqliteOf(name), 'kubernetes', `/registry/configmaps/${name}-team/settings`)
-    expect(keys.filter((key) => !key.includes(`/${name}-team/`))).toEqual([])
-  })
+    const failed = await until('the cause', async () => {
+      const found = await get('release?namespace=shop&name=till&version=2')
+      return found.outcome === 'failed' && found.workloads[0]?.item.health === 'Degraded' && found
+    })
+    expect(failed.changes.map(({ resource, name }) => `${resource}/${name}`).sort()).toEqual([
+      'deployments/till',
+      'secrets/pin',
+    ])
+    expect(failed).toMatchObject({ manager: expect.stringMatching(/helm/i), convergedMs: null })
+    expect(failed.workloads[0].item.healthMessage).toContain('quota')
+    expect((await get('workloads/Deployment/shop/till')).cause.change).toMatchObject({
+      manager: 'helm',
+      summary: expect.stringContaining('1 → 2'),
+    })
 
-it('is rejected by Pod Security if it allows privilege escalation', async () => {
-  const namespace = await createNamespace('privileged')
-  const values = { securityContext: { allowPrivilegeEscalation: true } }
-  await expect(namespace.helm('install', values)).rejects.toThrow(/would violate PodSecurity/)
-})
+    await runHelm('rollback', 'till', '1', '--wait')
+    const history = JSON.parse(await runHelm('history', 'till', '--output', 'json')).map(({ revision, status }) => [
+      revision,
+      status,
+    ])
+    await expect
+      .poll(async () => (await get('releases')).items.map(({ version, status }) => [version, status]).reverse())
+      .toEqual(history)
+    await expect.poll(async () => (await get('release?namespace=shop&name=till')).convergedMs).toBeTypeOf('number')
 
-if (isLongRun)
-  it('records from etcd into PostgreSQL with two replicas that serve HTTPS', { tags: ['postgresql'] }, async () => {
-    const namespace = await createNamespace('replicated')
-    const database = await startPostgres('fsync=off')
-    onTestFinished(() => database.dispose())
-    const { caFile, clientCertFile, clientKeyFile, serverCertFile, serverKeyFile } = plane.etcd.certificates ?? {}
-    const secret = (...args: string[]) => namespace.kubectl('create', 'secret', ...args)
-    const key = (name: string) => `--from-literal=${name}=${randomBytes(32).toString('base64')}`
-    const files = [`ca.crt=${caFile}`, `client.crt=${clientCertFile}`, `client.key=${clientKeyFile}`]
-    await secret('generic', 'etcd', ...files.map((file) => `--from-file=${file}`))
-    await secret('generic', 'database', `--from-literal=url=${database.url}`)
-    await secret('generic', 'keys', key('fingerprint.key'), key('channels.key'))
-    await secret('generic', 'pagerduty', '--from-literal=key=0123456789abcdef0123456789abcdef')
-    await secret('tls', 'certificate', `--cert=${serverCertFile}`, `--key=${serverKeyFile}`)
-    const channel = { name: 'on call', target: { kind: 'pagerduty', routingKeyFile: '/secrets/pagerduty/key' } }
-    const values = {
-      replicaCount: 2,
-      cluster: { source: 'etcd', etcd: { endpoints: plane.etcd.endpoints, existingSecret: 'etcd' } },
-      postgresql: { existingSecret: 'database' },
-      keys: { existingSecret: 'keys' },
-      tls: { existingSecret: 'certificate' },
-      existingSecrets: ['pagerduty'],
-      config: { access: { openMetrics: true }, alerts: { channels: [{ ...channel, enabled: false }] } },
+    const folder = path.dirname(product.databaseUrl.slice('file:'.length))
+    for (const { name } of readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())) {
+      // Every release payload is gzip data in base64, so it starts with these characters.
+      expect(readFileSync(path.join(folder, name), 'latin1'), name).not.toMatch(/canary-\d|H4sIAAAA/)
     }
-    await namespace.helm('install', { ...values, updateStrategy: 'RollingUpdate' })
-    await namespace.helm('upgrade', values)
-    const pods = await namespace.pods()
-    const replicas = await Promise.all(pods.map(start))
-    for (const [index, replica] of replicas.entries()) await passesProbes(pods[index], replica)
-    await recordedKeys(database.url, 'kubernetes', '/registry/poddisruptionbudgets/replicated/etcdscope')
-
-    expect(await replicas[0]?.stop()).toBe(0)
-    await namespace.kubectl('create', 'configmap', 'after-failover')
-    await recordedKeys(database.url, 'kubernetes', '/registry/configmaps/replicated/after-failover')
-    const { body } = await request(replicas[1] as LocalPod, '/metrics', 'HTTPS')
-    expect(body).toContain('etcdscope_members{cluster="kubernetes"} 1')
   })
+
+  it('finds conflicts over a Secret entry, a label and the existence of an object', async () => {
+    const run = (...args: string[]) => plane.kubectl([...args, '--namespace', 'shop'])
+    await run('create', 'secret', 'generic', 'contested')
+    await run('create', 'configmap', 'labelled')
+    for (let round = 0; round < 4; round++) {
+      for (const pin of ['a', 'b'])
+        await run('patch', 'secret', 'contested', '--patch', JSON.stringify({ stringData: { pin } }))
+      for (const label of ['fresh=yes', 'fresh-']) await run('label', 'configmap', 'labelled', label)
+      for (const verb of ['create', 'delete']) await run(verb, 'configmap', 'flickering')
+    }
+    await expect
+      .poll(async () => (await get('fights')).items.map(({ name, field }) => `${name} ${field}`).sort())
+      .toEqual(['contested data.pin', 'flickering (existence)', 'labelled metadata.labels'])
+  })
+})
+
+describe('the etcdscope chart', { tags: ['mount'] }, () => {
+  it('installs, records its own cluster, upgrades, and keeps the history after an uninstall', async () => {
+    const namespace = await createNamespace('etcdscope')
+    const databaseUrl = sqliteOf('etcdscope')
+    expect(await namespace.helm('install', {})).toContain('port-forward service/etcdscope 4380:80')
+    const [first] = await namespace.pods()
+    const running = await start(first)
+    await passesProbes(first, running)
+    await namespace.kubectl('create', 'configmap', 'before')
+    await recordedKeys(databaseUrl, 'kubernetes', '/registry/configmaps/etcdscope/before')
+    expect(running.log()).toMatch(/sign in +http/)
+    expect(running.log()).not.toMatch(/not permitted|EROFS|EACCES/i)
+
+    const clusters = [{ name: 'second', kubernetes: { inCluster: true } }]
+    await namespace.helm('upgrade', { config: { clusters } })
+    expect((await namespace.pods())[0]?.metadata?.uid).toBe(first?.metadata?.uid)
+    await running.syncVolumes()
+    await recordedKeys(databaseUrl, 'second', '/registry/configmaps/etcdscope/before')
+
+    const ingress = { enabled: true, host: 'etcdscope.example', tlsSecret: 'certificate' }
+    const proxy = { httpsProxy: 'http://127.0.0.1:1' }
+    await namespace.helm('upgrade', { ingress, proxy, config: { clusters, access: { openMetrics: true } } })
+    const [second] = await namespace.pods()
+    expect(second?.metadata?.uid).not.toBe(first?.metadata?.uid)
+    expect(await running.stop()).toBe(0)
+    const upgraded = await start(second)
+    await passesProbes(second, upgraded)
+    await namespace.kubectl('create', 'configmap', 'after')
+    await recordedKeys(databaseUrl, 'kubernetes', '/registry/configmaps/etcdscope/after')
+    expect(await request(upgraded, '/metrics', 'HTTP', ingress.host)).toEqual({
+      status: 200,
+      body: expect.stringContaining('etcdscope_collector_state{cluster="second"'),
+    })
+
+    await namespace.helm('uninstall')
+    expect(await namespace.kubectl('get', 'pvc', "-ojsonpath={.items[*].metadata['name', 'deletionTimestamp']}")).toBe(
+      'etcdscope',
+    )
+    expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
+  })
+
+  // The short run starts fewer Pods.
+  for (const [name, rbac] of Object.entries(
+    byRun<object>({ role: {} }, { role: {}, view: { existingClusterRole: 'view' } }),
+  ))
+    it(`records one namespace without cluster-wide permissions (${name})`, async () => {
+      const [namespace, team] = await Promise.all([createNamespace(name), createNamespace(`${name}-team`)])
+      await namespace.helm('install', { cluster: { namespaces: [`${name}-team`] }, rbac })
+      const account = `--as=system:serviceaccount:${name}:etcdscope`
+      expect((await plane.tryKubectl(['auth', 'can-i', 'list', 'pods', '--all-namespaces', account])).out).toBe('no\n')
+      const [pod] = await namespace.pods()
+      await passesProbes(pod, await start(pod))
+      await team.kubectl('create', 'configmap', 'settings')
+      const keys = await recordedKeys(sqliteOf(name), 'kubernetes', `/registry/configmaps/${name}-team/settings`)
+      expect(keys.filter((key) => !key.includes(`/${name}-team/`))).toEqual([])
+    })
+
+  it('is rejected by Pod Security if it allows privilege escalation', async () => {
+    const namespace = await createNamespace('privileged')
+    const values = { securityContext: { allowPrivilegeEscalation: true } }
+    await expect(namespace.helm('install', values)).rejects.toThrow(/would violate PodSecurity/)
+  })
+
+  if (isLongRun)
+    it('records from etcd into PostgreSQL with two replicas that serve HTTPS', { tags: ['postgresql'] }, async () => {
+      const namespace = await createNamespace('replicated')
+      const database = await startPostgres('fsync=off')
+      onTestFinished(() => database.dispose())
+      const { caFile, clientCertFile, clientKeyFile, serverCertFile, serverKeyFile } = plane.etcd.certificates ?? {}
+      const secret = (...args: string[]) => namespace.kubectl('create', 'secret', ...args)
+      const key = (name: string) => `--from-literal=${name}=${randomBytes(32).toString('base64')}`
+      const files = [`ca.crt=${caFile}`, `client.crt=${clientCertFile}`, `client.key=${clientKeyFile}`]
+      await secret('generic', 'etcd', ...files.map((file) => `--from-file=${file}`))
+      await secret('generic', 'database', `--from-literal=url=${database.url}`)
+      await secret('generic', 'keys', key('fingerprint.key'), key('channels.key'))
+      await secret('generic', 'pagerduty', '--from-literal=key=0123456789abcdef0123456789abcdef')
+      await secret('tls', 'certificate', `--cert=${serverCertFile}`, `--key=${serverKeyFile}`)
+      const channel = { name: 'on call', target: { kind: 'pagerduty', routingKeyFile: '/secrets/pagerduty/key' } }
+      const values = {
+        replicaCount: 2,
+        cluster: { source: 'etcd', etcd: { endpoints: plane.etcd.endpoints, existingSecret: 'etcd' } },
+        postgresql: { existingSecret: 'database' },
+        keys: { existingSecret: 'keys' },
+        tls: { existingSecret: 'certificate' },
+        existingSecrets: ['pagerduty'],
+        config: { access: { openMetrics: true }, alerts: { channels: [{ ...channel, enabled: false }] } },
+      }
+      await namespace.helm('install', { ...values, updateStrategy: 'RollingUpdate' })
+      await namespace.helm('upgrade', values)
+      const pods = await namespace.pods()
+      const replicas = await Promise.all(pods.map(start))
+      for (const [index, replica] of replicas.entries()) await passesProbes(pods[index], replica)
+      await recordedKeys(database.url, 'kubernetes', '/registry/poddisruptionbudgets/replicated/etcdscope')
+
+      expect(await replicas[0]?.stop()).toBe(0)
+      await namespace.kubectl('create', 'configmap', 'after-failover')
+      await recordedKeys(database.url, 'kubernetes', '/registry/configmaps/replicated/after-failover')
+      const { body } = await request(replicas[1] as LocalPod, '/metrics', 'HTTPS')
+      expect(body).toContain('etcdscope_members{cluster="kubernetes"} 1')
+    })
+})

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
+import { get } from 'node:https'
 import path from 'node:path'
 import { type EtcdCluster, startEtcd } from '../etcd/etcdServer'
 import { freePorts } from '../network/freePorts'
@@ -79,6 +80,16 @@ export async function startControlPlane(
   }
   process.on('exit', killAll)
 
+  /** Polling with kubectl would take CPU from the programs that are starting. */
+  const responds = (route: string) =>
+    new Promise<boolean>((resolve) => {
+      const headers = { authorization: `Bearer ${token}` }
+      const signal = AbortSignal.timeout(30_000)
+      get(`${address}${route}`, { ca: certificates.ca, headers, signal, agent: false }, (response) =>
+        resolve(response.resume().statusCode === 200),
+      ).on('error', () => resolve(false))
+    })
+
   let apiserver: ChildProcess | null = null
   const startApiserver = async (extraFlags: readonly string[]) => {
     const baseFlags = [
@@ -98,14 +109,10 @@ export async function startControlPlane(
     ]
     const child = start(binaries.apiserver, [...baseFlags, ...extraFlags], 'apiserver')
     apiserver = child
-    await until(
-      'the apiserver to be ready',
-      async () => {
-        if (!running.has(child)) throw new Error(`the apiserver ended:\n${await lastLines(file('apiserver.log'))}`)
-        return (await tryKubectl(['get', '--raw', '/readyz'])).out === 'ok'
-      },
-      60_000,
-    )
+    await until('the apiserver to be ready', async () => {
+      if (!running.has(child)) throw new Error(`the apiserver ended:\n${await lastLines(file('apiserver.log'))}`)
+      return await responds('/readyz')
+    })
   }
   const tryKubectl = (args: readonly string[], input = '') =>
     new Promise<KubectlResult>((resolve, reject) => {
@@ -156,11 +163,7 @@ export async function startControlPlane(
       `--root-ca-file=${certificates.caFile}`,
     ]
     start(binaries.controllerManager, managerFlags, 'controller-manager')
-    await until(
-      'the controllers to run',
-      async () => (await tryKubectl(['get', 'serviceaccount', 'default', '-n', 'default'])).code === 0,
-      60_000,
-    )
+    await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
   } catch (error) {
     await plane.stop()
     throw error
