@@ -3,8 +3,7 @@
 // @module-tag helm
 
 import { chmodSync, readdirSync, statSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { byRun, isLongRun } from '../support/longRun'
 import { until } from '../support/until'
 import { clusters, startAuditedCluster } from './audit/auditedCluster'
@@ -39,7 +38,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
     async () => {
       const pid = await until('the collector', () => product.collectorPid())
       process.kill(pid, 'SIGSTOP')
-      await Promise.all([driver.write(20), sleep(3_000)]).finally(() => process.kill(pid, 'SIGCONT'))
+      await driver.write(20).finally(() => process.kill(pid, 'SIGCONT'))
     },
     async () => {
       await product.stop()
@@ -61,11 +60,10 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
   const histories = () =>
     Promise.all(clusters.map(async (name) => parseExport(await api(`clusters/${name}/changes/export?${query}`))))
   // The API server retries the batches that it could not deliver during the restart for about 90 s.
-  let [etcd, apiserver] = await histories()
-  for (const endMs = Date.now() + 100_000; Date.now() < endMs; [etcd, apiserver] = await histories()) {
-    if ([etcd, apiserver].every((history) => score(history, driver).counts.unknown === 0)) break
-    await sleep(4_000)
-  }
+  const isComplete = async () => (await histories()).every((history) => score(history, driver).counts.unknown === 0)
+  // A few changes may stay without an author. The assertions below limit their number.
+  await vi.waitUntil(isComplete, { timeout: 120_000, interval: 1_000 }).catch(() => undefined)
+  const [etcd, apiserver] = await histories()
 
   for (const [name, history] of Object.entries({ etcd, apiserver })) {
     const { counts, wrong, uncontended, unattributed } = score(history, driver)

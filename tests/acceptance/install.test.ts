@@ -107,10 +107,10 @@ it('records the demo from the package of the current build on a machine without 
   await until('the demo to be recorded', async () => {
     return Number((await liveCluster(program.address, 'demo')).storedRevision) > 100
   })
-  expect(program.output).toContain('a simulated etcd of three members')
+  await expect.poll(() => program.output).toContain('a simulated etcd of three members')
   expect(await (await fetch(program.address)).text()).toContain('<html')
   await program.interrupt()
-  await until('every process to end', () => processesFrom(unpacked).length === 0, 10_000)
+  await until('every process to end', () => processesFrom(unpacked).length === 0)
 })
 
 if (isLongRun)
@@ -121,13 +121,13 @@ if (isLongRun)
     const first = await start(['npm', 'start'], { cwd: clone, withinMs: installAndBuildMs })
     await liveCluster(first.address, 'demo')
     const stored = async () => Number((await liveCluster(first.address, 'demo')).storedRevision) > 100
-    await until('the demo to be recorded', stored, 60_000)
+    await until('the demo to be recorded', stored)
     expect(first.output).toContain('a simulated etcd of three members')
     expect(await (await fetch(first.address)).text()).toContain('<html')
     expect(first.output).toContain(`data      ${path.join(clone, 'data/etcdscope.db')}`)
     await first.interrupt()
     expect(first.output).toContain('etcdscope is shutting down.')
-    await until('every process to end', () => processesFrom(clone).length === 0, 10_000)
+    await until('every process to end', () => processesFrom(clone).length === 0)
     // Another user owns the clone, which git rejects by default.
     const status = ['-c', `safe.directory=${clone}`, 'status', '--porcelain']
     expect(execFileSync('git', status, { cwd: clone, encoding: 'utf8' })).toBe('')
@@ -143,7 +143,7 @@ if (isLongRun)
       await liveCluster(second.address, 'default')
       await second.endByPid()
       expect(second.output).toContain('etcdscope is shutting down.')
-      await until('every process to end', () => processesFrom(clone).length === 0, 10_000)
+      await until('every process to end', () => processesFrom(clone).length === 0)
     } finally {
       await cluster.stop()
     }
@@ -259,12 +259,10 @@ if (isLongRun)
     let output = ''
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (output += chunk))
     try {
-      await until('a healthy container', isHealthy, 60_000)
+      await until('a healthy container', isHealthy)
       const reader = await openReader({ databaseUrl: `file:${path.join(data, 'etcdscope.db')}` })
       const revision = async () => (await reader.cluster('demo'))?.epochs.at(-1)?.storedRevision ?? 0n
-      await until('the demo to be recorded', async () => (await revision()) > 100n, 30_000).finally(() =>
-        reader.close(),
-      )
+      await until('the demo to be recorded', async () => (await revision()) > 100n).finally(() => reader.close())
       const page = await fetch(`http://127.0.0.1:${port}/sign-in`)
       expect([page.status, await page.text()]).toEqual([200, expect.stringContaining('<html')])
       expect(output).toMatch(/sign in {3}http:\S+ creates the first admin/)
@@ -286,7 +284,7 @@ if (isLongRun)
       const program = await start(['npx', 'etcdscope'], { cwd: empty })
       await liveCluster(program.address, 'demo')
       await program.interrupt()
-      await until('every process to end', () => processesFrom(empty).length === 0, 10_000)
+      await until('every process to end', () => processesFrom(empty).length === 0)
       expect(filesOf(path.join(empty, 'node_modules'))).toEqual(installed)
     },
     installAndBuildMs,

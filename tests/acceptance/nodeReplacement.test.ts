@@ -27,5 +27,5 @@ it(
     expect((await observer.members()).map(({ name }) => name)).toEqual(['m4', 'm5', 'm6'])
     expect(observer.pages()).toEqual([])
   },
-  240_000 + aftermathMs,
+  420_000 + aftermathMs,
 )

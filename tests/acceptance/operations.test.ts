@@ -23,5 +23,5 @@ it(
     expect(wrong.filter(({ change }) => change?.classification !== 'unknown')).toEqual([])
     expect(wrong.length).toBeLessThanOrEqual(1)
   },
-  180_000 + schedule.length * 30_000,
+  300_000 + schedule.length * 30_000,
 )

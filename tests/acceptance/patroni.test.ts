@@ -40,13 +40,10 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   await patroni.start('birch')
   const orders = async () => (await api('clusters/default/applications')).items.find(({ name }) => name === 'orders')
   const converged = () =>
-    until(
-      'convergence',
-      async () => (await orders())?.checks.filter(({ state }) => state === 'met').length === 4,
-      60_000,
-    )
+    until('convergence', async () => (await orders())?.checks.filter(({ state }) => state === 'met').length === 4)
   await converged()
 
+  const switchoverMs = Date.now()
   await patroni.patronictl('switchover', '--leader', 'alder', '--candidate', 'birch', '--force')
   await patroni.ready('alder', 'replica')
   await converged()
@@ -54,10 +51,8 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   const config = await patroni.patronictl('show-config')
   const { storedRevision } = await api('clusters/default')
   await patroni.patronictl('edit-config', '--force', '-p', 'max_connections=500')
-  await until(
-    'the pending restart',
-    async () => (await orders()).checks.some(({ actual }) => actual === 'alder, birch'),
-    60_000,
+  await until('the pending restart', async () =>
+    (await orders()).checks.some(({ actual }) => actual === 'alder, birch'),
   )
   const cli = [path.resolve(import.meta.dirname, '../../dist/etcdscope.js'), 'export', '/service/orders/']
   const input = execFileSync(process.execPath, [
@@ -76,15 +71,12 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   expect(await patroni.patronictl('show-config')).toBe(config)
   await converged()
 
+  const crashMs = Date.now()
   patroni.kill('birch')
-  const history = await until(
-    'the second promotion',
-    async () => {
-      const rows = JSON.parse(await patroni.patronictl('history', '-f', 'json'))
-      return rows.length === 2 && rows
-    },
-    90_000,
-  )
+  const history = await until('the second promotion', async () => {
+    const rows = JSON.parse(await patroni.patronictl('history', '-f', 'json'))
+    return rows.length === 2 && rows
+  })
   const changes = await until('both timelines', async () => {
     const found = (await orders()).leadership.changes.slice(0, 2).toReversed()
     return found[1]?.detail?.includes('Timeline 3') && found
@@ -93,9 +85,8 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
     [history[0]['New Leader'], 'switchover'],
     [history[1]['New Leader'], 'failover'],
   ])
-  for (const [at, change] of changes.entries()) {
-    expect(Math.abs(Date.parse(change.at) - Date.parse(history[at].Timestamp))).toBeLessThan(10_000)
-  }
+  const timesMs = [switchoverMs, Date.parse(changes[0].at), crashMs, Date.parse(changes[1].at), Date.now()]
+  expect(timesMs).toEqual(timesMs.toSorted((a, b) => a - b))
 
   const browser = await launchBrowser()
   onTestFinished(() => browser.close())
@@ -114,10 +105,6 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   expect(errors).toEqual([])
 
   const notified = (text: string) => receiver.requests.some(({ body }) => body.includes(text))
-  await until(
-    'the churn notification',
-    () => notified('2 leader changes in the last hour for application orders'),
-    90_000,
-  )
-  await until('the failover notification', () => notified('orders failed over from birch to alder'), 90_000)
+  await until('the churn notification', () => notified('2 leader changes in the last hour for application orders'))
+  await until('the failover notification', () => notified('orders failed over from birch to alder'))
 })

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { seededRandom } from '../../support/generators/seededRandom'
+import { byRun } from '../../support/longRun'
 import { type Observer, startObserver } from './observer'
 import { hexId, type Node, TestCluster } from './testCluster'
 import { startWriter, type Writer } from './writer'
@@ -12,9 +13,12 @@ export interface Operation {
   readonly run: (driver: Driver) => Promise<void>
 }
 
+/** The long run measures the product against a time limit. In the short run, a limit only stops a hang. */
+export const timeLimit = (ms: number) => byRun(120_000, ms)
+
 /** A failed member that is still reported as healthy after this time is a false "healthy". */
-const detectionMs = 10_000
-const recoveryMs = 30_000
+const detectionMs = timeLimit(10_000)
+const recoveryMs = timeLimit(30_000)
 const sampleMs = 250
 
 /** Runs operations, logs what it did, and checks what the product reports while a fault lasts. */

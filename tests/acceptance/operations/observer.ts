@@ -49,7 +49,6 @@ export async function startObserver({ nodes, pki }: TestCluster) {
     const { id, name, measure, comparison, thresholds, annotations, missingData } = await until(
       'the built-in rules',
       findRule,
-      60_000,
     )
     const shortened = thresholds.map((threshold) => ({ ...threshold, forMs: pendingMs }))
     await api(`alert-rules/${id}`, {
@@ -58,7 +57,7 @@ export async function startObserver({ nodes, pki }: TestCluster) {
       body: JSON.stringify({ name, measure, comparison, annotations, missingData, thresholds: shortened }),
     })
   }
-  await until('recording to start', async () => (await cluster().catch(() => null))?.state === 'live', 60_000)
+  await until('recording to start', async () => (await cluster().catch(() => null))?.state === 'live')
 
   return {
     product,

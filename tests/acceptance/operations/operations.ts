@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../../support/generators/seededRandom'
-import type { Driver, Operation } from './driver'
+import { type Driver, type Operation, timeLimit } from './driver'
 import { foreignRule, quorumRule } from './observer'
 import { hexId, type Node } from './testCluster'
 
 type Role = 'leader' | 'follower'
-const pageWithinMs = 30_000
+const pageWithinMs = timeLimit(30_000)
 const scrapeIntervalMs = 5_000
 
 const routine = (name: string, run: Operation['run']): Operation => ({ name, routine: true, run })
@@ -100,7 +100,11 @@ export const restartProduct = routine('etcdscope restart', async (driver) => {
   await observer.product.stop()
   await observer.product.start()
   const written = Number(writer.acknowledged.at(-1)?.revision)
-  await driver.expect('notRecovered', 60_000, async () => Number((await observer.cluster()).storedRevision) >= written)
+  await driver.expect(
+    'notRecovered',
+    timeLimit(60_000),
+    async () => Number((await observer.cluster()).storedRevision) >= written,
+  )
 })
 
 const hasPaged = ({ observer }: Driver, rule: string, sinceMs: number) =>

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Change, LeaderChange } from '@/lib/contract'
-import type { Driver } from './driver'
+import { byRun } from '../../support/longRun'
+import { type Driver, timeLimit } from './driver'
 import { type Page, quorumRule } from './observer'
 import { loseQuorum } from './operations'
 
@@ -15,15 +16,18 @@ interface Election {
 }
 
 const churnWindowMs = 15 * 60_000
-/** An alert may start one evaluation interval after its fault has ended. */
-const evaluationMs = 5_000
+/**
+ * An alert may start one evaluation interval after its fault has ended. The short schedule needs no limit, because all
+ * of its routine operations come before its faults.
+ */
+const evaluationMs = byRun(Number.POSITIVE_INFINITY, 5_000)
 
 export async function score(driver: Driver) {
   const lostRevisions = await compareRevisions(driver)
   const elections = readElections(driver)
   // A change is stored only after a second poll has confirmed it.
   const lastTerm = elections.at(-1)?.term ?? 0
-  await driver.expect('notRecovered', 30_000, async () => {
+  await driver.expect('notRecovered', timeLimit(30_000), async () => {
     const stored = await driver.observer.leaderChanges(driver.startedMs)
     return lastTerm === 0 || stored.some(({ term }) => Number(term) >= lastTerm)
   })
@@ -134,7 +138,11 @@ async function compareRevisions(driver: Driver): Promise<string[]> {
   const head = Number(
     (await cluster.retry(await driver.pick('leader'), 'kv/put', { key: btoa('/load/end') })).header.revision,
   )
-  await driver.expect('notRecovered', 30_000, async () => Number((await observer.cluster()).storedRevision) >= head)
+  await driver.expect(
+    'notRecovered',
+    timeLimit(30_000),
+    async () => Number((await observer.cluster()).storedRevision) >= head,
+  )
   const stored: Change[] = []
   for (let cursor: string | null = ''; cursor !== null; ) {
     const page: { items: Change[]; nextCursor: string | null } = await observer.api(

@@ -154,11 +154,11 @@ export class TestCluster {
       await Promise.all(nodes.map((node) => this.call(node, 'kv/range', { key: btoa('health') })))
       return { leader, term: Number(all[0]?.raftTerm) }
     }
-    return until('etcd to be stable', () => agreed().catch(() => sleep(100, null)), 60_000)
+    return until('etcd to be stable', () => agreed().catch(() => sleep(100, null)))
   }
 
   async retry(node: Node, method: string, body: object = {}): Promise<Response> {
-    for (const endMs = Date.now() + 60_000; ; await sleep(100)) {
+    for (const endMs = Date.now() + 120_000; ; await sleep(100)) {
       try {
         return await this.call(node, method, body, 10_000)
       } catch (error) {

@@ -39,7 +39,7 @@ const rules = [
     comparison: '<',
     thresholds: [{ severity: 'warning', value: 1 }],
   }),
-  testRule('Churn', state('unplanned-leader-changes', 60_000)),
+  testRule('Churn', state('unplanned-leader-changes', 600_000)),
   testRule('Alarm', state('alarm')),
   testRule('SlowFsync', {
     measure: { kind: 'metric', metric: 'etcd_disk_wal_fsync_duration_seconds', agg: 'p99', windowMs: 10_000 },
@@ -81,12 +81,21 @@ async function clusterRow(): Promise<ClusterRow> {
   return await until('the cluster to be recorded', () => reader.cluster(testClusterName))
 }
 
+/** Waits until the recorded leader is the one that etcd reports, and returns its name. */
 async function leaderName(): Promise<string> {
   return await until('a leader', async () => {
     const states = await reader.memberStates(await clusterRow(), Date.now() - 2_000, Date.now())
     const leading = states.filter((one) => one.state === 'leader').sort((one, other) => other.toMs - one.toMs)
-    return leading[0]?.name
+    const name = leading[0]?.name
+    return name !== undefined && (await isLeader(memberOf(name))) && name
   })
+}
+
+async function isLeader({ endpoint }: EtcdMember): Promise<boolean> {
+  const output = await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${endpoint}`).catch(() => null)
+  if (output === null) return false
+  const [{ Status }] = JSON.parse(output)
+  return Status.leader === Status.header.member_id
 }
 
 function memberOf(name: string): EtcdMember {
@@ -97,24 +106,20 @@ function memberOf(name: string): EtcdMember {
 
 /** Waits until all three members are healthy, one is the leader, and no member alert is firing. */
 async function waitUntilHealthy(): Promise<void> {
-  await until(
-    'a healthy cluster without alerts about members',
-    async () => {
-      const document = (await clusterRow()).snapshot?.document as
-        | { leader: unknown; healthy: boolean; members: { healthy: boolean }[] }
-        | undefined
-      const firing = await reader.alerts({ phases: ['firing'] }, { limit: 100, after: null })
-      const aboutMembers = firing.filter(({ rule }) => ['MemberDown', 'NoLeader', 'QuorumAtRisk'].includes(rule))
-      const hasHealthyLeader = document?.healthy === true && document.leader !== null
-      return (
-        hasHealthyLeader &&
-        document.members.length === 3 &&
-        document.members.every((m) => m.healthy) &&
-        !aboutMembers.length
-      )
-    },
-    30_000,
-  )
+  await until('a healthy cluster without alerts about members', async () => {
+    const document = (await clusterRow()).snapshot?.document as
+      | { leader: unknown; healthy: boolean; members: { healthy: boolean }[] }
+      | undefined
+    const firing = await reader.alerts({ phases: ['firing'] }, { limit: 100, after: null })
+    const aboutMembers = firing.filter(({ rule }) => ['MemberDown', 'NoLeader', 'QuorumAtRisk'].includes(rule))
+    const hasHealthyLeader = document?.healthy === true && document.leader !== null
+    return (
+      hasHealthyLeader &&
+      document.members.length === 3 &&
+      document.members.every((m) => m.healthy) &&
+      !aboutMembers.length
+    )
+  })
 }
 
 async function waitForLeaderChange(fromMs: number): Promise<LeaderChangeInput> {
@@ -143,7 +148,7 @@ async function waitForChurnAlert(change: LeaderChangeInput): Promise<void> {
     const firing = await reader.alerts({ phases: ['firing'], rule: 'Churn' }, { limit: 1, after: null })
     return firing[0]?.leaderChangeTerm === change.term
   }
-  await until(`churn that names term ${change.term}`, isNamed, 35_000)
+  await until(`churn that names term ${change.term}`, isNamed)
 }
 
 /** Returns the distinct rules that had a transition of the given kind since `fromMs`. */
@@ -186,7 +191,7 @@ describe('alerts on a real cluster', () => {
     const fromMs = Date.now()
     const name = await leaderName()
     await memberOf(name).kill('SIGKILL')
-    await alerts.step('MemberDown', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
+    await alerts.step('MemberDown', 'firing', fromMs, (alert) => alert.labels.member === name)
     await alerts.step('QuorumAtRisk', 'firing', fromMs)
     const change = await waitForLeaderChange(fromMs)
     expect(change).toMatchObject({ fromName: name, planned: false })
@@ -205,7 +210,7 @@ describe('alerts on a real cluster', () => {
     try {
       change = await waitForLeaderChange(fromMs)
       // If the member resumed before its scrape timed out, it would only count as slow.
-      await alerts.step('MemberDown', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
+      await alerts.step('MemberDown', 'firing', fromMs, (alert) => alert.labels.member === name)
     } finally {
       memberOf(name).kill('SIGCONT')
     }
@@ -221,7 +226,7 @@ describe('alerts on a real cluster', () => {
     cluster.links?.isolate({ index: cluster.members.findIndex((member) => member.name === name), id })
     try {
       // The other members also have no leader until the election ends. Only the isolated member stays without one.
-      await alerts.step('NoLeader', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
+      await alerts.step('NoLeader', 'firing', fromMs, (alert) => alert.labels.member === name)
       const change = await waitForLeaderChange(fromMs)
       await waitForChurnAlert(change)
       await expectTopCause(change, 'partition')
@@ -238,12 +243,12 @@ describe('alerts on a real cluster', () => {
     const writing = writeUntil(load.signal)
     try {
       // This machine's own disk may already have fired the alert, which must resolve before it can fire again.
-      await until('fsync to be fast', async () => !(await isFiring('SlowFsync')), 30_000)
+      await until('fsync to be fast', async () => !(await isFiring('SlowFsync')))
       const fromMs = Date.now()
       const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=500000']
       const strace = spawn('strace', ['-f', '-q', '-p', String(member?.pid), ...inject], { stdio: 'ignore' })
       try {
-        await alerts.step('SlowFsync', 'firing', fromMs, 45_000, (alert) => alert.labels.member === member?.name)
+        await alerts.step('SlowFsync', 'firing', fromMs, (alert) => alert.labels.member === member?.name)
       } finally {
         strace.kill('SIGINT')
         if (strace.exitCode === null) await once(strace, 'exit')

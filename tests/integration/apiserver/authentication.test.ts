@@ -52,13 +52,15 @@ async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
   server.model.write(paths.pods, 'ADDED', pod('new'))
   server.publishThrough(server.model.head)
   await recording.recorded(server.model.head)
-  expect(recording.view.view()).toMatchObject({
-    clusterId: clusterUid.replaceAll('-', '').slice(0, 16),
-    version: '1.36.2',
-    members: [],
-    leader: null,
-    healthy: null,
-  })
+  await expect
+    .poll(() => recording.view.view())
+    .toMatchObject({
+      clusterId: clusterUid.replaceAll('-', '').slice(0, 16),
+      version: '1.36.2',
+      members: [],
+      leader: null,
+      healthy: null,
+    })
 }
 
 const waitForError = (recording: ApiRecording, pattern: RegExp) =>
@@ -79,7 +81,7 @@ describe('authentication with valid credentials', () => {
     await waitForError(recording, /rejected the kubeconfig credentials/)
     const file = path.join(recording.folder, 'kubeconfig')
     writeFileSync(file, readFileSync(file, 'utf8').replace('"first"', '"second"'))
-    await until('the watches to come back', () => server.openWatches.length === server.model.kinds.size, 30_000)
+    await until('the watches to come back', () => server.openWatches.length === server.model.kinds.size)
     await until('live', () => recording.status.view(null).state === 'live')
   })
 
@@ -167,7 +169,7 @@ describe('connection errors', () => {
     )
     await waitForError(recording, pattern)
     expect(recording.log.join()).not.toContain('wr0ng')
-    expect(recording.status.view(null).state).toBe('reconnecting')
+    await expect.poll(() => recording.status.view(null).state).toBe('reconnecting')
   })
 
   it('reports a refused connection', async () => {
@@ -175,6 +177,6 @@ describe('connection errors', () => {
     await expectRecorded(server, recording)
     await server.stop()
     await waitForError(recording, /cannot be reached: ECONNREFUSED/)
-    expect(recording.status.view(null).state).toBe('reconnecting')
+    await expect.poll(() => recording.status.view(null).state).toBe('reconnecting')
   })
 })

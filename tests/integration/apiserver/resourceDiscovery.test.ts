@@ -168,9 +168,9 @@ it('reports resources that are forbidden or stored in another etcd, and records 
     started.refuse({ status: 403, times: Number.POSITIVE_INFINITY, match: ({ path }) => path === paths.secrets }),
   )
   await until('four watches', () => server.openWatches.length === 4)
-  expect(recording.view.view()?.error).toBe(
-    'Not recorded: secrets (not permitted), readings.metrics.acme.example (stored in a different etcd)',
-  )
+  await expect
+    .poll(() => recording.view.view()?.error)
+    .toBe('Not recorded: secrets (not permitted), readings.metrics.acme.example (stored in a different etcd)')
   model.write(paths.pods, 'ADDED', pod('new'))
   server.publishThrough(model.head)
   await recording.recorded(model.head)

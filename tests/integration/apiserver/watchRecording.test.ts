@@ -231,7 +231,7 @@ describe('an unreliable API server connection', () => {
       for (const path of paths) server.stall(path, false)
       await recording.recorded(model.head)
       // Delayed events arrive when their stream reconnects. A bookmark then confirms that no event is outstanding.
-      await until('every watch to be open', () => server.openWatches.length === paths.length, 30_000)
+      await until('every watch to be open', () => server.openWatches.length === paths.length)
       server.bookmark()
       const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
       await until('every resource to be recorded', async () =>

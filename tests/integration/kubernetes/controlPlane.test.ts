@@ -218,7 +218,7 @@ describe('a real control plane', () => {
     await plane.kubectl(['create', '-f', '-'], definition('v1'))
     await plane.kubectl(['create', '-f', '-'], node)
     await plane.kubectl(['create', 'namespace', 'shop'])
-    await plane.kubectl(['wait', '--for=condition=Established', 'crd/widgets.acme.example'])
+    await plane.kubectl(['wait', '--for=condition=Established', '--timeout=120s', 'crd/widgets.acme.example'])
     await plane.kubectl(['apply', '-f', '-'], shop)
     await until('the pods', async () => (await podNames()).length === 3)
   })
@@ -264,7 +264,7 @@ describe('a real control plane', () => {
         plane.kubectl(['get', name, '-n', 'shop', '-o', `jsonpath={${field}}`])
       const nodePort = await get('service/public', '.spec.ports[0].nodePort')
       const savedRevision = await waitForHead()
-      await plane.kubectl(['delete', 'namespace', 'shop', '--timeout=60s'])
+      await plane.kubectl(['delete', 'namespace', 'shop'])
       await plane.kubectl(['create', 'service', 'nodeport', 'other', '--tcp=80', `--node-port=${nodePort}`])
       await waitForHead()
 
@@ -294,7 +294,7 @@ describe('a real control plane', () => {
         const file = await exported(prefix, '--at', savedRevision)
         expect(await plane.tryKubectl(['create', '-f', '-'], file)).toMatchObject({ code: 0, err: '' })
       }
-      await plane.kubectl(['wait', '--for=condition=Established', 'crd/gadgets.acme.example'])
+      await plane.kubectl(['wait', '--for=condition=Established', '--timeout=120s', 'crd/gadgets.acme.example'])
       await plane.kubectl(['create', '-f', '-'], gadget)
       const kept = JSON.parse(await plane.kubectl(['get', 'gadget/one', '-n', 'default', '-o', 'json']))
       expect(kept).toMatchObject(JSON.parse(gadget))

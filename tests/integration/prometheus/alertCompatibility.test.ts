@@ -103,14 +103,10 @@ async function firingInPrometheus(): Promise<string[]> {
 }
 
 const bothFire = (expected: string[]) =>
-  until(
-    expected.join(', '),
-    async () => {
-      const [ours, theirs] = [await firingInEtcdscope(), await firingInPrometheus()]
-      return JSON.stringify([ours, theirs]) === JSON.stringify([expected, expected])
-    },
-    30_000,
-  ).catch(async () => {
+  until(expected.join(', '), async () => {
+    const [ours, theirs] = [await firingInEtcdscope(), await firingInPrometheus()]
+    return JSON.stringify([ours, theirs]) === JSON.stringify([expected, expected])
+  }).catch(async () => {
     expect({ ours: await firingInEtcdscope(), theirs: await firingInPrometheus() }).toEqual({
       ours: expected,
       theirs: expected,
@@ -180,7 +176,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
   const deliver = createDeliver({
     check: () => true,
     resolve: systemResolve,
-    timeoutMs: 5_000,
+    timeoutMs: 120_000,
     nowMs: () => Date.now(),
     ca: null,
   })

@@ -18,7 +18,6 @@ export interface RunningAlerts {
     rule: string,
     kind: AlertTransitionRow['kind'],
     fromMs: number,
-    deadlineMs?: number,
     matchesAlert?: (alert: AlertTransitionRow['alert']) => boolean,
   ): Promise<AlertTransitionRow>
   stop(): Promise<void>
@@ -49,11 +48,11 @@ export async function startAlerts(
   return {
     log,
     steps,
-    step: (rule, kind, fromMs, deadlineMs = 20_000, matchesAlert = () => true) => {
+    step: (rule, kind, fromMs, matchesAlert = () => true) => {
       const matches = (one: AlertTransitionRow) =>
         one.alert.rule === rule && one.kind === kind && one.atMs >= fromMs && matchesAlert(one.alert)
       const what = `${rule} to be ${kind} (${log.slice(-2).join('; ')})`
-      return until(what, async () => (await steps()).find(matches), deadlineMs)
+      return until(what, async () => (await steps()).find(matches))
     },
     async stop() {
       abort.abort()

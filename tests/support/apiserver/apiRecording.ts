@@ -129,7 +129,6 @@ export async function createApiRecording(
       await until(
         `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
         async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? -1n) >= revision,
-        20_000,
       )
     },
     async dispose() {

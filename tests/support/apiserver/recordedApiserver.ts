@@ -37,7 +37,7 @@ export function recordedModel(streams: ReadonlyMap<string, readonly string[]>): 
  * confirms that no delayed event is outstanding.
  */
 export async function waitForAllResources(server: FakeApiserver, { writer, cluster }: ApiRecording, revision: bigint) {
-  await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size, 30_000)
+  await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)
   server.bookmark()
   await until(
     'every resource to be recorded',
