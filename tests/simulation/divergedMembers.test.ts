@@ -162,10 +162,10 @@ describe('one member has extra revisions', () => {
 
   it.each([
     { seed: 3_100_020, memberIndex: 1, afterMs: 0 },
-    { seed: 3_100_021, memberIndex: 0, afterMs: 0 },
+    ...byRun([], [{ seed: 3_100_021, memberIndex: 0, afterMs: 0 }]),
     // The majority is up long enough to identify the diverged member.
     { seed: 3_100_022, memberIndex: 0, afterMs: 4_500 },
-    { seed: 3_100_023, memberIndex: 0, afterMs: 6_000 },
+    ...byRun([], [{ seed: 3_100_023, memberIndex: 0, afterMs: 6_000 }]),
   ])(
     'keeps recording if two members differ and there is no majority (seed $seed)',
     async ({ seed, memberIndex, afterMs }) => {

@@ -29,14 +29,14 @@ it(`handles ${inputs} mutated values without throwing, hanging or exhausting mem
   const random = seededRandom(seed)
   const describer = createDescriber({ prefixes: [], fingerprintKey: Buffer.alloc(32) })
   const encodings = new Map<string, number>()
-  let slowestMs = 0
+  let slowestCpuMs = 0
   let peakBytes = 0
   const startBytes = process.memoryUsage().rss
   for (let i = 0; i < inputs; i++) {
     const event = recorded[Math.floor(random() * recorded.length)]
     if (event === undefined) throw new Error('the recording is empty')
     const value = mutate(event.value, random)
-    const start = performance.now()
+    const start = process.cpuUsage()
     const presented = presentValue(event.key, value, 1n)
     // Printing is the slowest step and depends only on the decoded value, so a sample is enough.
     if (i % 100 === 0) printValue(presented)
@@ -49,15 +49,15 @@ it(`handles ${inputs} mutated values without throwing, hanging or exhausting mem
       previous: event.value,
       previousFingerprint: null,
     })
-    slowestMs = Math.max(slowestMs, performance.now() - start)
+    slowestCpuMs = Math.max(slowestCpuMs, process.cpuUsage(start).user / 1_000)
     if (i % 1_000 === 0) peakBytes = Math.max(peakBytes, process.memoryUsage().rss - startBytes)
     if ((described.summary?.length ?? 0) > 300) throw new Error(`summary too long: ${described.summary}`)
     encodings.set(presented.encoding, (encodings.get(presented.encoding) ?? 0) + 1)
   }
-  // Both valid and invalid values occurred, and none was slow. The bound allows for a busy machine.
+  // Both valid and invalid values occurred, and none was slow. CPU time does not depend on the load of the machine.
   expect(encodings.get('kubernetes')).toBeGreaterThan(inputs / 10)
   expect(encodings.get('binary')).toBeGreaterThan(inputs / 10)
-  expect(slowestMs).toBeLessThan(2_000)
+  expect(slowestCpuMs).toBeLessThan(2_000)
   // Freed memory is reused, so this would catch a decoder that allocates whatever length a value claims.
   expect(peakBytes).toBeLessThan(512 * 1024 * 1024)
 })

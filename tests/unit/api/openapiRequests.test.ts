@@ -9,13 +9,14 @@ import { accessSettings, noChannels } from '../../support/fakes/fakeOperator'
 import { createRequestMaker, type GeneratedRequest } from '../../support/generators/openapiRequests'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
+import { byRun } from '../../support/longRun'
 import { callRoute } from './routes'
 
 /** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
-const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
+const requests = Number(process.env.FUZZ_REQUESTS ?? byRun(800, 2_000))
 const seed = Number(process.env.FUZZ_SEED ?? 1)
-/** Only a request that hangs reaches this limit, even on a busy machine. */
-const timeoutMs = 20_000
+/** Only a runaway request uses this much CPU time. One that hangs fails the test by its timeout. */
+const maxCpuMs = 20_000
 
 let record: WorkloadDatabase
 let known: Record<string, unknown[]>
@@ -120,16 +121,16 @@ it(`responds to ${requests} generated requests in time and without an internal e
     const request = maker.next()
     // Password hashing deliberately takes about 100 ms, so limit the sign-ins.
     if (request.operation === 'signIn' && ++passwords > 3) continue
-    const startedMs = performance.now()
+    const start = process.cpuUsage()
     const result = await send(request).catch((error: unknown) => ({ status: 500, type: null, text: String(error) }))
-    const tookMs = performance.now() - startedMs
+    const cpuMs = process.cpuUsage(start).user / 1_000
     if (result.status === 200) succeeded.add(request.operation)
     const isWellFormed = result.status < 400 || result.type === 'application/problem+json'
-    if (result.status === 500 || !isWellFormed || tookMs > timeoutMs) {
-      failures.push({ ...request, ...result, tookMs, logged: String(logged.mock.calls.at(-1)).slice(0, 600) })
+    if (result.status === 500 || !isWellFormed || cpuMs > maxCpuMs) {
+      failures.push({ ...request, ...result, cpuMs, logged: String(logged.mock.calls.at(-1)).slice(0, 600) })
     }
   }
   expect(failures).toEqual([])
   // Confirms that the requests get past validation and reach the handlers.
-  expect(succeeded.size).toBeGreaterThan(Object.keys(endpoints).length * 0.8)
+  expect(succeeded.size).toBeGreaterThan(Object.keys(endpoints).length * byRun(0.7, 0.8))
 }, 600_000)

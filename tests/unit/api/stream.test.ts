@@ -131,25 +131,6 @@ describe('GET /api/v1/stream', () => {
     await events.cancel()
     expect(await subscribers()).toBe('0')
   })
-
-  it('delivers a write promptly on the real clock, also in a burst', async () => {
-    const [firstMs, secondMs] = [[], []]
-    for (let round = 0; round < 7; round++) {
-      const events = new Events((await callRoute('stream')).body)
-      await events.next()
-      for (const delays of [firstMs, secondMs]) {
-        const writtenMs = performance.now()
-        write()
-        await events.next()
-        delays.push(performance.now() - writtenMs)
-      }
-      await events.cancel()
-    }
-    // Use the median, because a single sample can include a system pause. Frames after the first are 250 ms apart.
-    const median = (delays) => delays.toSorted((a, b) => a - b)[3]
-    expect(median(firstMs)).toBeLessThan(50)
-    expect(median(secondMs)).toBeLessThan(400)
-  })
 })
 
 describe('an event stream', () => {
@@ -158,6 +139,22 @@ describe('an event stream', () => {
     const subscription = await hub.subscribe({ cluster: null, isVisible: () => true, lastEventId: null })
     return { hub, events: new Events(eventStream(subscription, { signal, isAuthorized: async () => true, clock })) }
   }
+
+  it('delivers a write within 50 ms, and the next one of a burst within 400 ms', async () => {
+    const clock = new FakeClock()
+    const { events } = await open(clock)
+    await events.next()
+    for (const withinMs of [50, 400]) {
+      let delivered: Record<string, string> | null = null
+      void events.next().then((event) => {
+        delivered = event
+      })
+      write()
+      await clock.advance(withinMs)
+      expect(delivered).toMatchObject({ id: String(seq), event: 'changed' })
+    }
+    await events.cancel()
+  })
 
   it('sends a keep-alive every 15 s while idle', async () => {
     const clock = new FakeClock()

@@ -78,11 +78,8 @@ describe('linear regular expressions', () => {
   it.each(['(a+)+', '(a|a)*', '(a*)*', '(.*a){20}', 'a?'.repeat(30) + 'a'.repeat(30)])(
     'matches the catastrophic pattern %s in linear time',
     (pattern) => {
-      const regex = compileLinearRegex(pattern)
-      const startedMs = performance.now()
-      regex.matches(`${'a'.repeat(2_000)}!`)
-      // A backtracking engine would take exponential time.
-      expect(performance.now() - startedMs).toBeLessThan(5_000)
+      // A backtracking engine would never finish.
+      expect(compileLinearRegex(pattern).matches(`${'a'.repeat(2_000)}!`)).toBe(false)
     },
   )
 })

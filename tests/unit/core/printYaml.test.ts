@@ -3,6 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { Document, parse } from 'yaml'
 import { printYaml, yamlLines } from '@/lib/core/text/printYaml'
+import { byRun } from '../../support/longRun'
 
 const objects = 'tests/fixtures/kubernetes/objects.json.gz'
 
@@ -54,7 +55,7 @@ list:
     // That package folds text with carriage returns over several lines.
     const plain = lists.filter((list) => !JSON.stringify(list).includes('\\r'))
     expect(plain.length).toBeGreaterThan(50)
-    for (const list of plain) {
+    for (const list of plain.filter((_list, index) => index % byRun(3, 1) === 0)) {
       const document = new Document(list, { version: '1.1', aliasDuplicateObjects: false })
       expect(printYaml(list)).toBe(document.toString({ lineWidth: 0 }))
     }

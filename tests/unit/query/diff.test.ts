@@ -87,11 +87,11 @@ describe('unifiedDiff', () => {
       expect(applyPatch(before, plainDiff(before, after, names))).toBe(after)
     }
   })
-  it('finishes in bounded time for large, completely different texts', () => {
+  it('gives up on a minimal diff for large, very different texts', () => {
     const big = (tag: string) => Array.from({ length: 12_000 }, (_, i) => `${tag} ${(i * 7919) % 997}\n`).join('')
-    const startedMs = performance.now()
-    const patch = unifiedDiff(big('a'), big('b'), names)
-    expect(performance.now() - startedMs).toBeLessThan(2000)
+    const patch = unifiedDiff(`${big('a')}shared\na\n`, `${big('b')}shared\nb\n`, names)
+    // A minimal diff would keep this line as context.
+    expect(patch).toContain('\n-shared\n')
     expect(patch).toMatch(/^--- k\trevision 1\n\+{3} k\n@@/)
     expect(patch).toContain('-a 0')
     expect(patch).toContain('+b 0')

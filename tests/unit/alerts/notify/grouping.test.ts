@@ -280,7 +280,10 @@ describe('notification grouping', () => {
         if (action === 'silence') await fixture.silence({ forMs: 30 * minuteMs })
         if (action === 'acknowledge') await fixture.operator.acknowledgeAlert(id, { by: 'ann', note: '' })
       }
-      await fixture.clock.advance(minuteMs)
+      // Results are compared by the minute, so the polls in the middle of each minute are skipped.
+      await fixture.clock.advance(4_000)
+      fixture.clock.standStill(minuteMs - 6_000)
+      await fixture.clock.advance(2_000)
     }
     expect(fixture.summaries()).toEqual(expected)
   })

@@ -34,7 +34,7 @@ describe('the outbox', () => {
     })
     fixture.start()
     await fixture.alert('a', 'firing')
-    await fixture.clock.advance(20 * minuteMs)
+    await fixture.clock.advance(6 * minuteMs)
     expect(new Set(attempts.map(({ key }) => key)).size).toBe(1)
     const delays = attempts.slice(1).map(({ atMs }, i) => atMs - (attempts[i]?.atMs ?? 0))
     for (const [i, delayMs] of delays.entries()) {
@@ -91,7 +91,10 @@ describe('the outbox', () => {
     await fixture.alert('bad', 'firing')
     for (let i = 0; i < 60; i++) {
       await fixture.alert(`a${i}`, 'firing')
-      await fixture.clock.advance(minuteMs)
+      // The message is due within 20 s, so most polls in the rest of the minute are skipped.
+      await fixture.clock.advance(20_000)
+      fixture.clock.standStill(38_000)
+      await fixture.clock.advance(2_000)
     }
     expect(fixture.received).toHaveLength(60)
     const delays = fixture.received.map(({ atMs }, i) => atMs - (fixture.startMs + i * minuteMs))

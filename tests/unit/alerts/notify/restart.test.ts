@@ -6,10 +6,11 @@ import { systemClock } from '@/lib/core/clock'
 import { type AlertInput, openAlertStore } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
+import { byRun } from '@/tests/support/longRun'
 import { until } from '@/tests/support/until'
 import { testRecord } from '../../store/recordFixture'
 
-const kills = 3
+const kills = byRun(1, 3)
 const alertsPerKill = 25
 
 interface Message {
@@ -19,7 +20,7 @@ interface Message {
 }
 
 describe('a notifier process', () => {
-  it(`loses no message and resends only with the same key when killed ${kills} times while sending`, async () => {
+  it(`loses no message and resends only with the same key when killed while sending (kills: ${kills})`, async () => {
     const random = seededRandom(17)
     const record = await testRecord()
     const { databaseUrl, cluster } = record
@@ -52,18 +53,14 @@ describe('a notifier process', () => {
       const before = receiver.requests.length
       const child = start()
       const killAfter = 1 + Math.floor(random() * alertsPerKill)
-      await until('messages to be sent', () => receiver.requests.length >= before + killAfter, 60_000)
+      await until('messages to be sent', () => receiver.requests.length >= before + killAfter)
       child.kill('SIGKILL')
       await once(child, 'close')
     }
     start()
-    await until('every alert to be delivered', () => notifiedGroups(receiver, 'firing').size === all.length, 60_000)
+    await until('every alert to be delivered', () => notifiedGroups(receiver, 'firing').size === all.length)
     await write(all, 'resolved')
-    await until(
-      'every resolution to be delivered',
-      () => notifiedGroups(receiver, 'resolved').size === all.length,
-      60_000,
-    )
+    await until('every resolution to be delivered', () => notifiedGroups(receiver, 'resolved').size === all.length)
 
     const messages = messagesOf(receiver)
     const keys = new Map<string, string>()

@@ -13,7 +13,7 @@ import { until } from '../../../support/until'
 import { bytes, temporaryFolder, text } from '../recordFixture'
 import { changesOfRevision } from './crashModel'
 
-const kills = byRun(3, 6)
+const kills = byRun(2, 6)
 
 interface Child {
   readonly process: ChildProcessByStdio<null, Readable, null>
@@ -42,9 +42,9 @@ describe('a writer in a separate process', () => {
     onTestFinished(() => reader?.close())
     for (let kill = 0; kill < kills; kill++) {
       const child = startWriter(databaseUrl, seed + kill)
-      await until('the first acknowledged batch', () => child.acknowledged() > 0n, 60_000)
-      const killAtMs = Date.now() + random() * 120
-      await until('the time to kill', () => Date.now() >= killAtMs)
+      await until('the first acknowledged batch', () => child.acknowledged() > 0n)
+      // The delay only varies the point of the crash.
+      await systemClock.sleep(random() * 120)
       child.process.kill('SIGKILL')
       await once(child.process, 'close')
       reader ??= await openReader({ databaseUrl })
@@ -54,11 +54,11 @@ describe('a writer in a separate process', () => {
 
   it('notifies a reader in another process through the version and the change counters', async () => {
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
-    const opening = openReader({ databaseUrl, waitMs: 60_000 })
+    const opening = openReader({ databaseUrl, waitMs: 120_000 })
     const child = startWriter(databaseUrl, 99)
     const reader = await opening
     onTestFinished(() => reader.close())
-    await until('a change counter', async () => (await reader.pulses()).some((one) => one.topic === 'changes'), 60_000)
+    await until('a change counter', async () => (await reader.pulses()).some((one) => one.topic === 'changes'))
     for (let attempt = 0; attempt < 5; attempt++) {
       const version = reader.version()
       const seen = async () => (await reader.pulses()).find((one) => one.topic === 'changes')

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { openForWriting, probeLock } from '@/lib/store/sql/engine/openDatabase'
 
-it('reports a write lock that another connection holds', { timeout: 30_000 }, () => {
+it('reports a write lock that another connection holds', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-lock-'))
   const file = path.join(folder, 'locked.db')
   const db = openForWriting(file)

@@ -144,7 +144,8 @@ describe('diff folding', () => {
         if (item.kind === 'fold' && !item.fold.unimportant) expect(item.fold.changedLines).toBe(0)
     }
     const all = shown(rows, { foldUnimportant: false })
-    expect(foldsOf(all).some((words) => words.includes('unimportant'))).toBe(false)
+    expect(foldsOf(shown(rows, { foldUnimportant: true })).join()).toContain('server-managed')
+    expect(foldsOf(all).join()).not.toContain('server-managed')
   })
 
   it('shows every row once all folds are opened', () => {

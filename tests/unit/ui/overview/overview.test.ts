@@ -5,7 +5,7 @@ import { recentConfigChanges } from '@/app/_screens/overview/recentConfigChanges
 import { findScreen } from '@/app/_screens/screenPaths'
 import { navSections, sectionOfScreen, sectionPath } from '@/app/_ui/frame/navSections'
 import { recordingStatus } from '@/app/_ui/frame/recordingStatus'
-import type { Change, Cluster, LeaderChange, SeriesResponse, Severity } from '@/lib/contract'
+import type { Change, Cluster, LeaderChange, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/clusters/quorum'
 import { clusterHealth } from '@/lib/format/clusterHealth'
 import { formatRecordingStatus, quotaStatus } from '@/lib/format/clusterStatus'
@@ -318,13 +318,6 @@ describe('gaps in a time span', () => {
       [-5000, 0],
     ])
   })
-})
-
-const _answer = (unit: string, stepMs: number, series: Record<string, [number, number | null][]>): SeriesResponse => ({
-  metric: 'changes',
-  unit,
-  stepMs,
-  series: Object.entries(series).map(([label, points]) => ({ labels: { significance: label }, points })),
 })
 
 describe('current write rate', () => {
