@@ -206,8 +206,8 @@ describe("charts in a browser outside the server's time zone", () => {
     const size = plot('DB size')
     await expect.poll(() => lines(size).count()).toBe(3)
     await moveTo(size, 0.6)
-    expect(await page.getByRole('tooltip').innerText()).toMatch(/(\d [KM]iB.*){3}/s)
-    expect(await plot('Up').locator('.plot-cursor').count()).toBe(1)
+    await expect.poll(() => page.getByRole('tooltip').innerText()).toMatch(/(\d [KM]iB.*){3}/s)
+    await expect.poll(() => plot('Up').locator('.plot-cursor').count()).toBe(1)
 
     await page.mouse.down()
     await moveTo(size, 0.9)
@@ -215,7 +215,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.getByRole('button', { name: 'Reset zoom' }).waitFor()
     const lengthOf = (span: string) => span.split('..').reduce((from, at) => Date.parse(at) - from, 0)
     const share = () => lengthOf(param('zoom')) / (window.toMs - window.fromMs)
-    expect(share()).toBeCloseTo(0.3, 1)
+    await expect.poll(share).toBeCloseTo(0.3, 1)
     const zoomed = await page.locator('.range-btn').innerText()
     await page.getByRole('button', { name: 'Zoom out' }).click()
     // The URL changes before the page does.
@@ -235,7 +235,7 @@ describe("charts in a browser outside the server's time zone", () => {
       .getByRole('button', { name: /term \d+/ })
       .first()
       .waitFor()
-    expect(await lines(dialog).count()).toBe(1)
+    await expect.poll(() => lines(dialog).count()).toBe(1)
   })
 
   it('moves the cursor and zooms by keyboard', async () => {
@@ -282,7 +282,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await plot('Leader timeline').waitFor()
     await page.keyboard.press('Control+k')
     await page.keyboard.type('memory')
-    expect(await page.getByRole('combobox').inputValue()).toBe('memory')
+    await expect.poll(() => page.getByRole('combobox').inputValue()).toBe('memory')
     await page.getByRole('option', { name: /^Memory/ }).click()
     await expect.poll(() => lines(plot('Memory')).count()).toBe(3)
   })
@@ -300,7 +300,8 @@ describe("charts in a browser outside the server's time zone", () => {
     const { x, y } = await handle.boundingBox()
     await page.mouse.move(x + 5, y - 140, { steps: 4 })
     await page.mouse.up()
-    expect(Number(await page.getByRole('textbox', { name: 'Threshold', exact: true }).inputValue())).toBeGreaterThan(10)
+    const threshold = page.getByRole('textbox', { name: 'Threshold', exact: true })
+    await expect.poll(async () => Number(await threshold.inputValue())).toBeGreaterThan(10)
     await page.getByRole('button', { name: 'Save rule' }).click()
     await page.waitForURL(/alerts\/rules(?!\/new)/)
   })

@@ -114,12 +114,14 @@ it('signs in with SSO through the proxy, and returns to the requested page', asy
   expect(await page.context().cookies()).toMatchObject([
     { name: 'etcdscope-session', path: basePath || '/', secure: true },
   ])
-  expect(proxy.requests()).toEqual(
-    expect.arrayContaining([
-      `GET ${provider.issuer}/.well-known/openid-configuration`,
-      `POST ${provider.issuer}/token`,
-    ]),
-  )
+  await expect
+    .poll(() => proxy.requests())
+    .toEqual(
+      expect.arrayContaining([
+        `GET ${provider.issuer}/.well-known/openid-configuration`,
+        `POST ${provider.issuer}/token`,
+      ]),
+    )
 })
 
 it('records etcd without the proxy, and streams the changes through nginx', async () => {
@@ -134,14 +136,10 @@ it('records etcd without the proxy, and streams the changes through nginx', asyn
     source.addEventListener('changed', ({ data }) => { source.close(); resolve(data) })
   })`)
   expect(JSON.parse(frame)).toHaveProperty('topic')
-  await until(
-    'changes to be recorded',
-    async () => {
-      const { items } = await (await page.request.get(`${base}/api/v1/clusters`)).json()
-      return items[0]?.state === 'live' && Number(items[0].storedRevision) > byRun(1, 20)
-    },
-    120_000,
-  )
+  await until('changes to be recorded', async () => {
+    const { items } = await (await page.request.get(`${base}/api/v1/clusters`)).json()
+    return items[0]?.state === 'live' && Number(items[0].storedRevision) > byRun(1, 20)
+  })
   expect(proxy.requests().filter((line) => line.startsWith('CONNECT'))).toEqual([])
 })
 
@@ -184,7 +182,7 @@ it('sends a notification through the proxy, with links to the public URL', async
   const { externalURL, alerts } = JSON.parse(receiver.requests[0]?.body ?? '{}')
   expect(externalURL).toBe(base)
   expect(alerts[0].generatorURL).toBe(`${base}/`)
-  expect(proxy.requests()).toContain(`POST ${receiver.url}/hook`)
+  await expect.poll(() => proxy.requests()).toContain(`POST ${receiver.url}/hook`)
   expect(product.output).not.toContain(proxy.password)
 })
 

@@ -95,10 +95,8 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
   const counts = () => Object.fromEntries(Object.entries(pages()).map(([name, all]) => [name, all.length]))
   const each = (times: number) => Object.fromEntries(targets.map(({ kind }) => [kind, times]))
   const waitForNotifications = (times: number) =>
-    until(
-      `each channel to be notified ${times} times`,
-      () => Object.values(counts()).every((count) => count >= times),
-      60_000,
+    until(`each channel to be notified ${times} times`, () =>
+      Object.values(counts()).every((count) => count >= times),
     ).catch(() => expect(counts()).toEqual(each(times)))
 
   await until('a scrape of each member', async () => {
@@ -151,7 +149,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
 
   receiver.responses.push(...Array.from({ length: 6 }, () => ({ status: 503 })))
   await second?.kill('SIGKILL')
-  await until('the receiver to refuse', () => receiver.responses.length < 6, 60_000)
+  await until('the receiver to refuse', () => receiver.responses.length < 6)
   await product.stop()
   await product.start()
   await waitForNotifications(2)
@@ -160,10 +158,10 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
 
   // With one member back, the two incident services replace the critical incident with a warning.
   await first?.start()
-  await until('the warning incidents', () => counts().pagerduty === 3 && counts().opsgenie === 3, 60_000)
+  await until('the warning incidents', () => counts().pagerduty === 3 && counts().opsgenie === 3)
   expect(JSON.parse(pages().pagerduty[2] ?? '').payload.severity).toBe('warning')
   await second?.start()
   const ended = () => receiver.requests.filter(({ path, body }) => path === '/slack' && /RESOLVED/.test(body))
-  await until('the resolved notification', () => ended().length > 0, 60_000)
-  expect(counts()).toEqual({ ...each(2), pagerduty: 3, opsgenie: 3 })
+  await until('the resolved notification', () => ended().length > 0)
+  await expect.poll(counts).toEqual({ ...each(2), pagerduty: 3, opsgenie: 3 })
 })

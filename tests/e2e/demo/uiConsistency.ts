@@ -32,26 +32,30 @@ describe('the health summary', () => {
     const { page } = await openPage('/')
     // The demo loses its leader within the first minute. All members are healthy again soon afterwards.
     const tone = page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])')
-    await tone.waitFor({ timeout: 90_000 })
+    await tone.waitFor()
     await page.getByText(/demo .*had an unplanned leader change/).waitFor()
   })
 })
 
 describe('a chart', () => {
   it('shows the data of the current grouping, regardless of earlier ones', async () => {
-    const { page, errors } = await openPage('/c/recorded/revisions')
+    const { page, errors } = await openPage('/c/recorded/revisions?by=namespace')
     const names = () => page.getByRole('region', { name: 'Writes over time' }).locator('tbody tr').allInnerTexts()
-    const rowsPerGrouping: string[][] = []
-    for (const by of ['Manager', 'Namespace', 'Operation', 'Key', 'Namespace']) {
+    const distinctRowsOtherThan = (previous: string[]) =>
+      until('the distinct rows of another grouping', async () => {
+        const rows = await names()
+        return rows.length > 0 && new Set(rows).size === rows.length && rows.join() !== previous.join() && rows
+      })
+    await page.locator('.plot-area > [data-stale="false"] .recharts-area').first().waitFor({ state: 'attached' })
+    const byNamespace = await distinctRowsOtherThan([])
+    let shown = byNamespace
+    for (const by of ['Manager', 'Operation', 'Key', 'Namespace']) {
       await page.getByRole('radio', { name: by, exact: true }).click()
       await page.getByRole('group', { name: new RegExp(`^Changes per second by ${by}`, 'i') }).waitFor()
-      await page.locator('.plot-area > [data-stale="false"] .recharts-area').first().waitFor({ state: 'attached' })
-      await page.waitForTimeout(500)
-      rowsPerGrouping.push(await names())
+      shown = await distinctRowsOtherThan(shown)
     }
-    for (const rows of rowsPerGrouping) expect(new Set(rows).size).toBe(rows.length)
     // The same grouping gives the same rows after other groupings were selected.
-    expect(rowsPerGrouping.at(-1)).toEqual(rowsPerGrouping[1])
+    await expect.poll(names).toEqual(byNamespace)
     expect(errors).toEqual([])
   })
 
@@ -110,8 +114,10 @@ describe('a list', () => {
     const rows = page.getByRole('grid').first().getByRole('row')
     await rows.nth(6).waitFor()
     await rows.nth(4).hover()
+    const newRows = page.getByRole('button', { name: /^\d+ new, show$/ })
+    const firstCount = await newRows.innerText()
     const before = await rows.nth(2).innerText()
-    await page.getByRole('button', { name: /^\d+ new, show$/ }).waitFor()
+    await until('more new rows', async () => (await newRows.innerText()) !== firstCount)
     expect(await rows.nth(2).innerText()).toBe(before)
     // The new rows appear when the pointer leaves the list.
     await page.mouse.move(5, 5)

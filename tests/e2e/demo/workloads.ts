@@ -181,15 +181,11 @@ describe('the demo', () => {
           }),
         )
     const seen = new Set<string>()
-    const converged = await until(
-      'a workload to leave Progressing for Healthy',
-      async () => {
-        const now = await states()
-        for (const { status, name } of now) if (status === 'Progressing') seen.add(name)
-        return now.find(({ status, name }) => status === 'Healthy' && seen.has(name))?.name ?? null
-      },
-      90_000,
-    )
+    const converged = await until('a workload to leave Progressing for Healthy', async () => {
+      const now = await states()
+      for (const { status, name } of now) if (status === 'Progressing') seen.add(name)
+      return now.find(({ status, name }) => status === 'Healthy' && seen.has(name))?.name ?? null
+    })
     await rowOf(page, 'Workloads', new RegExp(converged.replace('Deployment', '')))
       .getByRole('link')
       .click()

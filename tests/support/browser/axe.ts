@@ -15,8 +15,11 @@ export async function seriousFindings(page: Page): Promise<string[]> {
   await page.evaluate(await readFile(axeFile, 'utf8'))
   return page.evaluate(async () => {
     // The script above defines `window.axe`.
-    const { axe } = window as unknown as { axe: { run(): Promise<{ violations: readonly Violation[] }> } }
-    const { violations } = await axe.run()
+    const { axe } = window as unknown as {
+      axe: { run(options: object): Promise<{ violations: readonly Violation[] }> }
+    }
+    // Describing every element that passed takes much of axe's time.
+    const { violations } = await axe.run({ resultTypes: ['violations'] })
     return violations
       .filter(({ impact }) => impact === 'serious' || impact === 'critical')
       .map(({ id, nodes }) => `${id}: ${nodes[0]?.html.slice(0, 160)}`)

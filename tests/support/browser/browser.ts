@@ -2,8 +2,8 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { program } from '../processes/programs'
 
 /** Starts the installed Chromium or Chrome with its background traffic turned off. */
-export function launchBrowser(): Promise<Browser> {
-  return chromium.launch({
+export async function launchBrowser(): Promise<Browser> {
+  const browser = await chromium.launch({
     executablePath: program('chromium'),
     args: [
       '--disable-gpu',
@@ -14,6 +14,14 @@ export function launchBrowser(): Promise<Browser> {
       '--disable-sync',
     ],
   })
+  // A timeout only stops a test that hangs, and Playwright's 30 s can pass on a busy machine. `newPage` calls this too.
+  const newContext = browser.newContext.bind(browser)
+  browser.newContext = async (options) => {
+    const context = await newContext(options)
+    context.setDefaultTimeout(120_000)
+    return context
+  }
+  return browser
 }
 
 /** Collects the console errors, uncaught errors and Content-Security-Policy violations of a page. */
