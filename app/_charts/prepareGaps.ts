@@ -37,23 +37,3 @@ function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
   const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'Recording starts here'
   return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]
 }
-
-/** Returns the intervals in which a series has no sample for more than three sampling periods. */
-export function samplingGaps(
-  points: readonly (readonly [number, number | null])[],
-  span: Span,
-  sampleMs: number,
-  reason: string,
-): readonly ChartGap[] {
-  const limitMs = 3 * sampleMs
-  const seen = points
-    .filter(([ms, value]) => value !== null && ms >= span.fromMs - limitMs && ms <= span.toMs)
-    .map(([ms]) => ms)
-  const gaps: ChartGap[] = []
-  let before = span.fromMs
-  for (const ms of [...seen, span.toMs]) {
-    if (ms - before > limitMs) gaps.push({ fromMs: before, toMs: ms, reason })
-    before = ms
-  }
-  return gaps
-}

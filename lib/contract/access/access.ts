@@ -38,7 +38,6 @@ export const tokenInput = z.strictObject({
   namespaces: grant.shape.namespaces.default(null),
   expiresAt: tokenLifetime,
 })
-export type TokenInput = z.input<typeof tokenInput>
 
 export const apiToken = grant.extend({
   id: z.string(),
@@ -97,7 +96,6 @@ export const linkInput = z.strictObject({
 export type LinkInput = z.infer<typeof linkInput>
 
 export const passwordInput = z.strictObject({ current: z.string().max(200), password: newPassword })
-export type PasswordInput = z.infer<typeof passwordInput>
 
 export const user = grant.extend({
   id: z.string(),
@@ -125,7 +123,6 @@ export const userInput = z.strictObject({
   clusters: grant.shape.clusters.default(null),
   namespaces: grant.shape.namespaces.default(null),
 })
-export type UserInput = z.input<typeof userInput>
 
 export const userLink = z.object({
   link: z.string().describe('One-time link for setting a password, relative to the etcdscope URL.'),

@@ -15,7 +15,4 @@ export const changedFrame = z.object({
 })
 export type ChangedFrame = z.infer<typeof changedFrame>
 
-/** Sent if the client was too slow or its cursor is unknown. All of its data may be stale. */
-export const resyncFrame = z.object({ reason: z.string() })
-
 export const streamQuery = z.object({ cluster: clusterName.optional() })

@@ -62,4 +62,3 @@ export const applicationsResponse = z.object({
   truncated: z.boolean().describe('True if there can be more applications.'),
   thinned,
 })
-export type ApplicationsResponse = z.infer<typeof applicationsResponse>

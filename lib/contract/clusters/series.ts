@@ -98,4 +98,3 @@ export const growthResponse = z.object({
     .describe('Largest growth first.'),
   total: z.number().int().describe('Total number of labels.'),
 })
-export type GrowthResponse = z.infer<typeof growthResponse>

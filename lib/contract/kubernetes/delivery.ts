@@ -87,4 +87,3 @@ export const gitopsResponse = z.object({
     .nullable()
     .describe('Set if another field manager changed the object.'),
 })
-export type GitopsResponse = z.infer<typeof gitopsResponse>

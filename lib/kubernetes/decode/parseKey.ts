@@ -35,13 +35,10 @@ export function parseKey(key: Uint8Array, prefixes: readonly string[]): ParsedKe
   return parseKeyText(textOfKey(key), normalised(prefixes))
 }
 
-/** Returns true for keys under `<prefix>/secrets/`, whose values must never leave the process. */
-export function isSecretKey(key: Uint8Array, prefixes: readonly string[]): boolean {
-  const text = bufferOf(key).toString('latin1', 0, Math.min(key.length, maxKeyBytes))
-  return isSecretKeyText(text, normalised(prefixes))
-}
-
-/** A variant for the hot path. It takes the results of {@link textOfKey} and {@link keyPrefixes}. */
+/**
+ * Returns true for keys under `<prefix>/secrets/`, whose values must never leave the process. The arguments are the
+ * results of {@link textOfKey} and {@link keyPrefixes}.
+ */
 export function isSecretKeyText(text: string, prefixes: readonly string[]): boolean {
   return prefixes.some((prefix) => text.startsWith(prefix) && text.startsWith('secrets/', prefix.length))
 }
@@ -92,13 +89,9 @@ function toParsedKey(
   return namespaced === false ? null : { resource, group, namespace: a, name: b }
 }
 
-/** Returns the chart label of a plain key, which is its first path segment, or null if it has only one. */
-export function plainResource(key: Uint8Array): string | null {
-  return plainResourceOfText(textOfKey(key))
-}
-
 const maxLabelLength = 100
 
+/** Returns the chart label of a plain key, which is its first path segment, or null if it has only one. */
 export function plainResourceOfText(text: string): string | null {
   const end = text.indexOf('/', 1)
   // Each single-segment key would get its own label, and there can be millions of them.

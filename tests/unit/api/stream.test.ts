@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { changedFrame, resyncFrame } from '@/lib/contract'
+import { changedFrame } from '@/lib/contract'
 import { eventStream, LiveHub } from '@/lib/live'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { FakeClock } from '../../support/fakes/fakeClock'
@@ -111,7 +111,7 @@ describe('GET /api/v1/stream', () => {
     await events.next()
     const event = await events.next()
     expect(event?.event).toBe('resync')
-    expect(resyncFrame.parse(JSON.parse(event?.data ?? '')).reason).toMatch(/\.$/)
+    expect(JSON.parse(event?.data ?? '').reason).toMatch(/\.$/)
     await events.cancel()
   })
 

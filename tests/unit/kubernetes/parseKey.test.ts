@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isSecretKey, parseKey, plainResource } from '@/lib/kubernetes/decode/parseKey'
+import { isSecretKeyText, keyPrefixes, parseKey, plainResourceOfText } from '@/lib/kubernetes/decode/parseKey'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 
 const bytes = (text: string) => Buffer.from(text)
@@ -66,7 +66,7 @@ describe('parseKey', () => {
   })
 })
 
-describe('isSecretKey', () => {
+describe('isSecretKeyText', () => {
   it.each([
     ['/registry/secrets/shop/db', true],
     ['/kubernetes.io/secrets/shop/db', true],
@@ -79,15 +79,15 @@ describe('isSecretKey', () => {
     ['/registry/configmaps/secrets/db', false],
     ['/unknown/secrets/shop/db', false],
   ])('classifies %s as %s', (key, secret) => {
-    expect(isSecretKey(bytes(key), ['/tenant-7', 'tenant-8/'])).toBe(secret)
+    expect(isSecretKeyText(key, keyPrefixes(['/tenant-7', 'tenant-8/']))).toBe(secret)
   })
 
   it('recognises a Secret key that contains binary bytes', () => {
-    expect(isSecretKey(Buffer.concat([bytes('/registry/secrets/a/'), Buffer.from([0xff])]), [])).toBe(true)
+    expect(isSecretKeyText('/registry/secrets/a/\xff', keyPrefixes([]))).toBe(true)
   })
 })
 
-describe('plainResource', () => {
+describe('plainResourceOfText', () => {
   it.each([
     ['/app/config/a', '/app'],
     ['app/config', 'app'],
@@ -95,6 +95,6 @@ describe('plainResource', () => {
     ['user-1', null],
     [`/${'x'.repeat(200)}/a`, null],
   ])('labels %s by its first path segment, if it has a usable one', (key, label) => {
-    expect(plainResource(bytes(key))).toBe(label)
+    expect(plainResourceOfText(key)).toBe(label)
   })
 })

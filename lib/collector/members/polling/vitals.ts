@@ -114,12 +114,6 @@ export class VitalsTracker {
     // etcd has no series for a peer that it has not reached since it started, so a missing one means disconnected.
     return reports.length === 0 ? null : reports.some(({ peers }) => peers.get(memberId) === true)
   }
-
-  forgetAllBut(present: ReadonlySet<string>): void {
-    for (const map of [this.#known, this.#urls, this.#versions]) {
-      for (const id of map.keys()) if (!present.has(id)) map.delete(id)
-    }
-  }
 }
 
 /** Null before etcd 3.4, whose metrics do not identify the member and are therefore ignored. */

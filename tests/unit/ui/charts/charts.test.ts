@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { samplingGaps } from '@/app/_charts/prepareGaps'
 import { prepareHeat, shadeOf } from '@/app/_charts/prepareHeat'
 import { prepareLanes } from '@/app/_charts/prepareLanes'
 import { type ChartMark, placeMarks } from '@/app/_charts/prepareMarks'
@@ -221,22 +220,4 @@ it('breaks a sparkline at missing values', () => {
     { width: 100, height: 24 },
   )
   expect(line.split('M')).toHaveLength(3)
-})
-
-it('treats more than three missed samples as a gap', () => {
-  const gaps = samplingGaps(
-    [
-      [1_000_000, 1],
-      [1_005_000, 1],
-      [1_060_000, 2],
-      [1_095_000, 3],
-    ],
-    span,
-    5000,
-    'not asked',
-  )
-  expect(gaps.map((gap) => [gap.fromMs, gap.toMs])).toEqual([
-    [1_005_000, 1_060_000],
-    [1_060_000, 1_095_000],
-  ])
 })
