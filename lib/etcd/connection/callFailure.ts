@@ -72,6 +72,12 @@ export function needsNoLogin({ details }: Pick<ServiceError, 'details'>): boolea
   return /authentication is not enabled/.test(details)
 }
 
+/** Extracts why gRPC could not open a connection. The timestamp is dropped, so that a repeated error is logged once. */
+function connectErrorOf(details: string): string | undefined {
+  const cause = /^No connection established\. Last error: (?:Error: )?(.+?)\.?(?: Resolution note:.*)?$/s.exec(details)
+  return cause?.[1]?.replace(/ \(\d{4}-[\dT:.-]+Z\)$/, '')
+}
+
 /** May probe the endpoint, because gRPC often hides why a connection failed. */
 export async function explainFailure(failure: Failure): Promise<ScopeError> {
   const { endpoint, settings, error } = failure
@@ -85,10 +91,12 @@ export async function explainFailure(failure: Failure): Promise<ScopeError> {
   const found = await probeFailure(endpoint, settings.tls, failure.clock ?? systemClock)
   if (found) return found
   if (asSocket) return asSocket
-  const connectError = /^No connection established\. Last error: (?:Error: )?(.+?)\.?(?: Resolution note:.*)?$/s.exec(
-    error.details,
-  )?.[1]
-  if (connectError) return new ScopeError('UNREACHABLE', `Cannot connect to ${at}: ${connectError}.`)
+  const cause = connectErrorOf(error.details)
+  if (cause !== undefined) {
+    const hint =
+      cause === 'Protocol error' ? ' The server does not speak gRPC. Check that this is the client port of etcd.' : ''
+    return new ScopeError('UNREACHABLE', `Cannot connect to ${at}: ${cause}.${hint}`)
+  }
   if (error.code === code.UNAVAILABLE || error.code === code.CANCELLED || error.code === code.INTERNAL) {
     return new ScopeError('UNREACHABLE', `The connection to ${at} was lost.`, { detail: { cause: error.details } })
   }

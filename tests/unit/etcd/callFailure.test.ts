@@ -155,8 +155,10 @@ it('reports the error from gRPC if a connection cannot be opened and the probe f
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
   const endpoint = parseEndpoint(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
-  const details = 'No connection established. Last error: Error: Protocol error. Resolution note: '
+  const details = 'No connection established. Last error: Protocol error (2026-01-02T03:04:05.678Z). Resolution note: '
   const error = { code: status.UNAVAILABLE, details }
   const { message } = await explainFailure({ endpoint, settings, method: 'Status', deadlineMs: 2_000, error })
-  expect(message).toBe(`Cannot connect to ${endpoint.authority}: Protocol error.`)
+  expect(message).toBe(
+    `Cannot connect to ${endpoint.authority}: Protocol error. The server does not speak gRPC. Check that this is the client port of etcd.`,
+  )
 })
