@@ -29,7 +29,8 @@ export default defineConfig({
     sequence: { sequencer: PostgresqlFirst },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    execArgv: ['--import', 'tsx'],
+    // tsx is not used, because it redefines the name of every closure, which costs a fifth of the CPU time.
+    execArgv: ['--import', '@oxc-node/core/register'],
     // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
     testTimeout: 300_000,
     hookTimeout: 300_000,

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { prepare } from './prepare.mjs'
-import { at, bin, projectDir } from './project.mjs'
+import { at, projectDir, typeScriptLoader } from './project.mjs'
 import { main, printLine, runStep, ScriptError } from './runStep.mjs'
 
 /** `npm run bench [name…]`: runs `tests/bench/<name>.bench.ts` for each name, or every benchmark. */
@@ -17,7 +17,7 @@ await main(async () => {
   if (chosen.length === 0) throw new ScriptError(`tests/bench has no benchmark named ${wanted.join(' or ')}.`)
   for (const file of chosen) {
     printLine(`\n${file}`)
-    const { code } = await runStep(process.execPath, [bin('tsx/dist/cli.mjs'), at('tests/bench', file)], {
+    const { code } = await runStep(process.execPath, [...typeScriptLoader, at('tests/bench', file)], {
       cwd: projectDir,
     })
     if (code !== 0) process.exitCode = 1

@@ -12,3 +12,6 @@ export function at(...parts) {
 export function bin(...parts) {
   return at('node_modules', ...parts)
 }
+
+/** The Node.js arguments that run TypeScript files directly. */
+export const typeScriptLoader = ['--import', '@oxc-node/core/register']

@@ -8,7 +8,7 @@ import { startProduct } from '../support/product/product'
  * Follows docs/getting-started/tutorial.md in Chromium and writes its screenshots to docs/images. It fails if the UI lacks
  * a label, or if the tutorial's bold labels differ from the ones used here.
  *
- *   npm run build && npx tsx tests/bench/tutorial.ts
+ *   npm run build && node --import @oxc-node/core/register tests/bench/tutorial.ts
  */
 
 const docs = join(import.meta.dirname, '../../docs')

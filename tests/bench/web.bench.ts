@@ -182,8 +182,6 @@ async function idleShare(path: string): Promise<number> {
 
 async function scrollFrameRate(): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
-  // tsx wraps functions in `__name`, including those that are evaluated in the page.
-  await page.addInitScript('globalThis.__name = (named) => named')
   await page.goto(`${product.address}/c/long/history?noise=1&range=2026-11-22T00:00:00Z..2026-11-24T00:00:00Z`)
   await page.getByRole('row').nth(5).waitFor()
   await loadAll(page)

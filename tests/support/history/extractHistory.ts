@@ -1,7 +1,7 @@
 /**
  * Writes tests/fixtures/kubernetes/history.br from a running etcd that was restored from the fixture snapshot:
  *
- *   etcdctl watch --rev=1 --prefix '' -w json | npx tsx tests/support/history/extractHistory.ts 12001
+ *   etcdctl watch --rev=1 --prefix '' -w json | node --import @oxc-node/core/register tests/support/history/extractHistory.ts 12001
  *
  * The argument is the last revision to keep. Later revisions come from leases that expire after the restore.
  */

@@ -38,7 +38,7 @@ describe('a notifier process', () => {
     const start = (): ChildProcess => {
       const script = fileURLToPath(new URL('../../../support/alerts/notifierProcess.ts', import.meta.url))
       const args = [databaseUrl, receiver.url, ownership.owner, String(ownership.token)]
-      const child = spawn(process.execPath, ['--import', 'tsx', script, ...args], {
+      const child = spawn(process.execPath, ['--import', '@oxc-node/core/register', script, ...args], {
         stdio: ['ignore', 'ignore', 'inherit'],
       })
       onTestFinished(() => void child.kill('SIGKILL'))

@@ -11,7 +11,7 @@ const revisions = 250n
 
 function startWriter(databaseUrl: string, name: string, seed: number): ChildProcess {
   const script = fileURLToPath(new URL('./sharingWriter.ts', import.meta.url))
-  const args = ['--import', 'tsx', script, databaseUrl, name, String(seed), String(revisions)]
+  const args = ['--import', '@oxc-node/core/register', script, databaseUrl, name, String(seed), String(revisions)]
   const child = spawn(process.execPath, args, { stdio: 'inherit' })
   onTestFinished(() => void child.kill('SIGKILL'))
   return child

@@ -23,7 +23,7 @@ interface Child {
 
 function startWriter(databaseUrl: string, seed: number): Child {
   const script = fileURLToPath(new URL('./crashingWriter.ts', import.meta.url))
-  const args = ['--import', 'tsx', script, databaseUrl, String(seed), `child-${seed}`]
+  const args = ['--import', '@oxc-node/core/register', script, databaseUrl, String(seed), `child-${seed}`]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   onTestFinished(() => void child.kill('SIGKILL'))
   let acknowledged = 0n
