@@ -78,7 +78,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
     }
   })
 
-  it('returns the size of each label at two revisions', async () => {
+  it('returns the size of each resource or namespace at two revisions', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const sizeOf = (rows: readonly ChangeInput[]) => rows.reduce((sum, { valueBytes }) => sum + valueBytes, 0)
     for (const by of ['resource', 'namespace'] as const) {

@@ -30,7 +30,7 @@ describe('maintenance procedures', () => {
     ])
   })
 
-  it('only disarms the alarm once space is available', () => {
+  it('suggests no step besides disarming the alarm if space is available', () => {
     expect(proceduresOf(threeMembers(), { alarms })[0]?.commands).toEqual([disarm])
   })
 
