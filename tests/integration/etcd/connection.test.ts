@@ -1,6 +1,8 @@
 // @module-tag etcd
 
 import { connect } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../../lib/config/settings'
 import { ScopeError } from '../../../lib/core/errors'
@@ -84,15 +86,18 @@ describeNewestEtcd('reading from etcd %s', (version) => {
   })
 
   it('returns the same Status as etcdctl', async () => {
-    const output = await cluster.etcdctl(`--endpoints=${connection.endpoint}`, 'endpoint', 'status', '-w', 'json')
-    const [expected] = JSON.parse(output.replace(/:(\d{15,})/g, ':"$1"'))
-    const actual = await connection.status()
+    // The database can grow between the two reads, because etcd commits in batches.
+    const { expected, actual } = await until('equal database sizes', async () => {
+      const output = await cluster.etcdctl(`--endpoints=${connection.endpoint}`, 'endpoint', 'status', '-w', 'json')
+      const [expected] = JSON.parse(output.replace(/:(\d{15,})/g, ':"$1"'))
+      const actual = await connection.status()
+      return actual.dbSizeBytes === expected.Status.dbSize && { expected, actual }
+    })
     expect(actual.version).toBe(cluster.version)
     expect(actual.header.memberId).toBe(BigInt(expected.Status.header.member_id).toString(16))
     expect(actual.header.clusterId).toBe(BigInt(expected.Status.header.cluster_id).toString(16))
     expect(actual.leaderId).toBe(BigInt(expected.Status.leader).toString(16))
     expect(actual.raftTerm).toBe(BigInt(expected.Status.raftTerm))
-    expect(actual.dbSizeBytes).toBe(expected.Status.dbSize)
     expect(actual.dbSizeInUseBytes).toBeGreaterThan(0)
   })
 
@@ -115,7 +120,13 @@ describeNewestEtcd('reading from etcd %s', (version) => {
   })
 
   it('reads the keyspace in pages at one revision while it changes', async () => {
-    for (let i = 0; i < 60; i++) await cluster.etcdctl('put', `pages/${String(i).padStart(2, '0')}`, 'x'.repeat(50_000))
+    const client = new Etcd3({ hosts: [...cluster.endpoints] })
+    opened.push(client)
+    for (let i = 0; i < 60; i++)
+      await client
+        .put(`pages/${String(i).padStart(2, '0')}`)
+        .value('x'.repeat(50_000))
+        .exec()
     const revision = await headRevision(cluster)
     const keys: string[] = []
     let pages = 0
@@ -190,8 +201,9 @@ describe('connection errors', () => {
   })
 
   it('fails a call whose signal is aborted', async () => {
+    const [port] = await freePorts(1)
     const { code } = await failureOf(
-      open(clusterSettings(['http://127.0.0.1:1'])).status({ signal: AbortSignal.abort() }),
+      open(clusterSettings([`http://127.0.0.1:${port}`])).status({ signal: AbortSignal.abort() }),
     )
     expect(code).toBe('UNREACHABLE')
   })
@@ -294,8 +306,13 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
+  /** The idle time is the injected fault. It cannot be polled, because a request with the token extends its life. */
+  const letTokenExpire = () => sleep(2_500)
+
   it('renews a token that expired or was lost in a member restart', async () => {
     const connection = open(clusterSettings(cluster.endpoints, { auth }))
+    await linearizableRead(connection)
+    await letTokenExpire()
     await linearizableRead(connection)
     await cluster.members[0]?.restart()
     await until('the member to respond', () =>
@@ -304,9 +321,6 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
         () => false,
       ),
     )
-    const startedMs = Date.now()
-    await until('the token to expire', () => Date.now() - startedMs > 2_500)
-    await linearizableRead(connection)
   })
 
   it('continues a backfill with a new token when the old one expires', async () => {
@@ -319,8 +333,7 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
       consume: async (item) => {
         if (waited || item.kind !== 'events') return
         waited = true
-        const startedMs = Date.now()
-        await until('the token to expire', () => Date.now() - startedMs > 2_500)
+        await letTokenExpire()
       },
     })
     await watch.through(head)

@@ -52,7 +52,7 @@ it("keeps the events that etcd3's watcher loses after a disconnect during backfi
   await new Promise((resolve) => watcher.once('disconnected', resolve))
   await new Promise((resolve) => watcher.once('connected', resolve))
   await writer.put('key').value('last')
-  await until('the last event', () => values.includes('last'), 60_000)
+  await until('the last event', () => values.includes('last'))
   await watcher.cancel()
   expect(values.length - 1).toBeLessThan(total)
 })

@@ -28,15 +28,15 @@ describeEachEtcd('etcd %s with users', (version) => {
   afterAll(() => cluster?.stop())
 
   it('lists leases with their keys and remaining TTL', async () => {
-    const id = /lease ([0-9a-f]+)/.exec(await cluster.etcdctl('lease', 'grant', '300'))?.[1] ?? ''
+    const id = /lease ([0-9a-f]+)/.exec(await cluster.etcdctl('lease', 'grant', '3600'))?.[1] ?? ''
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/a', 'x')
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/b', 'x')
     const { problem, total, items } = await liveQueries(as('root', 'for root')).leases('prod')
     expect({ problem, total }).toEqual({ problem: null, total: 1 })
     expect(items).toMatchObject([
-      { leaseId: String(BigInt(`0x${id}`)), grantedTtlSeconds: 300, keys: 2, firstKeys: [{ key: '/locks/a' }, {}] },
+      { leaseId: String(BigInt(`0x${id}`)), grantedTtlSeconds: 3_600, keys: 2, firstKeys: [{ key: '/locks/a' }, {}] },
     ])
-    expect(items[0]?.ttlSeconds).toBeGreaterThan(200)
+    expect(items[0]?.ttlSeconds).toBeGreaterThan(3_000)
   })
 
   it('lists users and roles for root, and reports the missing permission for other users', async () => {

@@ -57,7 +57,7 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     cleanups.push(async () => source.close())
     for (let n = 0; n < 3; n++) {
       await cluster.etcdctl('put', 'key', `${n}`)
-      expect((await source.header(2_000)).revision).toBe(await headRevision(cluster))
+      expect((await source.header(120_000)).revision).toBe(await headRevision(cluster))
     }
     await cluster.stop()
     await expect(source.header(2_000)).rejects.toThrow()
@@ -82,7 +82,7 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     await cluster.etcdctl('compact', String(head))
     // A busy proxy sometimes fails to report a canceled watch, even twice in a row. The idle timeout detects that.
     const late = watch({ settings, limits: { idleMs: 2_000 } })
-    expect(await late.end(60_000)).toBeNull()
+    expect(await late.end()).toBeNull()
     expect([late.events, late.items.at(-1)]).toEqual([[], { kind: 'compacted', compactRevision: head }])
   })
 })
@@ -105,18 +105,14 @@ describe('a load balancer in front of several members', () => {
 })
 
 describe('endpoints that serve only some requests', () => {
-  it('skips a learner with one error, and watches another member', async () => {
+  it('skips a learner with one error, and uses another member for the watch, leases and users', async () => {
     const cluster = await start({ version: '3.5' })
     const learner = await startLearner(cluster)
     const session = watch({ settings: clusterSettings([learner, ...cluster.endpoints]) })
     await cluster.etcdctl('put', 'a', '1')
     await expectComplete(session, cluster, '3.5')
     expect(connectionErrors(session)).toEqual([expect.stringMatching(/is a learner and cannot serve a watch/)])
-  })
 
-  it('requests leases and users from the next member', async () => {
-    const cluster = await start({ version: '3.5' })
-    const learner = await startLearner(cluster)
     await cluster.etcdctl('lease', 'grant', '300')
     await cluster.etcdctl('role', 'add', 'reader')
     const settings = { ...clusterSettings([learner, ...cluster.endpoints]), name: 'prod' }

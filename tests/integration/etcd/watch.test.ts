@@ -37,7 +37,6 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     // batch that is large and also has many events.
     await writeSeededLoad(cluster.endpoints, { seed: seed + 1, operations: 1_400, leases: false })
     await writeManyAtOnce(cluster.endpoints)
-    await waitForLeaseExpiry(cluster)
     head = await headRevision(cluster)
     witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
   })
@@ -156,7 +155,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
       silent.stall(true)
       await cluster.etcdctl('put', 'after/stall', '1')
       others = from + 1n
-      await watch.through(from + 1n, 20_000)
+      await watch.through(from + 1n)
       const lost = await watch
         .item('connection')
         .then(() => watch.items.find((i) => i.kind === 'connection' && i.state === 'lost'))
@@ -214,7 +213,7 @@ async function writeLargeValues(endpoints: readonly string[]): Promise<void> {
   }
 }
 
-/** Writes one revision with 10,000 events, and keys that are deleted when their lease expires. */
+/** Writes one revision with 10,000 events, and keys that are deleted with their lease. */
 async function writeManyAtOnce(endpoints: readonly string[]): Promise<void> {
   const client = new Etcd3({ hosts: [...endpoints] })
   try {
@@ -226,18 +225,12 @@ async function writeManyAtOnce(endpoints: readonly string[]): Promise<void> {
         .commit()
     }
     await client.delete().prefix('extreme/many/').exec()
-    const lease = client.lease(5, { autoKeepAlive: false })
+    const lease = client.lease(3_600, { autoKeepAlive: false })
     for (let i = 0; i < 30; i++) await lease.put(`extreme/leased/${i}`).value('short-lived').exec()
+    await lease.revoke()
   } finally {
     client.close()
   }
-}
-
-async function waitForLeaseExpiry(cluster: EtcdCluster): Promise<void> {
-  await until('the leases of the load to expire', async () => {
-    const leases = JSON.parse(await cluster.etcdctl('lease', 'list', '-w', 'json')) as { leases?: unknown[] }
-    return (leases.leases ?? []).length === 0
-  })
 }
 
 /**

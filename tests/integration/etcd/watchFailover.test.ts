@@ -40,7 +40,7 @@ describe('member failure', () => {
       await writeSeededLoad(cluster.endpoints, { seed: 31, operations: 200, leases: false })
       await leader.kill('SIGKILL')
       const survivors = members.filter((m) => m !== leader).map((m) => m.endpoint)
-      await until('a new leader', () => putThrough(cluster, survivors), 30_000)
+      await until('a new leader', () => putThrough(cluster, survivors))
       await writeSeededLoad(survivors, { seed: 32, operations: 200, leases: false })
       await leader.start()
       const head = await headRevision(cluster)
@@ -52,9 +52,7 @@ describe('member failure', () => {
   })
 
   it('leaves a member that has lost quorum, although it still responds', async () => {
-    cluster = await startEtcd({ version: '3.5', members: 3 })
-    const [first, ...others] = cluster.members
-    if (!first) throw new Error('no members')
+    cluster = await startEtcd({ version: '3.5' })
     const noQuorumCluster = await startEtcd({ version: '3.5', members: 3 })
     cleanups.push(() => noQuorumCluster.stop())
     const [stranded, ...peers] = noQuorumCluster.members
@@ -62,10 +60,11 @@ describe('member failure', () => {
     for (const peer of peers) await peer.kill('SIGKILL')
     const connection = connectMember(stranded?.endpoint ?? '', clusterSettings(noQuorumCluster.endpoints))
     cleanups.push(async () => connection.close())
+    await until('the member to lose its leader', async () => !(await hasLeader(stranded?.endpoint ?? '')))
     await expect(connection.status()).resolves.toMatchObject({ version: expect.stringMatching(/^3\.5/) })
     await putOne(cluster, 1)
-    watch = startWatch({ settings: clusterSettings([stranded?.endpoint ?? '', ...others.map((m) => m.endpoint)]) })
-    await watch.through(await headRevision(cluster), 30_000)
+    watch = startWatch({ settings: clusterSettings([stranded?.endpoint ?? '', ...cluster.endpoints]) })
+    await watch.through(await headRevision(cluster))
     const lost = watch.items.find((item) => item.kind === 'connection' && item.state === 'lost')
     expect(lost).toMatchObject({ endpoint: stranded?.endpoint, error: { code: 'UNREACHABLE' } })
   })
@@ -192,6 +191,11 @@ describe('a slow consumer', () => {
     )
   })
 })
+
+async function hasLeader(endpoint: string): Promise<boolean> {
+  const metrics = await (await fetch(`${endpoint}/metrics`)).text()
+  return /^etcd_server_has_leader 1$/m.test(metrics)
+}
 
 async function leaderOf(c: EtcdCluster) {
   for (const member of c.members) {

@@ -30,16 +30,18 @@ afterAll(async () => {
 })
 
 it("identifies the divergent member by its revision, and reports etcd's CORRUPT alarm", async () => {
-  await until('the difference', () => watching.member('m1').agrees === false, 20_000)
-  expect(watching.view().members.map((member) => member.agrees)).toEqual([false, true, true])
+  await until('the difference', () => watching.member('m1').agrees === false)
+  await expect.poll(() => watching.view().members.map((member) => member.agrees)).toEqual([false, true, true])
   expect(watching.member('m1').difference).toMatch(/^After the same raft entries it is at revision 4, and m[23] at 7$/)
   // etcd's corruption check compares hashes at the leader's revision. Only m1's revision exists on all members.
   const leading = cluster.members.find(({ name }) => name === watching.view().leader?.name)
   if (leading?.name !== 'm1') {
     await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)
   }
-  await until('the alarm', () => watching.view().alarms.length > 0, 20_000)
-  expect(watching.view()).toMatchObject({ alarms: [{ memberId: '0', type: 'CORRUPT' }], healthy: true })
+  await until('the alarm', () => watching.view().alarms.length > 0)
+  await expect
+    .poll(() => watching.view())
+    .toMatchObject({ alarms: [{ memberId: '0', type: 'CORRUPT' }], healthy: true })
   const newest = (metric: string, labels: Record<string, string>) =>
     watching.writer.samples
       .flatMap(({ samples }) => samples)
@@ -47,5 +49,5 @@ it("identifies the divergent member by its revision, and reports etcd's CORRUPT 
         (sample) => sample.metric === metric && Object.entries(labels).every(([k, v]) => sample.labels[k] === v),
       )
   await until('its sample', () => newest('etcdscope_alarm', { type: 'CORRUPT', member_id: '0' })?.value === 1)
-  expect(newest('etcdscope_hash_agrees', { member: 'm1' })?.value).toBe(0)
+  await expect.poll(() => newest('etcdscope_hash_agrees', { member: 'm1' })?.value).toBe(0)
 })

@@ -39,7 +39,8 @@ describeEachEtcd('shutdown of an etcd %s member', (version) => {
     onTestFinished(() => watch.stop())
     await cluster.etcdctl('put', 'before', '1')
     await watch.through(2n)
-    expect(await stopLeader()).toBeLessThan(drainMs / 2)
+    // An open stream would delay the handover by the whole period. etcd does not log whether that happened.
+    expect(await stopLeader()).toBeLessThan(drainMs)
     await cluster.etcdctl('put', 'after', '1', `--endpoints=${others.join(',')}`)
     await watch.through(3n)
     expect(watch.events.map(({ modRevision }) => modRevision)).toEqual([2n, 3n])

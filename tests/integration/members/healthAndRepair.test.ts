@@ -42,7 +42,7 @@ async function startMonitoredCluster(options: StartEtcdOptions) {
     status: () => runCli(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
     shell: (command: string) => promisify(exec)(command, { cwd: etcd.folder, env: { PATH, NODE_ENV: 'test' } }),
     when: (what: string, test: (now: Cluster) => boolean) =>
-      until(what, () => cluster(scope(), input).then((now) => (test(now) ? now : null)), 40_000),
+      until(what, () => cluster(scope(), input).then((now) => (test(now) ? now : null))),
     async advice() {
       const [first] = maintenanceProcedures(await cluster(scope(), input), await memberList())
       return first?.steps.flatMap(({ command }) => command ?? []) ?? []
@@ -53,7 +53,7 @@ async function startMonitoredCluster(options: StartEtcdOptions) {
       const view = openClusterView(reader, await clusterOf(scope(), testClusterName))
       view.setDependencies(rules.map(({ dependencies: needs }) => needs))
       const measure = () => view.at(Date.now()).then((now) => rules.flatMap((rule) => evaluate(rule.expression, now)))
-      await expect.poll(measure, { timeout: 20_000, message: name }).toMatchObject(values)
+      await expect.poll(measure, { message: name }).toMatchObject(values)
     },
   }
 }
@@ -86,12 +86,12 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
       leader.name !== 'm1',
   )
   expect(split).toMatchObject({ clusterId, epoch: 1, quorum: { voters: 3, unknown: 0, tolerates: 0 } })
-  expect((await memberList()).map(({ name, healthy }) => `${name} ${healthy}`)).toEqual([
-    'm1 false',
-    'm2 true',
-    'm3 true',
-  ])
-  expect(await status()).toMatchObject({ code: 1, out: expect.stringContaining(`${strayId}, expected ${clusterId}`) })
+  await expect
+    .poll(async () => (await memberList()).map(({ name, healthy }) => `${name} ${healthy}`))
+    .toEqual(['m1 false', 'm2 true', 'm3 true'])
+  await expect
+    .poll(status)
+    .toMatchObject({ code: 1, out: expect.stringContaining(`${strayId}, expected ${clusterId}`) })
   await expectRule('etcdClusterIdMismatch', [
     { value: 1, details: { cluster_id: strayId, expected_cluster_id: clusterId } },
   ])
@@ -102,14 +102,14 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
   await wipe()
   await shell(remove)
   const newId = /Member +(\w+) added/.exec((await shell(add)).stdout)?.[1] ?? ''
-  await until('the learner', async () => (await memberList()).some(({ isLearner }) => isLearner), 20_000)
+  await until('the learner', async () => (await memberList()).some(({ isLearner }) => isLearner))
   await expectRule('etcdMembersDown', [{ value: 0 }])
   await expectRule('etcdQuorumAtRisk', [])
   m1.spawn(['--initial-cluster-state=existing'])
-  await until('the promotion', () => shell(promote.replace('NEW_ID', newId)).catch(() => null), 30_000)
+  await until('the promotion', () => shell(promote.replace('NEW_ID', newId)).catch(() => null))
   await when('the repaired cluster', ({ quorum, foreign }) => quorum.healthy === 3 && foreign.length === 0)
   await expectRule('etcdClusterIdMismatch', [])
-  await expectRule('etcdBackupTooOld', [{ value: expect.closeTo(0, 1) }])
+  await expectRule('etcdBackupTooOld', [{ value: expect.closeTo(0, 0) }])
 
   await Promise.all([m1.kill('SIGKILL'), m2.kill('SIGKILL')])
   await when('the lost quorum', ({ quorum }) => quorum.state === 'lost')
@@ -128,28 +128,25 @@ describeNewestEtcd('maintenance on etcd %s', (version) => {
       version,
       args: ['--quota-backend-bytes=1000000'],
     })
-    await until(
-      'a rejected write',
-      () =>
-        etcd.etcdctl('put', 'key', 'x'.repeat(100_000)).then(
-          () => false,
-          () => true,
-        ),
-      60_000,
+    await until('a rejected write', () =>
+      etcd.etcdctl('put', 'key', 'x'.repeat(100_000)).then(
+        () => false,
+        () => true,
+      ),
     )
     const full = await when(
       'the alarm',
       (now) => now.alarms.length > 0 && now.compactRevision !== null && now.storedRevision === now.revision,
     )
     expect(full.backup?.lastSnapshotAt ?? null).toBeNull()
-    expect((await status()).out).toContain('its history has never been compacted')
+    await expect.poll(async () => (await status()).out).toContain('its history has never been compacted')
 
     const startedMs = Date.now()
     const commands = await advice()
     for (const command of commands.slice(0, -1)) await shell(command)
     await when('the smaller file', ({ dbSizeBytes }) => dbSizeBytes !== null && dbSizeBytes < 500_000)
-    expect((await status()).out).toContain('space is available: disarm the alarm')
-    expect(await advice()).toEqual(commands.slice(-1))
+    await expect.poll(async () => (await status()).out).toContain('space is available: disarm the alarm')
+    await expect.poll(advice).toEqual(commands.slice(-1))
     await shell(commands.at(-1) ?? '')
     await etcd.etcdctl('put', 'key', 'accepted')
 

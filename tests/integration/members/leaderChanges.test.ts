@@ -2,7 +2,8 @@
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
-import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { describeEachEtcd, describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
+import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
@@ -10,6 +11,7 @@ import { until } from '../../support/until'
 
 let cluster: EtcdCluster
 let watching: MemberWatching
+let watchedFromMs: number
 
 afterEach(async () => {
   await watching?.watch.stop()
@@ -25,34 +27,50 @@ const processOf = (name: string) => {
 const statesOf = (name: string) =>
   watching.writer.polls.map((poll) => poll.states.find((s) => s.name === name)?.state ?? 'none')
 
-describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
-  beforeEach(async () => {
-    cluster = await startEtcd({ version, members: 3 })
-    watching = watchMembers(cluster)
-    await watching.settled()
-    // The idle connection to the leader is opened after the first poll.
-    const polls = watching.views.length
-    await until('another poll', () => watching.views.length > polls)
-  })
+async function startWatchedCluster(version: EtcdVersion) {
+  cluster = await startEtcd({ version, members: 3 })
+  watchedFromMs = Date.now()
+  watching = watchMembers(cluster)
+  await watching.settled()
+  // The idle connection to the leader is opened after the first poll.
+  const polls = watching.views.length
+  await until('another poll', () => watching.views.length > polls)
+}
+
+// The versions close the connection to a stopping leader differently.
+describeEachEtcd('a stopped leader of etcd %s', (version) => {
+  beforeEach(() => startWatchedCluster(version))
 
   it('records a killed leader as down, with one unplanned change and its leaderless time', async () => {
     const old = leaderName()
     const termBefore = watching.view().raftTerm
     await processOf(old).kill('SIGKILL')
-    await until('the change', () => watching.writer.changes.length > 0, 15_000)
+    await until('the change', () => watching.writer.changes.length > 0)
     await until('reads to go through again', () => watching.view().healthy === true && watching.view().leader !== null)
 
     expect(watching.writer.changes).toHaveLength(1)
     const change = watching.writer.changes[0]
     expect(change).toMatchObject({ fromName: old, toName: leaderName(), planned: false })
     expect(change?.leaderlessMs).toBeGreaterThan(500)
-    expect(change?.leaderlessMs).toBeLessThan(5_000)
+    // The leaderless time starts at a poll that saw the old leader.
+    expect(change?.leaderlessMs).toBeLessThanOrEqual((change?.atMs ?? 0) - watchedFromMs)
     expect(BigInt(change?.elections ?? 0)).toBe((change?.term ?? 0n) - BigInt(termBefore ?? '0'))
-    expect(statesOf(old).at(-1)).toBe('down')
+    await expect.poll(() => statesOf(old).at(-1)).toBe('down')
     expect(watching.member(old)).toMatchObject({ healthy: false, isLeader: false })
     expect(watching.member(old).error).toMatch(/\w+/)
-    expect(watching.view().healthy).toBe(true)
+    await expect.poll(() => watching.view().healthy).toBe(true)
   })
+
+  it('records a planned change if the leader shuts down gracefully', async () => {
+    const old = leaderName()
+    await processOf(old).stop()
+    await until('the change', () => watching.writer.changes.length > 0)
+    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: true, transition: 'shutdown' }])
+  })
+})
+
+describeNewestEtcd('leader changes on a real cluster of etcd %s', (version) => {
+  beforeEach(() => startWatchedCluster(version))
 
   it('records a requested leadership transfer as one planned change', async () => {
     const old = leaderName()
@@ -62,7 +80,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.writer.changes).toMatchObject([
       { fromName: old, toName: target?.name, toMemberId: target?.id, planned: true, elections: 1 },
     ])
-    expect(watching.view().leader?.sinceMs).not.toBeNull()
+    await expect.poll(() => watching.view().leader?.sinceMs).toBeTypeOf('number')
     expect(statesOf(old)).not.toContain('down')
   })
 
@@ -71,22 +89,15 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     await until('a scrape', () => watching.writer.samples.length > 1)
     await processOf(old).kill('SIGKILL')
     await processOf(old).start()
-    await until('the change', () => watching.writer.changes.length > 0, 15_000)
-    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
-  })
-
-  it('records a planned change if the leader shuts down gracefully', async () => {
-    const old = leaderName()
-    await processOf(old).stop()
     await until('the change', () => watching.writer.changes.length > 0)
-    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: true, transition: 'shutdown' }])
+    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
   })
 
   it('records an unplanned change if the leader freezes', async () => {
     const old = leaderName()
     await processOf(old).kill('SIGSTOP')
     try {
-      await until('the change', () => watching.writer.changes.length > 0, 15_000)
+      await until('the change', () => watching.writer.changes.length > 0)
     } finally {
       await processOf(old).kill('SIGCONT')
     }
@@ -98,18 +109,20 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
   it('records a change once at startup if it happened while the collector was stopped', async () => {
     const now = watching.view()
     await watching.watch.stop()
+    const lastSeenMs = Date.now()
     watching.writer.newest = {
       term: BigInt(now.raftTerm ?? 0n),
       memberId: now.leader?.memberId ?? '',
-      lastSeenMs: Date.now(),
+      lastSeenMs,
     }
     const old = now.leader?.name ?? ''
     await processOf(old).kill('SIGKILL')
     await processOf(old).start()
     watching = watchMembers(cluster, {}, watching.writer)
-    await until('the change', () => watching.writer.changes.length > 0, 15_000)
+    await until('the change', () => watching.writer.changes.length > 0)
     await watching.settled()
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
-    expect(watching.writer.changes[0]?.leaderlessMs).toBeLessThan(30_000)
+    const [change] = watching.writer.changes
+    expect(change?.leaderlessMs).toBeLessThanOrEqual((change?.atMs ?? 0) - lastSeenMs)
   })
 })

@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
@@ -12,11 +13,13 @@ import { openReader, type StoreReader } from '@/lib/store'
 import { bundleCollector } from '../../support/collector/collectorBundle'
 import { testClusterName } from '../../support/collector/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** The collector is paused this long, as on a suspended or swapping machine, while etcd stays healthy. */
 
 const pauseMs = 8_000
+const rounds = byRun(1, 2)
 /** The rules about members and leadership. Without their pending periods, one wrong sample would fire them. */
 const rules = [
   'etcdMembersDown',
@@ -51,9 +54,9 @@ it('records a pause as unobserved time, without a member failure, leader change 
   const fromMs = Date.now()
   const child = spawn(process.execPath, [bundle.file, databaseUrl, cluster.endpoints.join(',')], { stdio: 'ignore' })
   collector = child
-  const openedReader = await until('the database', () => openReader({ databaseUrl }).catch(() => null), 20_000)
+  const openedReader = await until('the database', () => openReader({ databaseUrl }).catch(() => null))
   reader = openedReader
-  const row = await until('the cluster', () => openedReader.cluster(testClusterName), 20_000)
+  const row = await until('the cluster', () => openedReader.cluster(testClusterName))
   const memberStates = () => openedReader.memberStates(row, fromMs, Date.now())
   const seenThrough = async () => Math.max(0, ...(await memberStates()).map(({ toMs }) => toMs))
   await until(
@@ -61,26 +64,37 @@ it('records a pause as unobserved time, without a member failure, leader change 
     async () => new Set((await memberStates()).map((s) => s.memberId)).size === 3,
   )
 
-  for (let round = 0; round < 2; round++) {
+  const pausedAtMs: number[] = []
+  for (let round = 0; round < rounds; round++) {
     child.kill('SIGSTOP')
-    const pausedMs = Date.now()
-    await until('the pause', () => Date.now() - pausedMs >= pauseMs, pauseMs + 5_000)
+    await sleep(pauseMs / 2)
+    pausedAtMs.push(Date.now())
+    await sleep(pauseMs / 2)
     child.kill('SIGCONT')
-    const resumedMs = Date.now()
-    await until('polls after the pause', async () => (await seenThrough()) > resumedMs + 3_000, 20_000)
+    // A wrong conclusion could take several polls, so this waits for three more writes of the member states.
+    let seenMs = Date.now()
+    for (let write = 0; write < 3; write++) {
+      await until('polls after the pause', async () => (await seenThrough()) > seenMs)
+      seenMs = await seenThrough()
+    }
   }
 
   const toMs = Date.now()
   const states = await memberStates()
   expect([...new Set(states.map(({ state }) => state))].sort()).toEqual(['follower', 'leader'])
-  // The two pauses split the timeline of each of the three members into three intervals.
-  expect(states).toHaveLength(9)
+  // Each of the three members has an interval before and after each pause, and none during it.
+  const memberCount = (intervals: typeof states) => new Set(intervals.map(({ memberId }) => memberId)).size
+  for (const atMs of pausedAtMs) {
+    expect(memberCount(states.filter((state) => state.toMs < atMs))).toBe(3)
+    expect(memberCount(states.filter((state) => state.fromMs > atMs))).toBe(3)
+    expect(states.filter((state) => state.fromMs <= atMs && atMs <= state.toMs)).toEqual([])
+  }
   expect(await openedReader.leaderChanges(row, fromMs, toMs)).toEqual([])
   const samples = async (metric: string) =>
     (await openedReader.samples(row, { metrics: [metric], afterMs: fromMs, toMs })).flatMap((one) => one.samples)
   expect([...new Set((await samples('up')).map(({ value }) => value))]).toEqual([1])
-  const pauses = await samples(stallMetric)
-  expect(pauses.filter(({ value }) => value * 1_000 >= pauseMs - 1_000)).toHaveLength(2)
+  const pauses = async () => (await samples(stallMetric)).filter(({ value }) => value * 1_000 >= pauseMs - 1_000)
+  await expect.poll(pauses).toHaveLength(rounds)
 
   for (const name of rules) {
     const rule = builtInRules.find((one) => one.name === name)

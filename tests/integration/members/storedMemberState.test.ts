@@ -86,10 +86,13 @@ it('records no leader change when the collector restarts', async () => {
   const before = await count()
   await harness.stop()
   await harness.start()
-  const startedMs = Date.now()
-  await until('polls of the new collector', async () => {
-    const now = await snapshot()
-    return now?.leader != null && now.members.every((m) => Date.parse(m.seenAt ?? '') > startedMs + 500)
-  })
+  // A leader change is recorded once two polls agree on it.
+  for (let poll = 0; poll < 2; poll++) {
+    const fromMs = Date.now()
+    await until('a poll of the new collector', async () => {
+      const now = await snapshot()
+      return now?.leader != null && now.members.every((m) => Date.parse(m.seenAt ?? '') > fromMs)
+    })
+  }
   expect(await count()).toBe(before)
 })

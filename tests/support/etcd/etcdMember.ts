@@ -85,14 +85,10 @@ export class EtcdMember {
 
   async waitHealthy(): Promise<void> {
     try {
-      await until(
-        `${this.name} to be healthy`,
-        async () => {
-          if (!this.#child) throw new Error(`${this.name} ended`)
-          return await this.#healthy()
-        },
-        20_000,
-      )
+      await until(`${this.name} to be healthy`, async () => {
+        if (!this.#child) throw new Error(`${this.name} ended`)
+        return await this.#healthy()
+      })
     } catch (error) {
       const log = await readFile(this.logFile, 'utf8').catch(() => '')
       throw new Error(`${messageOf(error)}\n${log.split('\n').slice(-8).join('\n')}`)

@@ -12,6 +12,8 @@ import { type PeerLinks, startPeerLinks } from './peerLinks'
 /** Starts real etcd clusters of one or three members on free loopback ports. */
 
 const run = promisify(execFile)
+/** Every etcdctl call logs in, and the default bcrypt cost takes 64 times as much CPU. */
+const cheapPasswordHashes = ['--bcrypt-cost', '4']
 
 export interface StartEtcdOptions {
   readonly version: EtcdVersion
@@ -75,7 +77,7 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
         folder,
         certificates,
         httpUrl: options.httpUrl,
-        args: ['--initial-cluster', initialCluster, ...tlsArgs, ...(options.args ?? [])],
+        args: ['--initial-cluster', initialCluster, ...tlsArgs, ...cheapPasswordHashes, ...(options.args ?? [])],
       }),
   )
   const endpoints = addresses.map((address) => address.endpoint)

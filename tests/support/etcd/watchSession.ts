@@ -72,7 +72,7 @@ export function startWatch(options: WatchSessionOptions): WatchSession {
     get ended() {
       return ended
     },
-    through: async (revision, deadlineMs = 60_000) => {
+    through: async (revision, deadlineMs) => {
       await until(
         `revision ${revision} to be delivered`,
         () => {
