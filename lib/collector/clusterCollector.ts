@@ -30,7 +30,7 @@ import type { Shares } from './shares'
 
 /** A dead collector's cluster is taken over after this long. Every periodic write renews the lease. */
 const leaseTtlMs = 8_000
-/** Together with the lease TTL, this keeps a takeover under ten seconds. */
+/** How often a standby tries to get the lease. With the lease TTL, this keeps a takeover under ten seconds. */
 const standbyMs = 1_000
 
 export interface CollectorContext {
@@ -88,7 +88,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(settings.profiles && { profiles: settings.profiles }),
-    // These still matter after the cluster has left the configuration.
+    // These settings are stored because they still apply after the cluster is removed from the configuration.
     redact: settings.redact,
     kubernetesPrefixes: settings.kubernetesPrefixes,
     hasFileRetention: settings.retention !== undefined,
@@ -128,7 +128,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return
     const { revision } = await writer.cursor(cluster)
-    // The cursor of a new epoch is 0.
+    // A cursor of 0 means that a new epoch has started, not that commits were lost.
     if (revision === 0n || revision >= storedRevision) return
     log(
       `${settings.name}: the database lost its latest transactions, reading etcd again from revision ${revision}`,
@@ -235,7 +235,7 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = build()
       const signature = signatureOf(document)
-      // During a keyspace read, the progress numbers are the only thing that changes.
+      // The signature ignores numbers, so the progress of a keyspace read must notify readers explicitly.
       const isNews = signature !== written || document.backfill?.keys != null
       await writer.writeSnapshot(cluster, {
         state: document.state,

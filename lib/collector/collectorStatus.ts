@@ -31,9 +31,9 @@ export interface CollectorStatus {
   view(headRevision: bigint | null): CollectorView
 }
 
-/** The window of the event rate. The lag of the last stored changes is reported for as long. */
+/** The event rate is averaged over this window. The lag of the last write is also reported for this long. */
 const rateWindowMs = 5_000
-/** A backfill counts as live once the stored revision is this close to the head. */
+/** The state changes from `backfilling` to `live` once the stored revision is this close to the head. */
 const liveWithinRevisions = 2n
 const initialBackfill: Backfill = { keys: null, heldBack: null }
 

@@ -6,8 +6,8 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 
 /**
- * Derives workloads for clusters that are no longer watched, and that an older version recorded or imported without
- * them. It runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
+ * Derives the workloads of unwatched clusters that an older etcdscope release recorded or imported without workloads.
+ * It runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
  */
 
 const leaseTtlMs = 10_000

@@ -34,7 +34,7 @@ export interface CollectorOptions {
   readonly log: Log
   /** If omitted, this collector neither tails audit logs nor attributes changes. */
   readonly audit?: (clusters: readonly ClusterSettings[]) => Pick<AuditOptions, 'store' | 'reader'>
-  /** Whether it archives the clusters that leave `clusters`, and erases deleted ones. */
+  /** If true, the collector archives clusters that are removed from `clusters`, and erases deleted clusters. */
   readonly managesLifecycle?: boolean
 }
 
@@ -62,7 +62,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
   let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
-  /** Restarts only if a cluster's name or audit settings changed. Reading resumes after the last stored event. */
+  /** Restarts audit work if a cluster's name or audit settings changed. Reading resumes after the last stored event. */
   function configureAudit(): void {
     const clusters = [...running.keys()]
     const settings = JSON.stringify(clusters.map(({ name, audit }) => JSON.stringify([name, audit])).sort())
@@ -104,7 +104,7 @@ export function startCollector(options: CollectorOptions): Collector {
           stop.abort()
           configureAudit()
         }
-        // Otherwise the database failed, and nothing can be recorded until it is back.
+        // Any other error means that the database failed. Nothing can be recorded until it is back.
         await clock.sleep(2_000, stop.signal)
       }
     }

@@ -6,7 +6,7 @@ import type { ClusterLifecycleWriter, ClusterList } from '../store'
 
 /** Archives the clusters that left the configuration, and erases those that an admin deleted (ADR 0029). */
 export interface Lifecycle {
-  /** Never rejects. A failure is retried by `run`. */
+  /** Stores the configured clusters and archives the rest. It never rejects, because `run` retries a failure. */
   apply(list: ClusterList): Promise<void>
   /** Resolves when the signal aborts. */
   run(): Promise<void>

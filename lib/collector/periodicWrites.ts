@@ -7,7 +7,7 @@ import type { Clock } from '../core/clock'
 
 /** Readers assume a failure after five seconds without a write. */
 export const writeIntervalMs = 2_000
-/** The minimum interval for a busy cluster. */
+/** `soon` does not run the writers more often than this, which limits the commits of a busy cluster. */
 const minIntervalMs = 1_000
 
 export interface PeriodicWrites {

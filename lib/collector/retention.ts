@@ -25,7 +25,7 @@ const keptForSizeMs = 3_600_000
 const shrinkStepFraction = 1 / 8
 
 export interface RetentionOptions {
-  /** Read again for each run, because a reload changes it. */
+  /** The configured clusters. The property is read again for each run, because a reload changes it. */
   readonly clusters: readonly ClusterSettings[]
   readonly writer: StoreWriter
   readonly owner: string

@@ -32,7 +32,7 @@ export function createShares(options: {
   const held = new Set<string>()
   let collectors = 1
   const share = () => Math.ceil(list().names.length / Math.max(1, collectors))
-  // Concurrent attempts would all pass the check, and their leases would expire while they wait for the database.
+  // Attempts run one at a time. Concurrent ones would all pass the share check, and their leases could expire.
   let previous: Promise<unknown> = Promise.resolve()
   return {
     take(cluster, acquire) {

@@ -81,7 +81,7 @@ async function probeHead(client: ApiClient, resource: ApiResource, signal: Abort
   }
 }
 
-/** Prefers the core group, which is never aggregated. Namespaces come first: they are few and usually readable. */
+/** Picks the resource to read the head revision from. The core group is preferred, because it is never aggregated. */
 async function findReference(
   client: ApiClient,
   recorded: readonly ApiResource[],
@@ -89,7 +89,7 @@ async function findReference(
   signal: AbortSignal,
 ) {
   const namespaces = [...new Set(recorded.flatMap(({ namespace }) => namespace ?? []))]
-  // Events can be in another etcd.
+  // Namespaces are tried first: they are few and usually readable. Events are left out: they can be in another etcd.
   const core = (namespaces.length > 0 ? recorded : served).filter(
     ({ group, plural }) => group === '' && plural !== 'events',
   )

@@ -15,7 +15,7 @@ export interface KeyRange {
   readonly resource: ApiResource
 }
 
-/** Lists each range at the pinned revision, and yields its objects as pages of an etcd keyspace. */
+/** Lists each range at the revision `pinned`, and yields its objects as pages of an etcd keyspace. */
 export async function* apiPages(
   ranges: readonly KeyRange[],
   pinned: bigint,

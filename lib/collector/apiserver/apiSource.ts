@@ -41,12 +41,12 @@ interface Shared extends ApiSourceOptions {
   readonly limits: ApiLimits
 }
 
-/** Records a cluster through its API server, in revision order. It is used when etcd is not reachable. */
+/** Records a cluster through its API server, in revision order, for users who have no access to etcd. */
 export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view } = options
   const client = createApiClient({ settings: kubernetes, clock, limits })
   const shared: Shared = { ...options, client, limits }
-  /** The API server may have dropped the revision at which the previous scope ended, so it is tried only once. */
+  /** Resuming where the previous scope ended is tried only once: the API server may have dropped that revision. */
   let hasResumed = false
   return {
     async contact(signal) {
@@ -58,7 +58,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
       return {
         clusterId,
         headRevision: head,
-        // Later gaps are detected and reported by the stream of each resource.
+        // Only a new epoch needs a snapshot. After that, the stream of each resource detects and reports its own gaps.
         async missed(cursor) {
           if (cursor.revision > 0n) return null
           const { resumesAfter } = cursor
@@ -70,8 +70,8 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
             gapReason: earlierScope,
           }
         },
-        // A restore goes undetected if the namespace UID is unchanged and the head has passed the cursor. An API server
-        // serves past revisions for only a few minutes, and most objects have been rewritten by then.
+        // A restore goes undetected if the kube-system UID is unchanged and the head has passed the cursor. Old objects
+        // cannot be compared, because an API server serves past revisions for only a few minutes.
         async *watch(cursor, until) {
           if (head >= cursor.revision) yield* watch(shared, inventory, cursor, until)
           else {
@@ -135,7 +135,7 @@ async function* watch(
   const saved = await writer.resourceCursors(cluster, cursor.epoch)
   const streams: ObjectStream[] = []
   for (const [name, resource] of inventory.served) {
-    // A recorded resource that is now unreadable keeps being retried from its cursor.
+    // An unreadable resource is skipped, unless it was recorded before. In that case it is retried from its cursor.
     if (inventory.unreadable.has(name) && !saved.has(name)) continue
     streams.push(await streamOf(shared, resource, saved, cursor.epoch))
   }
@@ -192,7 +192,6 @@ function reportUnreadable({ log, cluster, view }: Shared, { unreadable }: ApiInv
   if (message !== null) log(`${cluster.name}: ${message}`)
 }
 
-/** Returns a message that lists the unreadable resources, or null if there are none. */
 function unreadableMessage(unreadable: ReadonlyMap<string, string>): string | null {
   if (unreadable.size === 0) return null
   const shown = [...unreadable].slice(0, 4).map(([name, reason]) => `${name} (${reason})`)
@@ -217,7 +216,7 @@ function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResou
     ).filter((part) => mayRecordUnder(scope, namespacedPrefix(prefixOf(settings, part), part)))
 }
 
-/** The inverse of `resourceName`. Plurals have no dot. */
+/** The inverse of `resourceName`. A plural contains no dot, so the group starts after the first dot. */
 function partsOf(name: string): Pick<ApiResource, 'plural' | 'group' | 'namespace'> {
   const [, namespace, plural = '', group = ''] = /^(?:(.*)\/)?([^.]*)\.?(.*)$/.exec(name) ?? []
   return { plural, group, namespace }

@@ -9,7 +9,7 @@ export interface ApiView extends MemberWatch {
     readonly version: string | null
     readonly revision: bigint
   }): void
-  /** Advances the head revision. It never decreases it. */
+  /** Advances the head revision. An older revision is ignored. */
   reached(revision: bigint): void
   setError(message: string | null): void
 }

@@ -58,7 +58,7 @@ async function readRotated(
       if (requests.length > 0) await onRequests(requests)
     }
   }
-  // The API server may still be compressing the file. The uncompressed one then exists too.
+  // Accepts a truncated file, which the API server may still be compressing. The uncompressed file is then read too.
   const gunzip = () => createGunzip({ chunkSize: chunkBytes, finishFlush: constants.Z_SYNC_FLUSH })
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
@@ -97,7 +97,7 @@ async function readAt(handle: FileHandle, offset: number): Promise<Buffer> {
   return buffer.subarray(0, bytesRead)
 }
 
-/** Returns complete lines, and keeps the last one until its end arrives. */
+/** Splits chunks of bytes into lines. An incomplete last line is kept until its end arrives. */
 class LineBuffer {
   #rest: Buffer = Buffer.alloc(0)
   #isSkipping = false

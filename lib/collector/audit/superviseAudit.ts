@@ -18,7 +18,7 @@ export interface AuditOptions {
 }
 
 const attributeEveryMs = 3_000
-/** On a busy cluster, attribution runs less often instead of using more than about a tenth of a core. */
+/** Attribution pauses for this multiple of its run time, so a busy cluster costs about a tenth of a core at most. */
 const pauseFactor = 9
 const maxPauseMs = 30_000
 /** A backlog, such as an import, is processed in slices of this length with equally long pauses. */
@@ -42,7 +42,7 @@ export async function superviseAudit(options: AuditOptions): Promise<void> {
 
 const attributionFailed = 'failed to match audit events to changes'
 
-/** An upgrade can reopen the requests of imported and retired clusters. */
+/** Runs attribution once for imported and retired clusters, because an upgrade can queue their requests again. */
 async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: string) => FailureLog): Promise<void> {
   await failureLogOf('audit').run(attributionFailed, async () => {
     for (const cluster of await options.reader.clusters()) {

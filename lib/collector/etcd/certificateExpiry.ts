@@ -7,9 +7,9 @@ import type { SampleInput } from '../../store'
 import type { Membership } from './membership'
 
 const metric = 'etcdscope_certificate_expiry_time_seconds'
-/** Handshakes are rare, because etcd logs those that its peer port rejects. */
+/** The interval is long because etcd logs every TLS handshake that its peer port rejects. */
 const checkIntervalMs = 3_600_000
-/** Applies to unreachable ports and to certificates that expire soon, so that a renewal resolves the alert quickly. */
+/** Unreachable ports and soon-expiring certificates are checked this often, so a renewal resolves the alert quickly. */
 const recheckIntervalMs = 60_000
 const expiresSoonMs = 30 * 86_400_000
 
@@ -64,7 +64,7 @@ export function createCertificateSampler(context: Context): () => SampleInput[] 
       if (clock.nowMs() >= check.nextMs) void refresh(url, check, tls)
       return { labels, chain: check.chain ?? [] }
     })
-    // An X509Certificate serializes as PEM.
+    // An X509Certificate serializes to JSON as its PEM text, so a new certificate invalidates the cache.
     const inputs = `${tls.ca}${tls.cert}${JSON.stringify(seen)}`
     if (inputs !== cached.inputs) cached = { inputs, samples: samplesOf(seen, tls) }
     return cached.samples
@@ -101,7 +101,7 @@ function samplesOf(
   const own = { labels: { endpoint: 'client certificate of etcdscope' }, chain: parseCertificates(tls.cert) }
   const samples = new Map<string, SampleInput>()
   const add = (labels: Labels, certificate: X509Certificate) => {
-    // During a rotation, two CAs may have the same name.
+    // During a rotation, two CAs may have the same name. The earlier expiry is reported.
     const value = Math.min(
       expiryMs(certificate) / 1000,
       samples.get(labels.endpoint)?.value ?? Number.POSITIVE_INFINITY,

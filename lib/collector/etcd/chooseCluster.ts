@@ -3,7 +3,7 @@ export interface Candidate {
   readonly clusterId: string
   /** The number of configured endpoints that belong to it. */
   readonly endpoints: number
-  /** 0 when unknown, as behind a gRPC proxy. */
+  /** The number of voting members. It is 0 when unknown, for example behind a gRPC proxy. */
   readonly voters: number
   /** It contains recorded data, so it was restored from a backup of the recorded cluster. */
   readonly isRestored: boolean
@@ -18,8 +18,7 @@ export function chooseCluster(recorded: Recorded, candidates: readonly Candidate
   const replaces = ({ endpoints, voters, isRestored }: Candidate): boolean => {
     if (recorded.clusterId === null) return true
     const hasMostEndpoints = endpoints * 2 > recorded.endpoints
-    // If both are up, switch only if the recorded cluster is the stray. It may have been the only one up at first
-    // contact.
+    // If both are up, switch only if the recorded cluster is a stray member that alone was up at first contact.
     if (current !== undefined) return hasMostEndpoints && current.endpoints > 0 && voters > current.voters
     if (isRestored) return true
     if (recorded.voters > 0 && voters > 0) return voters * 2 > recorded.voters

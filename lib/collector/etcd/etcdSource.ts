@@ -29,7 +29,7 @@ export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
   readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged' | 'newest'>
-  /** Without it, only the configured endpoints are used. */
+  /** Supplies the URLs of discovered members. Without it, only the configured endpoints are used. */
   readonly membership?: Membership
   /** Returns the newest revision that a majority of members has reached, or null if it is unknown. */
   readonly headRevision: () => bigint | null
@@ -45,7 +45,7 @@ interface ConnectOptions extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
 
 /** Records etcd directly, with range reads and watches. It needs only read permission. See lib/collector/README.md. */
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
-  /** Watches on every endpoint omit revisions up to `through`. */
+  /** Set once the watches on all endpoints have skipped revisions up to `through`. A snapshot then bridges the gap. */
   let omitted: { readonly epoch: number; readonly through: bigint } | null = null
   /** The last watched endpoint. It is preferred, because another member may have diverged from its history. */
   let lastEndpoint: string | null = null
@@ -153,7 +153,7 @@ async function* watch(
     newestRevision,
     hasDiverged,
     async continues(connection, header, through, ended) {
-      // The watch of one prefix can be ahead of the others. If one of those ends, the cursor never gets there.
+      // Waits until `through` is stored. With one watch per prefix, that never happens if a slower watch ends first.
       while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)
       if (ended.aborted) return null
       try {
@@ -190,7 +190,7 @@ async function connectToHealthyMember(
   throw mostSpecific(failures)
 }
 
-/** Checks every read, because a load balancer can switch backends between two pages of the keyspace. */
+/** Checks the cluster ID of every read, because a load balancer can switch backends between two pages of keys. */
 function pinnedTo(clusterId: string, connection: MemberConnection): MemberConnection {
   return {
     ...connection,

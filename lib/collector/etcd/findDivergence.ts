@@ -25,7 +25,7 @@ export async function findDivergence(
   return found.find((reason) => reason !== null) ?? null
 }
 
-/** Reads the key at its last change. If that is compacted, reads it at `through`, where it is the same. */
+/** Reads the key at the revision of its last change. If that is compacted, `through` has the same value and is used. */
 async function readKeyAtChange(connection: MemberConnection, { key, revision }: LastChange, through: bigint) {
   const readAt = async (atRevision: bigint) =>
     (await connection.range({ key, rangeEnd: new Uint8Array(0), revision: atRevision })).kvs[0]

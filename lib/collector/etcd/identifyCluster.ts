@@ -71,18 +71,18 @@ async function readClusterIds(recordedId: string | null, context: IdentifyContex
   return new Map(await Promise.all(reads).finally(() => done.abort()))
 }
 
-/** A gRPC proxy lists only itself, with ID 0. */
+/** A gRPC proxy lists only itself, with ID 0. That entry is not counted, so the result is 0, which means unknown. */
 function countVoters({ members }: Pick<Membership, 'members'>): number {
   return members.filter(({ id, isLearner }) => id !== '0' && !isLearner).length
 }
 
-/** Any other failure is retried, so that a timeout cannot make a stray member look like a cluster of unknown size. */
+/** Returns 0 (unknown) on a denial. Other errors are rethrown, so a timeout cannot hide a stray member's size. */
 function unknownIfDenied(error: unknown): number {
   if (error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNSUPPORTED')) return 0
   throw error
 }
 
-/** Clients may fill a wiped member with the same keys, but not with the same values at the same revisions. */
+/** True if most sampled keys match the history in value and revision. A wiped and refilled member does not match. */
 async function containsRecordedData(connection: MemberConnection, epoch: number, context: IdentifyContext) {
   const { writer, cluster, settings } = context
   const kvs = await sampleInScope(connection, settings)

@@ -98,7 +98,7 @@ export class Membership {
     }
   }
 
-  /** One URL per member. A member with a configured endpoint is only read there: it may be a tunnel or a proxy. */
+  /** One URL per voter without a configured endpoint. A configured one may be a tunnel, so it is never bypassed. */
   #discovered(): string[] {
     const covered = new Set(this.configured.map((url) => this.memberAt(url)?.id))
     return this.#members

@@ -4,7 +4,7 @@ import { scopeFilter } from '../../kubernetes'
 
 const sampledKeys = 32
 const pageKeys = 1_000n
-/** The search repeats while a foreign cluster responds, so it must not list a large keyspace. */
+/** Sampling is repeated for as long as a different cluster responds, so it must not list a large keyspace. */
 const maxPages = 20
 
 /** Reads the first few keys that the scope includes, with their values. */

@@ -71,7 +71,7 @@ export interface NamedAlarm extends MemberAlarm {
 
 /**
  * Remembers every alarm raised since startup, so that its end can be reported. The alarm of a removed member blocks
- * writes until it is disarmed, so it keeps the name that the member had.
+ * writes until it is disarmed, so the names of removed members are remembered too.
  */
 export class AlarmMemory {
   readonly #names = new Map<string, string>()

@@ -25,7 +25,7 @@ const memberListDeadlineMs = 2_000
 const scrapeDeadlineMs = 3_000
 /** These errors are responses from the member, so the connection still works. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
-/** The families that are stored as series, and those that are read as vitals. */
+/** The metric families to parse: those that are stored, and those that show a member's current role (`Vitals`). */
 const scrapedFamilies: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
 
 export function etcdTransport(settings: ClusterSettings, clock: Clock): MemberTransport {
@@ -88,8 +88,8 @@ class EtcdMemberSource implements MemberSource {
     try {
       return await call(connection)
     } catch (error) {
-      // These calls involve no other member, so any error except a denial means that the connection failed. It is
-      // replaced, because a new one connects without backoff and finds a recovered member at the next request.
+      // These calls involve no other member, so any error except a denial means that the connection failed. The
+      // connection is replaced, because a new one has no backoff and reaches a recovered member at the next request.
       if (error instanceof ScopeError && authErrorCodes.has(error.code)) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()

@@ -24,7 +24,7 @@ export class MemberRecorder {
   readonly #failureLog: FailureLog
   readonly #polls: PolledStates[] = []
   readonly #changes: LeaderChangeInput[] = []
-  /** The last poll that was queued, and the latest later poll with the same states. */
+  /** `#lastQueued` is the last queued poll. `#unchanged` is the latest poll since then with the same states. */
   #lastQueued = { states: '', atMs: Number.NEGATIVE_INFINITY }
   #unchanged: PolledStates | null = null
   #writing: Promise<void> | null = null

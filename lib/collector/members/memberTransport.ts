@@ -11,7 +11,7 @@ export interface MemberHeader {
   readonly raftTerm: bigint
 }
 
-/** A null field was not disclosed to this user. */
+/** A member's status. A field is null if etcd does not disclose it to the configured user. */
 export interface MemberStatus extends MemberHeader {
   readonly version: string | null
   readonly raftIndex: bigint | null
@@ -21,7 +21,7 @@ export interface MemberStatus extends MemberHeader {
   readonly leader: string | null
   /** The member is the leader or follows one. */
   readonly hasLeader: boolean | null
-  /** If null, the member list has the value. */
+  /** Null if unknown. The flag from the member list applies then. */
   readonly isLearner: boolean | null
   readonly dbSizeBytes: number | null
   readonly dbSizeInUseBytes: number | null

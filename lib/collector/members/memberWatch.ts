@@ -46,7 +46,7 @@ const fastPollsPerRead = 6
 /** Polls that are more than this many intervals apart leave an unobserved period. */
 const pausedAfterIntervals = 5
 const pausedAfterMinMs = 5_000
-/** The deadline for a latency measurement. A longer read is known to be slow. */
+/** The deadline of a read that measures latency. A read that takes longer is slow, and the exact time is not needed. */
 const timedReadMs = 2_000
 const pollFailed = 'failed to poll the members'
 
@@ -86,7 +86,7 @@ export interface MemberWatch {
   stop(): Promise<void>
 }
 
-/** Sample writes that can wait for the database. Later samples are dropped, which leaves a gap in the charts. */
+/** At most this many sample writes wait for the database. Further samples are dropped, leaving a gap in the charts. */
 const maxPendingSamples = 120
 
 export function startMembers(options: MemberWatchOptions): MemberWatch {
@@ -200,7 +200,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs, settings.responseTimeoutMs ?? 0))
   }
 
-  /** A poll can wait for several seconds, so evidence also expires between polls. */
+  /** Expires outdated health on every call, because a poll can take several seconds to deliver a new view. */
   function currentView(): MembersView | null {
     const current = latest && expired(latest)
     if (current !== null && current !== latest) [latest, view] = [current, viewOf(current)]
@@ -273,7 +273,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     store([stallSample(toMs - fromMs)], toMs)
   }
 
-  /** Does not wait, because polling matters most when the disk is slow. */
+  /** Stores samples without waiting for the write, because polling matters most when the disk is slow. */
   function store(samples: readonly SampleInput[], atMs = clock.nowMs()): void {
     if (samples.length === 0 || storing.size >= maxPendingSamples) return
     options.onWrite?.()

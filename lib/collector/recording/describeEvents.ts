@@ -150,7 +150,7 @@ async function readPrevious(
 ): Promise<void> {
   const wanted: Uint8Array[] = []
   for (const { event, id } of chunk) {
-    // A key's later events in this batch follow its earlier ones, and a first version has no predecessor.
+    // Nothing is loaded for a key whose previous value is already known, or for a put that creates its key.
     if (previous.has(id)) continue
     previous.set(id, null)
     if (event.type === 'delete' || event.version !== 1n) wanted.push(event.key)

@@ -23,7 +23,7 @@ export interface RecorderContext {
   readonly onConnection: (item: Extract<WatchItem, { kind: 'connection' }>) => void
   /** Called after a late change or a gap is stored. */
   readonly onBackdatedWrite?: () => void
-  /** Awaited after each transaction. */
+  /** Awaited after each transaction, so that the caller can throttle a backfill. */
   readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
@@ -105,10 +105,10 @@ export async function recordSession(
         }
       }
       await appending
-      // Waiting comes after a commit, so a write after a quiet period is committed at once.
+      // The wait for more events comes after a commit, so the first event after a quiet period is committed at once.
       const { gatherBytes } = batchLimits
       const { commitIntervalMs } = context
-      // Events outside the scope store nothing, but moving the cursor is a commit too.
+      // Even events outside the scope count as activity, because moving the cursor past them costs a commit.
       const isQuiet = !items.some(({ kind }) => kind === 'events')
       if (catchingUp || isQuiet || commitIntervalMs === undefined) {
         await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)
@@ -197,7 +197,7 @@ async function write(
         const lagMs = changes.length === 0 ? 0 : context.nowMs() - receivedMs
         context.onDurable({ through, changes: changes.length, lagMs, catchingUp })
       })
-    // It can fail before the caller waits for it.
+    // Prevents an unhandled rejection if the write fails before the caller awaits it.
     stored.catch(() => undefined)
     const hasTimestamps = timestamps.hasTimestamps || changes.some(isKubernetesObject)
     return { timestamps: { lastAtMs: changes.at(-1)?.atMs ?? timestamps.lastAtMs, hasTimestamps }, stored }

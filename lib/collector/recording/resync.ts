@@ -33,7 +33,7 @@ export interface ResyncContext {
 }
 
 const EMPTY = new Uint8Array(0)
-/** Bounds the values in memory when a whole application has vanished. */
+/** The maximum number of deleted keys per page whose last value is loaded. It bounds memory after a mass delete. */
 const maxPreviousOfDeleted = 200
 
 /**

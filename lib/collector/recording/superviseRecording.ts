@@ -51,7 +51,7 @@ const permanentRetryMs = 5_000
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, failureLog, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
-  /** The revision was compacted during the read, so the next attempt is not throttled. */
+  /** True if the last keyspace read was overtaken by a compaction. The next attempt then runs unthrottled. */
   let wasCompacted = false
   while (!signal.aborted) {
     try {
@@ -183,7 +183,7 @@ async function storeSnapshot(
   return divergence
 }
 
-/** Throttles the pages and reports progress. A source that denies the read is never reported as backfilling. */
+/** Throttles the pages and reports progress. Reports start with the first page, so a denied read is no backfill. */
 async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
   const throttle = throttleOf(context)
   let read = 0

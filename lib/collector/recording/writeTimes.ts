@@ -18,7 +18,7 @@ export interface Bounds {
   readonly lastAtMs: number | null
   /** The source's claim of the latest possible write time, such as the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
-  /** Objects in this keyspace normally have timestamps. A change without one gets the previous change's time. */
+  /** True if objects in this keyspace normally have timestamps. One without then gets the previous change's time. */
   readonly hasTimestamps?: boolean
   /** The time for a change without a timestamp or a predecessor. Defaults to the receive time. */
   readonly fallbackMs?: number | undefined
@@ -78,7 +78,7 @@ export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): num
   })
 }
 
-/** Trusts `notAfterMs` unless most of the objects' timestamps are later. */
+/** Returns the latest possible write time: `notAfterMs`, or the receive time if most timestamps contradict it. */
 function latest(changes: readonly TimedChange[], { receivedAtMs, notAfterMs }: Bounds): number {
   if (notAfterMs === undefined || notAfterMs >= receivedAtMs) return receivedAtMs
   const timestamps = changes.flatMap(({ written }) => (written === null ? [] : [written.ms]))

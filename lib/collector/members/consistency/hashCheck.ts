@@ -82,7 +82,7 @@ export async function hashRound(
     const eligible = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
     const round = await requestHashes(eligible, pinned ?? 0n, signal)
     if (round.compactedAt === null) return { ...round, compactedAt }
-    // The revision is compacted, or is the compact revision, which etcd before 3.4.27 and 3.5.10 cannot hash.
+    // Retries at a newer revision. etcd before 3.4.27 and 3.5.10 cannot hash even the compact revision itself.
     compactedAt = round.compactedAt
   }
 }

@@ -17,7 +17,7 @@ import {
 const firstCheckMs = 10_000
 /** A difference is checked again after this delay before it is reported. */
 const confirmMs = 2_000
-/** The retry delay after a denial. etcd counts each one as a failed call, and only an operator can fix it. */
+/** The retry delay after HashKV is denied. etcd counts a denial as a failed call, and only an operator can fix it. */
 const deniedRetryMs = 6 * 3_600_000
 /** How often to check for a new write while no revision can be hashed. */
 const nextWriteMs = 5_000

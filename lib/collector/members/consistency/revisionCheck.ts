@@ -5,9 +5,9 @@ import type { MemberStatus } from '../memberTransport'
  * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
  * has diverged, and the check does not need the root role.
  *
- * Readings are never compared by time, because writes continue between them. Two consecutive readings of one member
- * give two bounds. The first revision was produced by entries up to the second committed index. At the first applied
- * index, the revision was at most the second revision. Two members conflict if one has applied all the entries that
+ * Readings are never compared by time, because writes continue between them. Instead, two consecutive readings A and B
+ * of one member give two bounds. The entries up to B's committed index were enough to reach A's revision. At A's
+ * applied index, the revision was at most B's revision. Two members conflict if one has applied all the entries that
  * took the other to a revision, but is still below that revision.
  */
 
@@ -85,8 +85,8 @@ export async function readRevisions(targets: readonly RevisionTarget[], signal: 
     const responded = await Promise.all(
       remaining.map(async ({ memberId, status }) => {
         const response = await status?.().catch(() => null)
-        // Without a leader, a member may have loaded more than it knows to be committed. One address may serve several
-        // members.
+        // The response is discarded if it is from another member at the same address, or if the member has no leader. A
+        // leaderless member may have loaded more entries than it knows to be committed.
         if (response == null || response.leader === null || response.memberId !== memberId) return false
         const { revision, raftAppliedIndex: appliedIndex, raftIndex: committedIndex } = response
         readings

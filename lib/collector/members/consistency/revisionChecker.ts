@@ -15,7 +15,7 @@ import {
 const roundMs = 10_000
 /** A difference is checked again after this delay before it is reported. */
 const confirmMs = 2_000
-/** How long a confirmed difference is kept. Under heavy writes, a small one is detected only in some rounds. */
+/** How long a confirmed difference is kept. Under heavy writes, only some rounds can detect a small difference. */
 const keepMs = 10 * 60_000
 /** How long a difference that was seen only once is kept. */
 const keepUnconfirmedMs = 60_000

@@ -34,7 +34,7 @@ export class LeaderConnection {
     return this.#current?.disconnect ?? null
   }
 
-  /** Called after each poll, with the members that responded on an address of their own. */
+  /** Connects to the current leader. It is called after each poll, with the members that have their own address. */
   follow(
     leader: TermLeader | null,
     members: readonly Pick<KnownMember, 'endpoint' | 'requestedMs' | 'status'>[],
@@ -74,7 +74,7 @@ export class LeaderConnection {
     const abort = new AbortController()
     const connection: Connection = { leader, abort, disconnect: null, reconnectAtMs: Number.POSITIVE_INFINITY }
     this.#current = connection
-    // Polls use the same address and credentials, and report why they fail.
+    // The error can be ignored, because polls use the same address and credentials and report the cause.
     const end = await this.#transport.connectionEnd?.(endpoint, abort.signal).catch(() => 'failed' as const)
     if (end === undefined || abort.signal.aborted) return
     const atMs = this.#clock.nowMs()

@@ -9,7 +9,7 @@ import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeade
  *
  * A change is reported once two consecutive polls agree on the successor and the old leader's state is known. Its time
  * is that of the first poll that saw the successor. Elections between two polls show as skipped terms. The leaderless
- * time is an upper bound, from the last proof that the old leader led, and excludes time when the collector was stalled.
+ * time is an upper bound: it starts at the last proof that the old leader led, and excludes collector stalls.
  */
 
 /** The result of polling all members at the same time. */
@@ -19,7 +19,7 @@ export interface LeaderPoll {
   /** When the responses had arrived. */
   readonly atMs: number
   readonly members: readonly MemberLeaderView[]
-  /** A linearizable read succeeded promptly (true) or stalled (false). Null if it was not tried or was rejected at once. */
+  /** True if a linearizable read succeeded promptly, false if it stalled. Null if skipped or rejected at once. */
   readonly readPrompt: boolean | null
   readonly revision: bigint | null
   /** How long the collector was stalled since the previous poll. */
@@ -57,7 +57,7 @@ interface Successor {
   readonly revision: bigint | null
   /** Polling was paused before that poll, so nothing is known about the time in between. */
   readonly afterPause: boolean
-  /** The read of that poll stalled. */
+  /** The linearizable read of the first poll that saw the successor stalled. */
   readonly stalled: boolean
 }
 
@@ -117,7 +117,7 @@ export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, paused
   }
   if (previous === null) {
     if (reported === null) return done(null)
-    // If two leaders are reported for one term, one of them leads a newer term that is not reported yet.
+    // Two leaders for one term mean that one leads a newer, unreported term. No leader is accepted until that resolves.
     const isSettled = poll.members.every(
       (m) => m.term !== reported.term || m.leader === null || reportsLeader(m, reported),
     )
@@ -239,7 +239,7 @@ function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): Lea
   const boundMs = Math.max(0, atMs - previous.lastLedMs)
   const observedMs = Math.max(0, boundMs - previous.unobservedMs)
   const old = poll.members.find((m) => m.memberId === previous.leader.memberId)
-  // A transfer can stall one read too, so this read counts only against a leader that has fallen silent.
+  // A transfer can also stall one read, so the stall counts as a hang only if the old leader stopped responding.
   const hung = next.stalled && old?.reachable !== true && poll.disconnect === null
   const transition = transitionOf({
     from: previous.leader,
@@ -276,7 +276,7 @@ function memberStateOf(member: MemberLeaderView, leader: TermLeader | null): Mem
   if (member.isLearner) return state('learner')
   if (member.leader !== memberId) return state('follower')
   if (leader === null || reportsLeader(member, leader)) return state('leader')
-  // It claims to lead either a term that it does not report yet, or an old term whose end it has not noticed.
+  // The member claims to lead. It either won a term that it does not report yet, or has not noticed its term's end.
   return term === leader.term ? null : state('no-leader')
 }
 

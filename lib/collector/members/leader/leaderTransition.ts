@@ -7,8 +7,8 @@ import type { MemberLeaderView, TermLeader } from './leaderView'
 export interface Disconnect {
   readonly atMs: number
   /**
-   * `announced`: the server sent GOAWAY. `abrupt`: it did not, although it would at a graceful shutdown.
-   * `closed`: this server never announces a shutdown (etcd 3.4 without TLS).
+   * `announced`: the server sent GOAWAY. `abrupt`: it sent none, although it would at a graceful shutdown.
+   * `closed`: it sent none, which proves nothing, because etcd 3.4 without TLS never sends one.
    */
   readonly kind: 'announced' | 'abrupt' | 'closed'
 }
@@ -46,7 +46,7 @@ interface Evidence {
 
 /** A handover takes one round of votes. etcd's election timeout is longer: 1 s by default. */
 const maxHandoverMs = 500
-/** An election timeout can pass unnoticed between polls that are further apart. */
+/** If polls are further apart than this, an election timeout can pass unnoticed between them. */
 const maxPollGapMs = 2_500
 
 export function transitionOf(evidence: Evidence): LeaderTransition {

@@ -4,7 +4,7 @@ export interface MemberLeaderView {
   readonly memberId: string
   readonly name: string
   readonly isLearner: boolean
-  /** False if the member is down, and null if this poll has no information. `term` and `leader` are then null. */
+  /** False if the member is down, and null if this poll cannot tell. In both cases, `term` and `leader` are null. */
   readonly reachable: boolean | null
   readonly term: bigint | null
   /** The hex ID of the leader that it reports. Null if it has none or does not identify it. */

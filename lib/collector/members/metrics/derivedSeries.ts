@@ -4,7 +4,7 @@ import type { ScrapedSeries } from './scrape'
 
 const streamServices = ['etcdserverpb.Watch', 'etcdserverpb.Lease']
 
-/** Series that cannot be computed later, because counters are stored as increases and gauges without their interval. */
+/** Derives the revision counter and open stream counts. Stored samples lack the totals and intervals to do it later. */
 export function derivedSeries(families: readonly ScrapedFamily[]): ScrapedSeries[] {
   const pointsOf = (metric: string) => families.find(({ name }) => name === metric)?.series ?? []
   const derived: ScrapedSeries[] = []

@@ -101,7 +101,7 @@ function keep(
   }
 }
 
-/** etcd labels peers with hex IDs. They are stored by name, with lower-case label names like all other labels. */
+/** Renames etcd's peer labels to lower case, or drops them (null). `ownLabels` replaces their hex IDs with names. */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
 function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {

@@ -24,7 +24,7 @@ export class MetricsScraper {
   readonly #nowMs: () => number
   readonly #log: Log
   readonly #previous = new Map<string, Scrape>()
-  /** Subjects whose problem was logged. Each is logged once until it is resolved. */
+  /** The URLs and member names whose problem has been logged, so that it is not logged at every scrape. */
   readonly #logged = new Set<string>()
   /** Addresses that serve no metrics with the current configuration, and the reason for each. */
   readonly #misconfigured = new Map<string, string>()
@@ -151,7 +151,7 @@ export class MetricsScraper {
   }
 }
 
-/** The one member on that host; null when it is not clear. */
+/** Returns the member on the URL's host, or null unless there is exactly one. */
 function memberAt(url: string, members: readonly ScrapeTarget[]): ScrapeTarget | null {
   const host = URL.canParse(url) ? new URL(url).hostname : null
   const onHost = members.filter((m) => m.endpoint !== null && new URL(m.endpoint).hostname === host)

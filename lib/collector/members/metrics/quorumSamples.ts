@@ -3,7 +3,7 @@ import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
 import { sortedLabels } from './scrape'
 
-/** The health model as samples, so that alerts and backtests see what the screens show. Unknown values are omitted. */
+/** Converts quorum health to samples, so that alerts and backtests agree with the UI. Unknown values are omitted. */
 export function quorumSamples(
   { members, foreign, clusterId }: ClusterObservation,
   readOk: boolean | null,

@@ -16,7 +16,7 @@ export interface KnownMember extends ListedMember {
   readonly error: string | null
   /** Whether it has a leader, according to itself or its peers. Null without evidence. */
   readonly healthy: boolean | null
-  /** When it last responded. Set if `healthy` is based on that response and a newer request is still pending. */
+  /** When it was last seen alive. Set only while a request is pending, so that an outdated `healthy` can expire. */
   readonly evidenceMs?: number
   /** Another cluster responds at its address. */
   readonly isForeign?: boolean
@@ -80,8 +80,8 @@ export function matchMembers(
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
   const responding = new Set(own.map((a) => a.status?.memberId))
-  // Some endpoints have never responded and are not advertised by any member. They are attributed to the unresponsive
-  // members if there are at least as many of them.
+  // Some failing endpoints have never responded, so their member is unknown. If there are at least as many of them as
+  // unresponsive members without an endpoint, they are assumed to belong to those members.
   const unmatched = own.filter((a) => a.configured && a.status === null && a.memberId === null && !a.shared)
   const silent = all.filter((m) => !responding.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const unmatchedRoute = unmatched.length >= silent.length ? (unmatched[0] ?? null) : null

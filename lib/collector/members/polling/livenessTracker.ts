@@ -29,7 +29,7 @@ interface Silence {
 const missesBeforeDown = 2
 /** How long a response stays valid. Behind a load balancer, each member responds only occasionally. */
 const responseTtlMs = 60_000
-/** The shorter validity that applies if no member responds at all, because the balancer or the cluster is gone. */
+/** Replaces `responseTtlMs` if no member responds at all, which means that the balancer or the cluster is gone. */
 const allSilentTtlMs = 10_000
 
 export interface AssessedMembers {
@@ -59,7 +59,7 @@ export class LivenessTracker {
     this.#lastEventMs.set(memberId, this.#timing.nowMs())
   }
 
-  /** Only members that still respond are witnesses: the last scrape of a dead member lists its peers as connected. */
+  /** Whether its peers are connected to it. Only responding peers count, because a dead peer's last scrape is stale. */
   seenByPeers(memberId: string): boolean | null {
     const witnesses = [...this.#lastResponses.keys()].filter((id) => this.#validResponse(id, 'awaited') !== null)
     return this.#vitals.seenByPeers(memberId, witnesses)

@@ -24,7 +24,7 @@ export interface Route {
   readonly source: MemberSource
   /** The member that last responded at this endpoint. Null before the first response. */
   memberId: string | null
-  /** The last response came from another cluster. A wiped member can keep its member ID, so the ID does not show this. */
+  /** The last response came from another cluster. `memberId` cannot show this, as a wiped member can keep its ID. */
   isForeign: boolean
   /** The last response time per member ID. A load balancer or proxy has several entries. */
   readonly respondedMs: Map<string, number>
@@ -34,11 +34,11 @@ export interface Route {
   request: StatusRequest | null
   /** Recent latencies, newest last. They predict the next one. */
   readonly latenciesMs: number[]
-  /** When Status was denied to this user, in awake time. Null while it is permitted. */
+  /** When Status was denied to this user, as `Timing.awakeMs`. Null while it is permitted. */
   deniedAtMs: number | null
   /** The number of consecutive failed requests. */
   failures: number
-  /** The endpoint is not polled before this awake time. */
+  /** The endpoint is not polled until `Timing.awakeMs` reaches this value. */
   skipUntilMs: number
 }
 

@@ -45,7 +45,7 @@ export interface PollResult {
 
 export interface PollerOptions {
   readonly routes: MemberRoutes
-  /** Names the recorded cluster. Without it, the cluster at most endpoints is polled. */
+  /** Identifies the recorded cluster. Without it, the cluster that responds at the most endpoints is polled. */
   readonly membership?: Membership | undefined
   readonly leaderConnection?: LeaderConnection
   readonly vitals: VitalsTracker
@@ -86,13 +86,12 @@ export class StatusPoller {
     this.#listed = options.membership?.members ?? []
   }
 
-  /** Notes that watch events arrived from the endpoint. */
   noteActivity(endpoint: string): void {
     const memberId = this.#options.routes.soleMemberAt(endpoint)
     if (memberId !== null) this.#liveness.noteActivity(memberId)
   }
 
-  /** `withRead` is false for the fast polls without a linearizable read that run while there is no leader. */
+  /** Polls once. `withRead` adds a linearizable read, which most of the fast polls during an election omit. */
   async poll(withRead: boolean): Promise<PollResult> {
     const { routes, timing, responseTimeoutMs, pausedAfterMs, membership } = this.#options
     const polledRoutes = routes.toPoll(this.#listed, this.#covered)
@@ -189,10 +188,10 @@ export class StatusPoller {
     this.#liveness.forget()
   }
 
-  /** A response from a removed member, or from another etcd at a URL that is only valid inside the cluster's network. */
+  /** True for a removed member, and for an unrelated etcd that happens to answer at a member's advertised URL. */
   #isUnrelated({ status, configured, memberId, endpoint }: RouteResult): boolean {
     if (status === null) return false
-    // A restore can bring a removed member back, and then it has a leader.
+    // A removed member that has a leader counts again, because a restore has brought it back.
     if (status.clusterId === this.#clusterId) return this.#removed.has(status.memberId) && status.hasLeader === false
     if (configured || memberId !== null) return false
     const advertiser = this.#listed.find(({ clientUrls }) => clientUrls.map(normalUrl).includes(endpoint))
@@ -203,7 +202,7 @@ export class StatusPoller {
     return this.#listed.length > 0 ? this.#listed : [...this.#responders.values()]
   }
 
-  /** Prefers the leader, which is fastest. Rotates after a failure, so that one bad link is not an outage. */
+  /** Picks the route for the read: the leader, which is fastest, or after a failure the other voters in turn. */
   #reader(polledRoutes: readonly Route[]): Route | null {
     const { routes } = this.#options
     const leader = this.#leader?.isLeading ? routes.of(this.#leader.leader.memberId) : null
@@ -274,13 +273,13 @@ export class StatusPoller {
   }
 }
 
-/** If the Status request was also delayed, the cause is the network or this process, not the leader. */
+/** Whether the read was prompt. Null if Status was slow too, as the cause is then the network or this process. */
 function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
   if (latencyMs <= promptReadMs) return ok || null
   return latencyMs - statusMs > promptReadMs ? false : null
 }
 
-/** Far above any healthy read; what takes longer on this cluster has longer. */
+/** The deadline of a linearizable read. It is far above a healthy latency, and grows if the member is slow. */
 const readLimitMs = ({ latenciesMs }: Route) =>
   Math.min(5_000, Math.max(minPollWaitMs, 4 * expectedLatencyMs(latenciesMs)))
 

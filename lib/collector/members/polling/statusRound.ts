@@ -13,7 +13,7 @@ import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
 export interface RouteResult {
   readonly endpoint: string
   readonly configured: boolean
-  /** The member in this response, or else in the previous one. */
+  /** The member that sent this response. Without a response, it is the member that last responded here. */
   readonly memberId: string | null
   /** Several members respond at this endpoint, so a missing response is no evidence about any single one. */
   readonly shared: boolean
@@ -93,8 +93,8 @@ function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null): nu
 }
 
 /**
- * The upper quartile, or the latest latency if that is higher. One request that waited for a member to start or resume
- * must not delay the detection of its next failure.
+ * Predicts the next latency as the upper quartile, or the latest latency if that is higher. The maximum is not used,
+ * because one request that waited for a member to start would delay the detection of its next failure.
  */
 export function expectedLatencyMs(latenciesMs: readonly number[]): number {
   const sorted = [...latenciesMs].sort((a, b) => a - b)

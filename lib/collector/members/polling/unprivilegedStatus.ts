@@ -61,7 +61,7 @@ export class UnprivilegedStatus {
   }
 }
 
-/** A follower's metrics show that it has a leader, but not which. The term identifies it: each has at most one. */
+/** Fills in each follower's leader ID, which its metrics lack. The term identifies it, as a term has one leader. */
 function withLeaderIds(results: readonly RouteResult[], known: LeaderState | null): readonly RouteResult[] {
   const leaders = new Map<bigint, string>(known === null ? [] : [[known.leader.term, known.leader.memberId]])
   for (const { status } of results) if (status?.leader != null) leaders.set(status.raftTerm, status.leader)
