@@ -20,7 +20,7 @@ export function parseCertificates(pem: Buffer | null | undefined): X509Certifica
   })
 }
 
-/** The CAs among `known` that a certificate depends on. If a CA was renewed with the same key, the newest copy counts. */
+/** Returns the CAs in `known` that a certificate depends on. Of CAs with the same key, the last to expire counts. */
 export function issuersOf(certificate: X509Certificate, known: readonly X509Certificate[]): X509Certificate[] {
   const isSignedBy = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey)
   if (isSignedBy(certificate)) return []
@@ -37,8 +37,8 @@ export function issuersOf(certificate: X509Certificate, known: readonly X509Cert
 }
 
 /**
- * The chain that a TLS server presents, leaf first. Empty if it cannot be reached. The chain is not verified, because
- * it may be expired or belong to a separate peer CA, so nothing is sent after the handshake.
+ * Returns the chain that a TLS server presents, leaf first, or nothing if the server is unreachable. The chain is not
+ * verified, because it may be expired or from a separate peer CA. No data is sent over the unverified connection.
  */
 export async function readCertificateChain(
   url: string,
@@ -53,7 +53,7 @@ export async function readCertificateChain(
     port,
     rejectUnauthorized: false,
     ...(isIP(name) ? {} : { servername: name }),
-    // etcd logs a warning for each handshake without an accepted client certificate.
+    // The client certificate is sent because etcd logs a warning for each handshake without an accepted one.
     ...(tls.cert && tls.key ? { cert: tls.cert, key: tls.key } : {}),
   })
   const chain = new Set<DetailedPeerCertificate>()

@@ -85,7 +85,7 @@ export async function otherMembers(
     .filter((url) => !settings.endpoints.includes(url))
 }
 
-/** In a tie both sides fail, because nothing shows which cluster is meant. */
+/** Fails an endpoint whose cluster ID is outnumbered. A tie fails both sides, as nothing shows which is meant. */
 function compareClusterIds(ids: readonly (string | null)[], index: number): Outcome {
   const own = ids[index]
   if (own == null) return { outcome: 'failed', detail: 'The cluster ID could not be read' }

@@ -8,7 +8,7 @@ import {
 } from '@grpc/grpc-js'
 import { Etcd3 } from 'etcd3'
 
-/** Runs etcd3's unary calls over a member's existing channel, with the shared login token. See ADR 0020. */
+/** A unary call of the `etcd3` library. It runs over a member's channel with the shared token. See ADR 0020. */
 
 export type Etcd3Call<Response> = (client: Etcd3, options: CallOptions) => Promise<Response>
 
@@ -25,7 +25,7 @@ export async function callEtcd3<Response>(
   signal: AbortSignal,
 ): Promise<Response> {
   let failure: Error | undefined
-  // Given the real status, etcd3 would close the shared channel on UNAVAILABLE and retry an expired token forever.
+  // Hides the real status. etcd3 would close the shared channel on UNAVAILABLE, and retry an expired token forever.
   const onReceiveStatus = (result: StatusObject, next: (result: StatusObject) => void) => {
     if (result.code === status.OK) return next(result)
     failure = Object.assign(new Error(result.details), result)

@@ -2,7 +2,7 @@ import type { IAlarmResponse, ILeaseTimeToLiveResponse, IMemberListResponse, IPe
 import { hexOfId } from '../../core/int64'
 import { emptyHeader, type ResponseHeader } from '../wire/header'
 
-/** Converts etcd3's responses. It returns 64-bit integers as decimal strings; we use hex IDs and bigint revisions. */
+/** Converts responses of the `etcd3` library, whose 64-bit integers are decimal strings, to hex IDs and bigints. */
 
 /** A member that was added but never started has an empty name and no client URLs. */
 export interface ClusterMember {

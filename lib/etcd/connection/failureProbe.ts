@@ -101,7 +101,7 @@ function tlsFailure(endpoint: Endpoint, tls: TlsSettings | null, clock: Clock): 
     let isSecure = false
     socket.once('secureConnect', () => {
       isSecure = true
-      // Behind a proxy that terminates TLS, etcd waits for the client's preface. A rejection arrives before this delay.
+      // Behind a TLS proxy, etcd is silent until it gets the preface. The delay lets a TLS rejection arrive first.
       afterDelay(socket, clock, () => socket.write(http2Preface), prefaceDelayMs)
     })
     afterDelay(socket, clock, () => done(isSecure ? null : errorWithCode('ETIMEDOUT', 'no response')))

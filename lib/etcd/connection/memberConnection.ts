@@ -162,7 +162,7 @@ export function connectMember(
         const shouldRetry = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
         if (!shouldRetry) throw await explain(method, error, options)
       }
-      // Waits only once, because a new token may also have been revoked, for example by `auth disable`.
+      // A new token gets one wait to reach this member. After that it is dropped, as it may have been revoked.
       if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)
       else login.drop(token)
       waited = true

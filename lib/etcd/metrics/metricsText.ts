@@ -13,7 +13,7 @@ export interface MetricFamily {
 }
 
 export interface MetricSeries {
-  /** Without `le`. */
+  /** The labels, without a histogram's `le` label, whose values are in `histogram.bounds`. */
   readonly labels: Readonly<Record<string, string>>
   /** For a histogram, this is its count. It may be NaN. */
   readonly value: number

@@ -7,7 +7,7 @@ export interface LeaseSurvey {
   readonly leases: readonly LeaseTimeToLive[]
 }
 
-/** Fast enough, without loading the member or triggering Node's listener leak warning. */
+/** Leases are read this many at a time. More would load the member and trigger Node's listener leak warning. */
 const concurrency = 8
 
 /** Lists the cluster's current leases with their keys. */

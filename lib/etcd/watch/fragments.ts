@@ -7,7 +7,7 @@ import type { WatchResponse } from '../wire/watch'
  * watcher that is behind therefore requests fragments, and a live watcher does not.
  */
 export interface FragmentPlan {
-  /** The initial setting for the watchers of a connection. If null, it depends on how far behind they are. */
+  /** Whether a connection's watchers start with fragments. If null, it depends on how far behind they are. */
   readonly fragment: boolean | null
   /** The multiplier for the stall timeout. */
   readonly timeoutFactor: number
@@ -22,7 +22,7 @@ export const maxUnfragmentedRevisions = 32n
 export const maxUnfragmentedBytes = 4 * 1024 * 1024
 
 const maxTimeoutFactor = 64
-/** etcd needs about 100 ms to build a fragment of this many events. That many fit if the events are this small. */
+/** Events below `smallEventBytes` are so small that `manyEvents` fit in a fragment, which takes etcd about 100 ms. */
 const [manyEvents, smallEventBytes] = [4_000, 512]
 
 /** True for a batch of many small events, as large transactions produce. Such batches should not be fragmented. */

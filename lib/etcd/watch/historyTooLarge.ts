@@ -9,8 +9,8 @@ import type { StatusResponse } from '../wire/status'
 /**
  * Estimates whether a backfill could exhaust etcd's memory. etcd loads a watcher's entire backlog into memory, and does
  * so again for every 1,000 revisions that it sends. Returns null if the backfill is safe. Otherwise returns the
- * revision up to which history should be skipped, and the estimated size of the entire backlog. The remainder is half
- * of the limit, so that the next check does not skip again.
+ * revision up to which history should be skipped, and the estimated size of the entire backlog. The backlog that
+ * remains after the skip is half of the limit, so that the next check does not skip again.
  */
 export async function historyTooLarge(
   connection: MemberConnection,
@@ -62,7 +62,7 @@ async function sizeFromMetrics(
   { tls, metricsUrls }: Pick<ClusterSettings, 'tls' | 'metricsUrls'>,
 ): Promise<number | null> {
   const sizes = (metricsUrls.length > 0 ? metricsUrls : [endpoint]).map(async (url) => {
-    // The regular metrics scraper reports scrape failures.
+    // A failure is ignored here, because the regular metrics scraper reports it.
     const families = await scrapeMetrics(url, tls, { wanted, clock, deadlineMs: metricsDeadlineMs }).catch(() => [])
     const sizeIn = (name: string) => families.find((family) => family.name === name)?.series[0]?.value ?? 0
     return usedOf({ dbSizeBytes: sizeIn(sizeMetric), dbSizeInUseBytes: sizeIn(usedMetric) })

@@ -37,7 +37,7 @@ export interface MajorityOptions {
 /** Recording blocks for at most this long. A healthy majority responds within milliseconds, which ends the wait. */
 const confirmTimeoutMs = 1_000
 
-/** True if no majority confirms the endpoint's history up to the header's revision. False if no other responds. */
+/** True if no majority confirms the endpoint's history up to `header.revision`. False if no other member responds. */
 export async function isUnconfirmed(
   header: ResponseHeader,
   endpoint: string,
@@ -48,7 +48,7 @@ export async function isUnconfirmed(
   // Without a majority, all members may be marked as diverged. There is then no better member to switch to.
   const better = hasDiverged?.(endpoint) ? otherEndpoints.filter((other) => !hasDiverged(other)) : []
   if (better.length > 0) {
-    // The others may have reached the same revision by now, which proves nothing. Any response from them is enough.
+    // Any responding member is a better choice. Its revision is ignored, as equal revisions do not prove equal data.
     const { holding, lacking } = await countConfirmations(header, better, options)
     if (holding + lacking > 1) return true
   }

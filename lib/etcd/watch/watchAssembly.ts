@@ -20,7 +20,7 @@ import { type Run, WatchSegment } from './watchSegment'
 
 export interface AssemblyOutput {
   send(request: WatchRequest): void
-  /** Delivers complete revisions in order. Those from `liveFrom` on were written during the watch. Null means none. */
+  /** Delivers complete revisions in order. Those from `liveFrom` on are live. If it is null, all are backfilled. */
   deliver(run: Run, liveFrom: bigint | null): void
   compacted(compactRevision: bigint): void
   /** These revisions were skipped, although later ones arrived. */
@@ -54,7 +54,7 @@ export class WatchAssembly {
     this.#frontier = afterRevision + 1n
     this.#limits = limits
     this.#out = out
-    // Unfragmented batches are large, so it starts with one watcher.
+    // Unfragmented batches are large, so a stream without fragments starts with only one watcher.
     this.#maxSegments = fragment === false ? 1 : limits.firstWatchers
   }
 
@@ -148,7 +148,7 @@ export class WatchAssembly {
     this.#cancel(segment)
   }
 
-  /** A watcher's fragment setting is fixed, so it is replaced. Writes in the meantime still count as live. */
+  /** Replaces the live watcher to change its fragment setting. Writes in the meantime still count as live. */
   #replaceLive(): void {
     const live = this.#segments[0]
     if (live?.end !== null || live.needsFragments === live.hasFragments) return

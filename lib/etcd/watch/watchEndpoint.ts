@@ -51,7 +51,7 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   onRoom(resume: () => void): void
 }
 
-/** `passing` means that recording can continue at another member, or at this one later. */
+/** Why a member's history does not match. With `passing`, the watch retries at another member or later. */
 export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
   | { readonly kind: 'passing'; readonly error: ScopeError }
@@ -175,7 +175,7 @@ async function requestProgress(
   signal: AbortSignal,
 ) {
   for (await clock.sleep(progressEveryMs, signal); !signal.aborted; await clock.sleep(progressEveryMs, signal)) {
-    // Progress responses that accumulate in a paused stream would confirm each other immediately.
+    // A paused stream gets no requests, because the queued responses would arrive together and confirm each other.
     if (opened.value && !stream.paused) stream.send({ progress: true })
   }
 }
@@ -216,7 +216,7 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     }
     const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor
-    // Compares only when idle or diverged, because under heavy writes the others' last reports always lag.
+    // Checks the majority only when idle or diverged, because under heavy writes the others' reports always lag.
     if (nowMs - comparedMs >= limits.idleMs && (isQuiet || majority.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
       const delivered = { ...parts.header, revision: assembly.through }

@@ -5,7 +5,7 @@ import type { KeyEvent } from '../wire/keyValue'
 export type WatchItem =
   | {
       readonly kind: 'events'
-      /** Complete revisions in ascending order, after the previous item. They share the messages' memory. */
+      /** Complete revisions in ascending order, after the previous item. Keys and values are views of gRPC buffers. */
       readonly events: readonly KeyEvent[]
       /** The revision of the last event. It becomes the cursor once the events are stored. */
       readonly through: bigint

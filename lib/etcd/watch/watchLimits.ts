@@ -2,7 +2,7 @@ export interface WatchLimits {
   /** The limits of the consumer's queue. The stream pauses at either limit, and resumes at half of both. */
   readonly queueBytes: number
   readonly queueEvents: number
-  /** The limit for segments that wait for an earlier segment. */
+  /** The size limit of the reorder buffer, which holds catch-up segments that wait for an earlier segment. */
   readonly reorderBytes: number
   /** Revisions per catch-up watcher. It equals etcd's batch size, so that one batch completes a segment. */
   readonly segmentRevisions: bigint

@@ -64,7 +64,7 @@ export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenera
   }
 }
 
-/** An item can exceed this to complete its last revision. */
+/** The target number of events in one watch item. An item can exceed it to complete its last revision. */
 const eventsPerItem = 4_000
 
 const permanentErrorCodes: ReadonlySet<string> = new Set([
@@ -133,7 +133,6 @@ class WatchSession {
       if (end.kind === 'aborted') return
       if (end.kind === 'crowded') {
         this.#fragments = noFragments
-        // Retries the same member.
         endpointIndex--
         continue
       }
@@ -256,7 +255,7 @@ class WatchSession {
     }
   }
 
-  /** Returns why the member contradicts the history, or null. The term is ignored: a follower may report an old one. */
+  /** Returns why the member contradicts the history, or null. Terms are not compared, as a follower's can lag. */
   async #contradictionReason(connection: MemberConnection, header: ResponseHeader): Promise<string | null> {
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       return `cluster id changed from ${this.#clusterId} to ${header.clusterId}`
@@ -267,7 +266,7 @@ class WatchSession {
     return `the cluster's head is revision ${header.revision}, below ${this.#cursor}, which was seen before`
   }
 
-  /** Another attempt, preferably at another member, may deliver the revisions. If all fail, only a resync helps. */
+  /** True once several attempts have skipped the same revisions. Until then, another member may deliver them. */
   #isPermanentlyMissing({ from }: Extract<AttemptEnd, { kind: 'missing' }>): boolean {
     const attempts = this.#missing?.from === from ? this.#missing.attempts + 1 : 1
     this.#missing = { from, attempts }

@@ -25,7 +25,7 @@ interface StreamParts extends WatchHandlers {
   explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
 }
 
-/** A paused stream would buffer 16 messages of up to 64 MiB each, and grpc-js has no option to change that. */
+/** Opens a stream that buffers one message. The default is 16 of up to 64 MiB, and grpc-js has no option for it. */
 function readingOneAhead<T>(open: () => T): T {
   const usual = getDefaultHighWaterMark(true)
   setDefaultHighWaterMark(true, 1)
@@ -50,8 +50,8 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
       parts.onEnd(new ScopeError('INTERNAL', 'The watch stream ended for an unknown reason.', { cause }))
     })
   }
-  // A member that is shutting down sends GOAWAY, then waits up to 7 s for open streams before it hands over leadership.
-  // GOAWAY takes the channel out of READY but leaves the stream open.
+  // A stopping member sends GOAWAY, then waits up to 7 s for open streams before it hands over leadership. GOAWAY
+  // leaves the stream open but takes the channel out of READY, so the stream is canceled on that change.
   call.once('metadata', () => {
     const channel = client.getChannel()
     const leave = () => {

@@ -23,7 +23,7 @@ export function readKeyValue(reader: Reader): KeyEvent {
   return readFields(reader, 'put')
 }
 
-/** mvccpb.Event. Go encodes a non-default type before the key-value pair. */
+/** Reads an mvccpb.Event. Go encodes the type before the key-value pair, so the event rarely needs a copy. */
 export function readEvent(reader: Reader): KeyEvent {
   let type: 'put' | 'delete' = 'put'
   let event: KeyEvent | null = null

@@ -2,7 +2,7 @@ import { emptyHeader, type ResponseHeader, readHeader } from './header'
 import { Reader } from './reader'
 import { Writer } from './writer'
 
-/** Maintenance.HashKV. etcd3 1.1.2 cannot make this call: its `hashKV` throws a TypeError. */
+/** Maintenance.HashKV is decoded here, because `hashKV` in the `etcd3` library (1.1.2) throws a TypeError. */
 
 export interface HashKvResponse {
   readonly header: ResponseHeader

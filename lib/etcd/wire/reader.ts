@@ -18,10 +18,10 @@ export const wireBytes = 2
 export const wireFixed32 = 5
 
 const textDecoder = new TextDecoder()
-/** Avoids conversions for leases, which are mostly 0, and versions, which are mostly small. */
+/** Preallocated bigints. They avoid a conversion for most lease IDs (0) and key versions (small). */
 const smallBigInts = Array.from({ length: 1024 }, (_, i) => BigInt(i))
 const emptyBytes = new Uint8Array(0)
-/** Caches recent IDs by their first byte. Every message of a watch starts with the same two IDs. */
+/** Caches the hex form of IDs by their first byte. Every watch message repeats the same cluster and member ID. */
 const recentIds: ({ readonly wire: Uint8Array; readonly hex: string } | undefined)[] = new Array(256)
 
 export class Reader {
