@@ -37,9 +37,9 @@ export class RetryLater extends ScopeError {
 interface Credentials {
   readonly server: string
   readonly options: RequestOptions
-  /** False for the pod's own API server, and if the kubeconfig has a `proxy-url`, which `options.agent` applies. */
+  /** Whether HTTPS_PROXY and related variables apply. In-cluster access and a kubeconfig `proxy-url` bypass them. */
   readonly usesProxyVariables: boolean
-  /** In epoch milliseconds. Infinity means that they are valid until they are rejected. */
+  /** When the credentials expire, in epoch milliseconds. With Infinity, they are used until they are rejected. */
   readonly validUntilMs: number
 }
 

@@ -1,4 +1,4 @@
-/** One change of one object, in the form of an etcd event. `version` and `createRevision` are 0n if unknown. */
+/** One object change, as an etcd event. `version` (etcd's write count) and `createRevision` are 0n if unknown. */
 export interface ObjectEvent {
   readonly type: 'put' | 'delete'
   readonly key: Uint8Array
@@ -29,7 +29,7 @@ export interface ApiResource {
   readonly kind: string
   readonly namespaced: boolean
   readonly shortNames: readonly string[]
-  /** Only the objects of this namespace are listed and watched. */
+  /** If set, only the objects of this namespace are listed and watched. */
   readonly namespace?: string | undefined
 }
 

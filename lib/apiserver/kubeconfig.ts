@@ -47,7 +47,7 @@ function completeLogin(config: KubeConfig, file: string, text: string): Login {
   const exec = isJson(current?.exec) ? completeExec(current.exec, config, dirname(file)) : null
   config.users = config.users.map((user) => {
     if (user.name !== current?.name) return user
-    // If both are set, the file has the newer token. Editors add a line break, which is not valid in a header.
+    // `tokenFile` wins over `token`, as it is newer. A trailing line break is trimmed, as a header cannot hold one.
     const token =
       typeof entry.tokenFile === 'string'
         ? readTextFile({ subject: 'The token file', path: entry.tokenFile }, dirname(file)).trim()
@@ -56,12 +56,12 @@ function completeLogin(config: KubeConfig, file: string, text: string): Login {
   })
   const serverName = config.getCurrentCluster()?.tlsServerName ?? ''
   if (!isIP(serverName)) return { config, exec, headers: impersonationOf(entry) }
-  // The library would send the IP address as the TLS server name.
+  // `tlsServerName` is removed, because the library would send the IP address as the TLS server name.
   config.clusters = config.clusters.map(({ tlsServerName: _, ...cluster }) => cluster)
   return { config, exec, headers: impersonationOf(entry), tls: tlsIdentity(serverName) }
 }
 
-/** The library impersonates only the user, who would have fewer permissions without the groups. */
+/** Builds the impersonation headers that the library omits. Without the groups, the user has fewer permissions. */
 function impersonationOf(entry: Json): Login['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
   const extra = isJson(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []

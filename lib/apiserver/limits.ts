@@ -14,7 +14,7 @@ export interface ApiLimits {
   readonly credentialKeepMs: number
   /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
-  /** The duration without bookmarks. Only its end shows progress, and the server keeps five minutes of history. */
+  /** Replaces `watchSeconds` without bookmarks. Only a watch's end then shows progress, and history lasts 5 min. */
   readonly noBookmarkWatchSeconds: number
   /** A watch that ends normally after this long has delivered everything that was written before it opened. */
   readonly backlogMs: number
@@ -22,13 +22,13 @@ export interface ApiLimits {
   readonly silenceMs: number
   /** The discovery interval. A change of a CRD or an APIService triggers discovery earlier. */
   readonly discoverEveryMs: number
-  /** The delay after such a change, which merges a burst of them into one discovery. */
+  /** The delay from a CRD or APIService change to discovery. It merges a burst of changes into one discovery. */
   readonly discoverSoonMs: number
-  /** How often the frontier of each resource is reported. */
+  /** How often each resource's frontier (the revision up to which it is complete) is reported for saving. */
   readonly frontiersEveryMs: number
   /** How long a revision that no stream has delivered blocks later ones, if all streams are open. */
   readonly holdMs: number
-  /** How long it blocks them if a stream is not open. */
+  /** Replaces `holdMs` while a stream that may still deliver the revision is not open. */
   readonly holdUnopenedMs: number
   /** How long a revision of deletes waits for further deletes. One expired lease deletes many objects. */
   readonly settleMs: number

@@ -5,8 +5,8 @@ import { type ServedObject, storedValueOf, type WatchLine } from './parseObject'
 type Change = Extract<WatchLine, { type: 'ADDED' | 'MODIFIED' | 'DELETED' }>
 
 /**
- * The state of one resource's watch, without I/O. It tracks the revision up to which the stream is complete, and the
- * newest version of each object. That detects duplicates, and counts versions of objects whose creation was seen.
+ * The state of one resource's watch, without I/O. Its frontier is the revision up to which it is complete. It also
+ * remembers each object's last change, to drop duplicate events and to count the writes since an object's creation.
  */
 export class ObjectStream {
   #resource: ApiResource
@@ -45,7 +45,7 @@ export class ObjectStream {
     this.#resource = resource
   }
 
-  /** A watch that starts here misses nothing and repeats at most one revision. */
+  /** A watch that starts at the frontier misses nothing and repeats at most one revision. */
   get frontier(): bigint {
     return this.#frontier
   }
@@ -109,7 +109,7 @@ export class ObjectStream {
     this.#seenInNewest.clear()
   }
 
-  /** One revision can change several objects, so an event completes only the revisions before its own. */
+  /** Notes an event's revision. The frontier stays one below it, because that revision may have more events. */
   #reach(revision: bigint): void {
     if (revision <= this.#newest) return
     this.#newest = revision
@@ -130,7 +130,7 @@ export function keyTail({ namespace, name }: Pick<ServedObject, 'namespace' | 'n
 }
 
 function versionOf(type: 'ADDED' | 'MODIFIED', revision: bigint, known: KnownObject | undefined) {
-  // ADDED for an unknown object is its creation. Objects that predate the recording have no version count.
+  // ADDED for an unknown object is its creation. An object whose creation was not seen gets version 0 (unknown).
   if (known === undefined) {
     return type === 'ADDED' ? { createRevision: revision, version: 1n } : { createRevision: 0n, version: 0n }
   }

@@ -77,7 +77,7 @@ export function revisionOf(object: Json): bigint {
   return BigInt(text)
 }
 
-/** Removes the resourceVersion, as etcd stores it. It is the key's revision. */
+/** Returns the object without its resourceVersion, as etcd stores it. The key's revision carries that number. */
 export function storedValueOf(text: string): Buffer {
   return Buffer.from(withoutMember(text, ['metadata', 'resourceVersion']))
 }

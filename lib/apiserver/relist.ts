@@ -60,7 +60,7 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       const delivered = deliveredThrough()
       const pinned = await context.readHead()
       if (pinned < delivered) throw rolledBackError(pinned, delivered)
-      // Constantly changing resources are listed last, because a gap for all resources covers them too.
+      // Events and leases change constantly. They are listed last, so a gap declared for the others can cover them.
       const isLowChurn = (one: W) => !highChurnResources.has(one.stream.resource.plural)
       const listed = [...waiting.filter(isLowChurn), ...waiting.filter((one) => !isLowChurn(one))]
       const lost = new Map(listed.map((one) => [one, lossOf(one, pinned, context.definitionRevisionOf)]))

@@ -144,7 +144,7 @@ export class RevisionMerger<E extends Mergeable> {
     return next.arrivedMs + (isComplete ? 0 : this.#limits.settleMs)
   }
 
-  /** Waits for a lagging stream as long as it is active. The wait for a silent or closed stream is bounded. */
+  /** Returns when to stop waiting for a missing revision. Each activity of a lagging stream extends the wait. */
   #afterHoleMs({ revision, arrivedMs }: BufferedRevision<E>, nowMs: number): number {
     const { holdMs, holdUnopenedMs } = this.#limits
     let dueMs = arrivedMs

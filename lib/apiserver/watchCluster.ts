@@ -61,7 +61,7 @@ interface Watch {
 
 /** A change to one of these resources can add or remove other resources. */
 const definitions = new Set(['customresourcedefinitions', 'apiservices'])
-/** A definition has the same name as its resource. */
+/** The resource that holds CRDs. Each CRD has the same name as the resource that it defines. */
 const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
@@ -79,7 +79,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let lastLostMessage = ''
   let newest = options.head
   let deliveredThrough = options.through
-  /** A revision from before the latest discovery. */
+  /** The revision delivered when the latest discovery began. A resource that is found later was absent at it. */
   let discoveredAt = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
@@ -140,7 +140,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
           setOpen(watch, true, null)
         },
         ended: (error) => {
-          // A restarted server accepts a watch before it reports the 410, and that does not end here.
+          // A watch that ends in a 410 never gets here, so one that a restarted server only accepts does not count.
           if (openedMs !== Number.POSITIVE_INFINITY) watch.watchedMs = clock.nowMs()
           if (error === null && clock.nowMs() - openedMs >= limits.backlogMs) {
             stream.bookmark(openedAt)

@@ -32,12 +32,12 @@ export interface WatchContext {
   readonly random: () => number
 }
 
-/** `expired` means that the revisions after the frontier were dropped. `gone` means that the resource is not served. */
+/** `expired`: the server dropped the revisions after the frontier. `gone`: it no longer serves the resource. */
 export type WatchEnd = 'expired' | 'gone' | 'stopped'
 
 export async function watchResource(stream: ObjectStream, sink: WatchSink, context: WatchContext): Promise<WatchEnd> {
   const { clock, signal, backoff } = context
-  // Events have no watch cache, and therefore no bookmarks. For other resources, this is learned from the stream.
+  // Kubernetes Events have no watch cache and so no bookmarks. For other resources, a silent watch reveals that.
   const features = { hasBookmarks: stream.resource.plural !== 'events' }
   while (!signal.aborted) {
     const from = stream.frontier
