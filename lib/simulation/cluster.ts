@@ -15,7 +15,7 @@ export interface ClusterOptions {
   readonly clock: Clock
   /** Returns a number from 0 to 1. It determines the timing of elections. */
   readonly random: () => number
-  /** Like `--initial-cluster-token`, it is an input to all IDs. */
+  /** Like `--initial-cluster-token`, the token determines the cluster ID and the member IDs. */
   readonly token?: string
   readonly electionTimeoutMs?: number
   /** The members' state when the cluster was last shut down. */

@@ -12,7 +12,7 @@ export async function compactPeriodically(cluster: Cluster, keptMs: number, sign
     await cluster.clock.sleep(waitMs, signal)
     const { leader } = cluster
     if (signal.aborted) return
-    // Compaction needs a leader, so it waits for the next interval.
+    // Without a leader, the compaction is postponed to the next interval.
     if (leader === null) continue
     const revision = due
     due = head()

@@ -86,7 +86,7 @@ function checkOverlaps(ops: readonly RequestOp[]): Written {
     const { success, failure } = decode(txnRequest, txn)
     const [then, otherwise] = [checkOverlaps(success), checkOverlaps(failure)]
     for (const text of then.puts) add(text, false)
-    // Only one of the two branches is run.
+    // Only one of the two branches runs, so both may put the same key.
     for (const text of otherwise.puts) add(text, then.puts.has(text))
     deletes.push(...then.deletes, ...otherwise.deletes)
   }

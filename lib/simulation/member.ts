@@ -6,7 +6,7 @@ export interface Entry {
   readonly index: bigint
   readonly term: bigint
   readonly committedMs: number
-  /** It must be deterministic. An error that it throws is returned to the proposer. */
+  /** Applies the entry to a member's state. It must be deterministic. An error that it throws goes to the proposer. */
   readonly run: (state: MemberState) => Applied<unknown>
   /** The member that received the request, and the callback for the result. */
   readonly proposer: { readonly member: Member; readonly resolve: (result: Outcome) => void } | null
@@ -45,7 +45,7 @@ export class Member {
   /** The term of the last applied entry. It appears in every response header. */
   term = 0n
   appliedIndex = 0n
-  /** It is ahead of `appliedIndex` while the member lags. */
+  /** The last committed Raft index. It is ahead of `appliedIndex` while the member lags. */
   committedIndex = 0n
   isRunning = true
   /** False while it is partitioned from its peers. */

@@ -212,8 +212,8 @@ async function readMember(folder: string): Promise<SavedState | null> {
   const { compactRevision = 0n } = entries[0] ?? {}
   for (const entry of entriesOf(log)) {
     const reached = entries.at(-1)?.index ?? 0n
-    // The log starts with entries that the state has. It has a hole if the member was killed while installing a
-    // snapshot.
+    // Entries that the state file already has are skipped. Reading stops at a hole in the log, which remains if the
+    // member was killed while installing a snapshot.
     if (entry.index > reached + 1n) break
     if (entry.index > reached) entries.push(entry)
   }

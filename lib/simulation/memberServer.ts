@@ -12,8 +12,8 @@ import { watchService } from './services/watch'
 /**
  * One member's client port. As in etcd, it serves gRPC and plain HTTP, which are distinguished by their first bytes.
  *
- * Node's HTTP/2 rejects the authority that etcdctl 3.4 sends for Status, HashKV and Alarm if its endpoints start with
- * `http://`. They work without the scheme, and etcdctl 3.5 works either way.
+ * With etcdctl 3.4, give endpoints without `http://`. Otherwise it sends an authority for Status, HashKV and Alarm that
+ * Node's HTTP/2 rejects. etcdctl 3.5 works either way.
  */
 
 export interface MemberServer {

@@ -79,7 +79,7 @@ export class Watchers {
   async #catchUp(): Promise<void> {
     if (this.#catchingUp) return
     this.#catchingUp = true
-    // The first batch follows the store's ticker, not the request.
+    // etcd sends batches on a fixed timer, so the first one follows the request after half an interval on average.
     await this.#clock.sleep(batchIntervalMs / 2, this.#ended)
     while (this.#unsynced.size > 0 && !this.#ended.aborted) {
       for (const [watcher, next] of this.#unsynced) this.#sendBatch(watcher, next)
