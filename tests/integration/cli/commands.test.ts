@@ -108,7 +108,7 @@ it('prints each change once with --follow across a server restart, and exits sil
   await product.stop()
   await product.start()
   await writing
-  await until('all to arrive', () => followers.every(({ keys }) => keys.length > written.length), 30_000)
+  await until('all to arrive', () => followers.every(({ keys }) => keys.length > written.length))
 
   for (const { child, keys, ended } of followers) {
     expect(keys).toEqual(['load/first', ...written])

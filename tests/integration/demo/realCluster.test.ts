@@ -49,33 +49,33 @@ describe(`the demo cluster (seed ${seed})`, () => {
   it('writes data, transfers leadership, restarts a member, leaves no processes on stop, and resumes', async () => {
     const folder = join(root, 'story')
     const demo = await start(folder)
-    const startedMs = performance.now()
     const pids = memberPids(folder)
     expect(pids).toHaveLength(3)
     const first = await statusOf(demo.endpoints[0])
     const clusterId = first?.header.cluster_id
 
-    await until(
-      '300 revisions',
-      async () => Number((await statusOf(demo.endpoints[0]))?.header.revision ?? 0) > 300,
-      30_000,
-    )
-    process.stderr.write(`demo: 300 revisions after ${Math.round(performance.now() - startedMs)} ms\n`)
+    await until('300 revisions', async () => Number((await statusOf(demo.endpoints[0]))?.header.revision ?? 0) > 300)
     await withClient(demo.endpoints, async (client) => {
       for (const prefix of ['/registry/deployments/shop/', '/registry/pods/', '/registry/events/', '/app/config/']) {
-        expect(Object.keys(await client.getAll().prefix(prefix).keys()).length).toBeGreaterThan(0)
+        const keys = () =>
+          client
+            .getAll()
+            .prefix(prefix)
+            .keys()
+            .catch(() => [])
+        await until(`a key under ${prefix}`, async () => (await keys()).length > 0)
       }
     })
 
     const term = Number(first?.raftTerm)
-    await until('a planned leader move', () => lines.some((line) => line.includes('leadership moves')), 60_000)
-    await until('a later term', async () => Number((await statusOf(demo.endpoints[0]))?.raftTerm ?? 0) > term, 30_000)
-    await until('a member to stop', () => lines.some((line) => line.includes('is stopped for 2 s')), 60_000)
+    await until('a planned leader move', () => lines.some((line) => line.includes('leadership moves')))
+    await until('a later term', async () => Number((await statusOf(demo.endpoints[0]))?.raftTerm ?? 0) > term)
+    await until('a member to stop', () => lines.some((line) => line.includes('is stopped for 2 s')))
     const isBack = () =>
       memberPids(folder).length === 3 && memberPids(folder).filter((pid) => !pids.includes(pid)).length === 1
-    await until('the member to come back', isBack, 30_000)
+    await until('the member to come back', isBack)
     const allRespond = async () => (await Promise.all(demo.endpoints.map(statusOf))).every((status) => status !== null)
-    await until('every member to respond', allRespond, 30_000)
+    await until('every member to respond', allRespond)
 
     const last = memberPids(folder)
     await demo.stop()
@@ -89,7 +89,6 @@ describe(`the demo cluster (seed ${seed})`, () => {
       await until(
         'new revisions',
         async () => Number((await statusOf(again.endpoints[0]))?.header.revision ?? 0) > resumed,
-        20_000,
       )
     } finally {
       await again.stop()
@@ -113,7 +112,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
     const firstRun = run()
-    await until('three members', () => memberPids(folder).length === 3, 20_000)
+    await until('three members', () => memberPids(folder).length === 3)
     expect((await runningDemo(folder))?.pid).toBe(firstRun.pid)
 
     const standby = run()
@@ -121,11 +120,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
     standby.stdout.on('data', (chunk) => {
       output += chunk
     })
-    await until(
-      'the second process to stand by',
-      () => output.includes(`already running in process ${firstRun.pid}`),
-      20_000,
-    )
+    await until('the second process to stand by', () => output.includes(`already running in process ${firstRun.pid}`))
     const orphans = memberPids(folder)
     const standbyExited = new Promise((resolve) => standby.once('exit', resolve))
     standby.kill('SIGTERM')

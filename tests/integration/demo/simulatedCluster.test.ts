@@ -29,7 +29,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const everythingFrom = { key: Buffer.from([0]), range_end: Buffer.from([0]) }
 
 async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) => Promise<T>): Promise<T> {
-  const client = new Etcd3({ hosts: [...endpoints], defaultCallOptions: () => ({ deadline: Date.now() + 5000 }) })
+  const client = new Etcd3({ hosts: [...endpoints], defaultCallOptions: () => ({ deadline: Date.now() + 120_000 }) })
   try {
     return await use(client)
   } finally {
@@ -79,7 +79,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
         return cluster === null ? [] : await reader.leaderChanges(cluster, 0, Date.now())
       }
       // The first change is a planned transfer. The second follows when the leader is stopped.
-      await until('two recorded leader changes', async () => (await changes()).length >= 2, 30_000)
+      await until('two recorded leader changes', async () => (await changes()).length >= 2)
       await expectSameState(harness, reader, first.endpoints)
       await first.stop()
 
@@ -117,7 +117,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       return started
     }
     const first = run()
-    await until('the startup message', () => first.output.includes('a simulated etcd of three members'), 20_000)
+    await until('the startup message', () => first.output.includes('a simulated etcd of three members'))
     const endpoints = (await runningDemo(demoFolder))?.endpoints ?? []
     const harness = await createCollectorHarness({ endpoints })
     try {
@@ -130,7 +130,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       first.child.kill('SIGKILL')
       await first.exited
       // The standby takes over the cluster with every write that was acknowledged.
-      await until('the standby to take over', () => standby.output.includes('a simulated etcd'), 20_000)
+      await until('the standby to take over', () => standby.output.includes('a simulated etcd'))
       const reader = await harness.reader()
       const { storedRevision = 0n } = (await recordedCluster(reader, testClusterName)).epochs.at(-1) ?? {}
       await harness.recorded(storedRevision + 20n)

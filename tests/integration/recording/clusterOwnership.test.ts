@@ -19,7 +19,7 @@ beforeAll(async () => {
   fleet = await startFleet(['one'])
   sql = postgres(fleet.databaseUrl, { max: 2, onnotice: () => undefined })
   client = new Etcd3({ hosts: [...(fleet.clusters.get('one')?.endpoints ?? [])] })
-  await fleet.waitForHeads(30_000)
+  await fleet.waitForHeads()
 })
 afterAll(async () => {
   client?.close()
@@ -41,14 +41,14 @@ it('applies backpressure to etcd instead of buffering when the database is slow'
   }
   await sql`DROP TRIGGER slowly ON change`
   expect(peakMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
-  await fleet.waitForHeads(60_000)
+  await fleet.waitForHeads()
 })
 
 it("keeps the current owner when another collector's clock is an hour ahead", async () => {
   const before = await token()
   const stderr: string[] = []
   fleet.startCollector(undefined, 3_600_000).stderr?.on('data', (text) => stderr.push(String(text)))
-  await until('the second to stand by', () => stderr.join('').includes('standing by'), 30_000)
+  await until('the second to stand by', () => stderr.join('').includes('standing by'))
   expect(await token()).toBe(before)
 })
 
@@ -66,13 +66,13 @@ it('takes over from a collector that is paused in a transaction, and fences its 
     )
     first?.kill('SIGSTOP')
   })
-  await until('the other to take over', async () => (await token()) !== before, 30_000)
+  await until('the other to take over', async () => (await token()) !== before)
   const taken = await token()
-  await fleet.waitForHeads(20_000)
+  await fleet.waitForHeads()
   first?.kill('SIGCONT')
   await client.put('after').value('the pause')
-  await until('the first to stand by', () => stderr.join('').includes('standing by'), 30_000)
-  await fleet.waitForHeads(20_000)
+  await until('the first to stand by', () => stderr.join('').includes('standing by'))
+  await fleet.waitForHeads()
   expect(await token()).toBe(taken)
   const cluster = await recordedCluster(fleet.reader, 'one')
   expect(cluster.gaps).toEqual([])

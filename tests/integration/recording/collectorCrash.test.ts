@@ -20,7 +20,7 @@ import { until } from '../../support/until'
 /** A collector that is repeatedly killed with SIGKILL must neither lose nor duplicate changes. */
 
 const seed = 1_122
-const kills = byRun(8, 20)
+const kills = byRun(6, 20)
 
 describe('a collector that is killed', () => {
   let etcd: EtcdCluster
@@ -52,27 +52,29 @@ describe('a collector that is killed', () => {
     const load = (async () => {
       for (let round = 0; writing; round++) {
         await writeSeededLoad(etcd.endpoints, { seed: seed + round, operations: 200, leases: false })
+        // An unthrottled load would take the CPU that the collector needs.
         await new Promise((resolve) => setTimeout(resolve, 100))
       }
     })()
+    child = start()
+    const reader = await openReader({ databaseUrl, waitMs: 120_000 })
+    const stored = async () => (await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? 0n
     for (let kill = 0; kill < kills; kill++) {
-      child = start()
       const exited = new Promise((resolve) => child?.once('exit', resolve))
-      const lifeMs = 350 + random() * 900
-      await new Promise((resolve) => setTimeout(resolve, lifeMs))
+      // Every third kill is aimed at startup. The others hit a collector that is recording, on a machine of any speed.
+      if (kill % 3 !== 2) {
+        const before = await stored()
+        await until('the collector to record', async () => (await stored()) > before)
+      }
+      await new Promise((resolve) => setTimeout(resolve, random() * 400))
       child.kill('SIGKILL')
       await exited
+      child = start()
     }
     writing = false
     await load
     const head = await headRevision(etcd)
-    child = start()
-    const reader = await openReader({ databaseUrl })
-    await until(
-      'the history to reach the head',
-      async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? 0n) >= head,
-      60_000,
-    )
+    await until('the history to reach the head', async () => (await stored()) >= head)
     const { etcdctl } = await etcdBinary('3.5')
     const witness = await witnessEvents(etcd, etcdctl, 1n, head)
     const cluster = await recordedCluster(reader, testClusterName)

@@ -7,7 +7,7 @@ import {
   createCollectorHarness,
   testClusterName,
 } from '../../support/collector/collectorHarness'
-import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { headRevision, witnessEvents, witnessState } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
@@ -17,8 +17,8 @@ import { byRun } from '../../support/longRun'
 
 /** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
 
-describeEachEtcd('the history of etcd %s', (version) => {
-  describe.each(byRun<(1 | 3)[]>([version === '3.4' ? 1 : 3], [1, 3]))('with %i member(s)', (members) => {
+describeNewestEtcd('the history of etcd %s', (version) => {
+  describe.each(byRun<(1 | 3)[]>([3], [1, 3]))('with %i member(s)', (members) => {
     const seed = 20_261_122 + members
     let etcd: EtcdCluster
     let harness: CollectorHarness

@@ -61,9 +61,11 @@ it('stores no planted credential, and purges one that a later rule covers while 
   const fileContent = () =>
     ['', '-wal'].map((end) => readFileSync(`${product.databaseUrl.slice(5)}${end}`, 'latin1')).join()
 
-  await until('a notification of the change', () => receiver.requests.some(({ body }) => body.includes(late)), 60_000)
-  const shown = await everythingShown()
-  expect(shown.match(/fingerprint/g)?.length).toBeGreaterThan(planted.length)
+  await until('a notification of the change', () => receiver.requests.some(({ body }) => body.includes(late)))
+  const shown = await until('the planted keys to be shown', async () => {
+    const text = await everythingShown()
+    return (text.match(/fingerprint/g)?.length ?? 0) > planted.length && text
+  })
   expect(hasCanary([shown, ...product.output, ...receiver.requests.map(({ body }) => body)].join('\n'))).toBe(false)
   expect([fileContent().includes(canary), fileContent().includes(late)]).toEqual([false, true])
 

@@ -74,18 +74,14 @@ it('throttles the initial keyspace read while etcd is slow, reports its progress
     clusterSnapshot.safeParse((await reader.cluster(testClusterName))?.snapshot?.document).data
   await until('a prompt read', async () => (await snapshot())?.healthy)
   proxy.move(1_500)
-  const { backfill } = await until(
-    'the backfill to be throttled',
-    async () => {
-      const now = await snapshot()
-      return now?.backfill?.heldBack && now
-    },
-    60_000,
-  )
+  const { backfill } = await until('the backfill to be throttled', async () => {
+    const now = await snapshot()
+    return now?.backfill?.heldBack && now
+  })
   proxy.move(0)
   expect(backfill?.keys?.total).toBe(30_000)
   expect(harness.log.join()).toMatch(/throttling the backfill: etcd read latency is \d+ ms/)
-  await harness.recorded(head, 60_000)
+  await harness.recorded(head)
   await until('it to be live', async () => (await snapshot())?.state === 'live')
-  expect((await snapshot())?.backfill).toBeUndefined()
+  await expect.poll(async () => (await snapshot())?.backfill).toBeUndefined()
 })

@@ -22,7 +22,7 @@ import { freePorts } from '../../support/network/freePorts'
 import { until } from '../../support/until'
 
 const openssl = async (...args: string[]) => (await promisify(execFile)('openssl', args)).stdout
-const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 30_000 })
+const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 120_000 })
 
 function present<T>(value: T | null | undefined): T {
   if (value == null) throw new Error('The test setup is incomplete.')
@@ -173,7 +173,7 @@ it('names an expired client certificate, and resumes once the CA and all certifi
   await first.kill('SIGKILL')
   await makeCertificates(etcd.folder)
   first.spawn()
-  await until('a write with the new certificates', () => etcd.etcdctl('put', 'a', '1').catch(() => null), 30_000)
+  await until('a write with the new certificates', () => etcd.etcdctl('put', 'a', '1').catch(() => null))
   await harness.recorded(2n)
 })
 

@@ -49,11 +49,10 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
   }
 
   it('reports an empty keyspace as live, without gaps or lag', async () => {
-    const snapshot = await waitForSnapshot(
-      'a live state at revision 1',
-      (now) => now.state === 'live' && now.storedRevision === '1',
+    await waitForSnapshot(
+      'a live state at revision 1 without lag',
+      (now) => now.state === 'live' && now.storedRevision === '1' && now.lagMs === 0,
     )
-    expect(snapshot).toMatchObject({ lagMs: 0, storedRevision: '1' })
     expect((await recordedCluster(await harness.reader(), testClusterName)).gaps).toEqual([])
   })
 
@@ -65,7 +64,7 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     const reader = await harness.reader()
     const cluster = await recordedCluster(reader, testClusterName)
     expect(await recordedState(reader, cluster, 1, head)).toEqual(await witnessState(etcd, head))
-    expect(await waitForSnapshot('no lag', (now) => now.lagMs === 0)).toMatchObject({ state: 'live' })
+    await waitForSnapshot('a live state without lag', (now) => now.state === 'live' && now.lagMs === 0)
   })
 
   it('keeps the password out of the database and the log', async () => {

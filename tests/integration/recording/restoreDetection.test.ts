@@ -91,7 +91,7 @@ it('starts no epoch for restarts, a member failure, or compactions at or past th
   const [member] = etcd.members
   await member?.kill('SIGKILL')
   const survivors = etcd
-  await until('a leader among the others', () => headRevision(survivors).catch(() => null), 60_000)
+  await until('a leader among the others', () => headRevision(survivors).catch(() => null))
   await write(etcd, 'one is away', 5)
   await harness.recorded(await headRevision(etcd))
   await member?.start()

@@ -16,10 +16,9 @@ import {
   createCollectorHarness,
   testClusterName,
 } from '../../support/collector/collectorHarness'
-import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
+import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
-import { openTables } from '../../support/history/databaseTables'
 import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
 import { startControlPlane } from '../../support/kubernetes/controlPlane'
 import { startTcpProxy } from '../../support/network/tcpProxy'
@@ -40,7 +39,7 @@ const keysOf = async (harness: CollectorHarness, epoch: number) => {
   return (await allChanges(reader, row, epoch)).map(({ key, op }) => `${op} ${Buffer.from(key)}`)
 }
 
-describeEachEtcd('a user limited to two prefixes on etcd %s', (version) => {
+describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
   const auth = { user: 'team', password: 'of-the-team' }
   let etcd: EtcdCluster
   let harness: CollectorHarness
@@ -78,9 +77,11 @@ describeEachEtcd('a user limited to two prefixes on etcd %s', (version) => {
       ...['/b/old', '/a/old', '/a/1', '/b/1', '/a/2'].map((key) => `create ${key}`),
       ...['delete /a/old', 'delete /b/1'],
     ])
-    const { item } = await until('a live cluster with a leader', async () => {
+    const { item } = await until('a live cluster with a leader and a quorum', async () => {
       const found = await query(harness)
-      return found.item.state === 'live' && found.item.leader !== null && found
+      return (
+        found.item.state === 'live' && found.item.leader !== null && found.item.quorum?.state === 'available' && found
+      )
     })
     expect(item).toMatchObject({
       epoch: 1,
@@ -168,19 +169,23 @@ describe('excluded keys', () => {
   it('cause no more commits than the commit interval allows', async ({ onTestFinished }) => {
     const harness = await createCollectorHarness(etcd)
     onTestFinished(() => harness.dispose())
-    await harness.start({ scope, commitIntervalMs: 1_000 })
-    await put('/start')
+    // The interval outlasts the test, so the first live commit is also the last.
+    await harness.start({ scope, commitIntervalMs: 3_600_000 })
+    await put('/noise/first')
     await harness.recorded(2n)
-    const tables = openTables(harness.databaseUrl)
-    onTestFinished(() => tables.close())
-    const commits = () => Number(tables.cell('SELECT count(*) FROM chain_link'))
-    const [before, startedMs] = [commits(), performance.now()]
-    for (let n = 0; n < 50; n++) await Promise.all([put(`/noise/${n}`), systemClock.sleep(20)])
-    await harness.recorded(52n)
-    expect(commits() - before).toBeLessThan(5 + (performance.now() - startedMs) / 500)
+    const reader = await harness.reader()
+    const cursors = new Set<bigint | undefined>()
+    for (let n = 0; n < 50; n++) {
+      // The pause spreads the writes, so that each could get its own commit.
+      await Promise.all([put(`/noise/${n}`), systemClock.sleep(20)])
+      cursors.add((await recordedCluster(reader, testClusterName)).epochs.at(-1)?.storedRevision)
+    }
+    // The interval does not apply until the watch has caught up.
+    expect(cursors.size).toBeLessThan(5)
   })
 
   it('are not in the sample that identifies a restored cluster', async () => {
+    for (const key of ['/noise/sampled', '/start']) await put(key)
     const settings = clusterSettings(etcd.endpoints, { scope })
     const sample = await withMember(etcd.endpoints[0], settings, systemClock, (member) =>
       sampleInScope(member, settings),

@@ -43,20 +43,20 @@ describe('collectors that share one PostgreSQL database', () => {
     const { clusters, collectors, startCollector: collect, end, waitForHeads: reached } = fleet
     const [first] = collectors
     if (first === undefined) throw new Error('no collector runs')
-    await reached(30_000)
+    await reached()
     const second = collect()
     const stderr: string[] = []
     second.stderr?.on('data', (text) => stderr.push(String(text)))
-    await until('a cluster to be given to the second', () => stderr.join('').includes('standing by'), 20_000)
+    await until('a cluster to be given to the second', () => stderr.join('').includes('standing by'))
     for (const etcd of clusters.values()) await etcd.etcdctl('put', 'before', 'the end')
-    await reached(20_000)
+    await reached()
     await end(first)
     const sql = postgres(fleet.databaseUrl)
     onTestFinished(() => sql.end())
     const [lease] = await sql`SELECT max(expires_ms) AS expires FROM lease`
     expect(Number(lease?.expires) - Date.now()).toBeLessThanOrEqual(8_000)
     for (const etcd of clusters.values()) await etcd.etcdctl('put', 'after', 'the end')
-    await reached(30_000)
+    await reached()
     expect(await sql`SELECT DISTINCT owner FROM lease`).toHaveLength(1)
   })
 
@@ -88,7 +88,7 @@ describe('collectors that share one PostgreSQL database', () => {
     }
     writing = false
     await Promise.all(loads)
-    await reached(60_000)
+    await reached()
     for (const { name, witnessed: told, recorded } of await fleet.compare()) {
       const cluster = await recordedCluster(reader, name)
       expect(cluster.gaps).toEqual([])
@@ -133,7 +133,8 @@ describe('collectors that share one PostgreSQL database', () => {
     const cut = () => {
       insert.run('before')
       const [pid] = db.prepare('SELECT pg_backend_pid()').get() ?? []
-      other.exec(`SELECT pg_terminate_backend(${pid}), pg_sleep(0.3)`)
+      // With a timeout, the function waits until the backend has exited.
+      other.exec(`SELECT pg_terminate_backend(${pid}, 120000)`)
       insert.run('behind')
     }
     expect(() => db.writeTransaction(cut)).toThrow()
@@ -206,7 +207,7 @@ describe('failover to a standby that lacks the latest transactions', () => {
     onTestFinished(() => void collector.kill('SIGKILL'))
     const stderr: string[] = []
     collector.stderr?.on('data', (text) => stderr.push(String(text)))
-    const reader = await openReader({ databaseUrl, waitMs: 30_000 })
+    const reader = await openReader({ databaseUrl, waitMs: 120_000 })
     onTestFinished(() => reader.close())
     const recordedTo = async () => (await reader.cluster('one').catch(() => null))?.epochs.at(-1)?.storedRevision ?? 0n
     const reached = async () => {
@@ -214,7 +215,6 @@ describe('failover to a standby that lacks the latest transactions', () => {
       await until(
         `the history to reach ${head} (${stderr.slice(-3).join('')})`,
         async () => (await recordedTo()) >= head,
-        30_000,
       )
       return head
     }

@@ -1,8 +1,9 @@
 // @module-tag etcd
 
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { compareState } from '../../../lib/collector'
 import { connectMember } from '../../../lib/etcd'
+import { openReader } from '../../../lib/store'
 import {
   type CollectorHarness,
   clusterSettings,
@@ -10,7 +11,6 @@ import {
   testClusterName,
 } from '../../support/collector/collectorHarness'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
-import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
@@ -19,60 +19,59 @@ import { recordedCluster } from '../../support/history/readHistory'
 
 /** Tests `compareState`, which compares the latest stored state with etcd and reports the first key that differs. */
 
-let etcd: EtcdCluster | null = null
-let harness: CollectorHarness | null = null
-
-afterEach(async () => {
-  await harness?.dispose()
-  await etcd?.stop()
-  harness = null
-  etcd = null
-})
-
-async function setUp(version: EtcdVersion) {
-  etcd = await startEtcd({ version, members: 1 })
-  harness = await createCollectorHarness(etcd)
-  await writeSeededLoad(etcd.endpoints, { seed: 11, operations: 400, leases: false })
-  await etcd.etcdctl('put', '/registry/secrets/shop/db', 'not stored')
-  await etcd.etcdctl('put', 'zz/last', 'one')
-  const head = await headRevision(etcd)
-  await harness.start()
-  await harness.recorded(head)
-  await harness.stop()
-  const { endpoints } = etcd
-  const { databaseUrl } = harness
-  const compare = async () => {
-    const reader = await (harness as CollectorHarness).reader()
-    const cluster = await recordedCluster(reader, testClusterName)
-    const connection = connectMember(endpoints[0] ?? '', clusterSettings(endpoints))
-    try {
-      return await compareState(connection, reader, cluster, { epoch: 1, revision: head })
-    } finally {
-      connection.close()
-    }
-  }
-  const alter = (sql: string) => {
-    const tables = openTables(databaseUrl)
-    try {
-      return tables.run(sql)
-    } finally {
-      tables.close()
-    }
-  }
-  return { etcd, compare, alter, head }
-}
-
 describeNewestEtcd('comparing with etcd %s', (version) => {
+  let etcd: EtcdCluster
+  let harness: CollectorHarness
+  let head: bigint
+  let copies = 0
+
+  beforeAll(async () => {
+    etcd = await startEtcd({ version, members: 1 })
+    harness = await createCollectorHarness(etcd)
+    await writeSeededLoad(etcd.endpoints, { seed: 11, operations: 400, leases: false })
+    await etcd.etcdctl('put', '/registry/secrets/shop/db', 'not stored')
+    await etcd.etcdctl('put', 'zz/last', 'one')
+    head = await headRevision(etcd)
+    await harness.start()
+    await harness.recorded(head)
+    await harness.stop()
+  })
+  afterAll(async () => {
+    await harness?.dispose()
+    await etcd?.stop()
+  })
+
+  async function compare(databaseUrl: string) {
+    const reader = await openReader({ databaseUrl })
+    onTestFinished(() => reader.close())
+    const connection = connectMember(etcd.endpoints[0] ?? '', clusterSettings(etcd.endpoints))
+    onTestFinished(() => connection.close())
+    const cluster = await recordedCluster(reader, testClusterName)
+    return compareState(connection, reader, cluster, { epoch: 1, revision: head })
+  }
+
+  /** Returns the URL of a copy of the database in which `sql` has changed one row. */
+  function alteredCopy(sql: string) {
+    const copyUrl = `${harness.databaseUrl}.${++copies}`
+    const original = openTables(harness.databaseUrl)
+    original.run('VACUUM INTO ?', copyUrl.slice('file:'.length))
+    original.close()
+    const copy = openTables(copyUrl)
+    try {
+      expect(copy.run(sql)).toBe(1)
+    } finally {
+      copy.close()
+    }
+    return copyUrl
+  }
+
   it('finds no difference, even after later writes to etcd', async () => {
-    const { etcd, compare } = await setUp(version)
     await etcd.etcdctl('put', 'zz/later', 'not recorded')
-    const { keys, firstDifference } = await compare()
+    const { keys, firstDifference } = await compare(harness.databaseUrl)
     expect(firstDifference).toBeNull()
     expect(keys).toBeGreaterThan(20)
   })
-})
 
-describe('comparing altered history', () => {
   it.each([
     [
       'lacks a key',
@@ -105,9 +104,7 @@ describe('comparing altered history', () => {
       'the values differ',
     ],
   ])('reports the key if the history %s', async (_, sql, key, reason) => {
-    const { compare, alter, head } = await setUp('3.5')
-    expect(alter(sql.replace('$head', String(head)))).toBe(1)
-    const { firstDifference } = await compare()
+    const { firstDifference } = await compare(alteredCopy(sql.replace('$head', String(head))))
     expect(Buffer.from(firstDifference?.key ?? []).toString()).toBe(key)
     expect(firstDifference?.reason).toContain(reason)
   })

@@ -42,7 +42,7 @@ function swap(text: string): void {
 async function logged(pattern: RegExp, action: () => unknown, instance = product): Promise<string> {
   const from = instance.output.length
   await action()
-  return until(`${pattern} in the log`, () => instance.output.slice(from).find((line) => pattern.test(line)), 60_000)
+  return until(`${pattern} in the log`, () => instance.output.slice(from).find((line) => pattern.test(line)))
 }
 
 const signalGroup = (signal: NodeJS.Signals) => process.kill(-Number(product.serverPid()), signal)
@@ -65,10 +65,9 @@ const stateIs = (name: string, state: string, instance = product) =>
   until(
     `${name} to be ${state}`,
     async () => (await api(`/clusters/${name}`, 'GET', undefined, instance)).state === state,
-    60_000,
   )
 const recorded = (name: string, key: string) =>
-  until(`${key} in ${name}`, async () => (await api(`/clusters/${name}/value?key=${key}`)).http === 200, 60_000)
+  until(`${key} in ${name}`, async () => (await api(`/clusters/${name}/value?key=${key}`)).http === 200)
 const firing = async () => (await api('/alerts?state=firing')).items.filter(({ rule }) => rule === 'TokenWritten')
 
 function query(sql: string) {
@@ -136,7 +135,7 @@ it('applies redaction and retention on SIGHUP to the process group, and lists se
     await reload(yamlOf([cluster('steady'), redacting()], { role: 'web', access: { signIn: true } }), /Restart/),
   ).toBe('Restart etcdscope to apply these settings: access, role.')
   expect(await shown('/tokens/old')).not.toContain('hunter1')
-  expect((await api('/clusters/extra/retention')).policy.eventsMs).toBe(172_800_000)
+  await expect.poll(async () => (await api('/clusters/extra/retention')).policy.eventsMs).toBe(172_800_000)
   await until('the collector to restart the cluster', () => leaseToken('extra')[0] === 2)
   await etcd.etcdctl('put', '/tokens/new', 'hunter2')
   await recorded('extra', '/tokens/new')
@@ -170,10 +169,10 @@ it('keeps the history of a removed cluster, resolves its alerts and reports no e
     /hunter1|keyPrefix/,
   )
   await until('its alert to end', async () => (await firing()).length === 1)
-  expect((await api('/health')).status).toBe('ok')
+  await expect.poll(async () => (await api('/health')).status).toBe('ok')
   await recorded('extra', '/after-crash')
-  const metrics = await (await fetch(`${product.address}/metrics`)).text()
-  expect(metrics).not.toContain('etcdscope_cluster_up{cluster="extra"}')
+  const metrics = async () => (await fetch(`${product.address}/metrics`)).text()
+  await expect.poll(metrics).not.toContain('etcdscope_cluster_up{cluster="extra"}')
   expect(leaseToken('steady')).toEqual(token)
 
   alerts = {}

@@ -61,7 +61,7 @@ describe('a notification', () => {
     const { url, requests } = await startHttpReceiver(isTls ? tls : undefined)
     vi.stubEnv(variable, proxy.url)
     expect(await post(`${url}/hook`)).toMatchObject({ ok: true })
-    expect(requestsFor(url)).toEqual([isTls ? tunnelTo(url) : `POST ${url}/hook`])
+    await expect.poll(() => requestsFor(url)).toEqual([isTls ? tunnelTo(url) : `POST ${url}/hook`])
     expect(requests).toMatchObject([{ path: '/hook', body: '{"text":"größer"}' }])
     expect(requests[0]?.headers).not.toHaveProperty('proxy-authorization')
   })
@@ -149,7 +149,7 @@ describe('the API server', () => {
     server.model.write(paths.pods, 'ADDED', pod('new'))
     server.publishThrough(server.model.head)
     await recording.recorded(server.model.head)
-    expect(requestsFor(server.url).length).toBeGreaterThanOrEqual(server.model.kinds.size)
+    await expect.poll(() => requestsFor(server.url).length).toBeGreaterThanOrEqual(server.model.kinds.size)
   })
 
   it('is reached directly with in-cluster credentials', async () => {

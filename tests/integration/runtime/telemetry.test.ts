@@ -69,7 +69,12 @@ it('writes JSON logs and exports OTLP spans when configured, without keys, value
 
   const request = await waitForSpan('web', 'GET /api/v1/clusters/{cluster}/value')
   expect(request).toMatchObject({ traceId, parentSpanId: 'b7ad6b7169203331' })
-  expect(spansOf('web')).toContainEqual(expect.objectContaining({ name: 'query value', parentSpanId: request.spanId }))
+  // The request was repeated until the value was recorded, so the query can belong to any of its spans.
+  await until('a query span within a request span', () => {
+    const spans = spansOf('web')
+    const requests = spans.filter(({ name }) => name === request.name).map(({ spanId }) => spanId)
+    return spans.some(({ name, parentSpanId = '' }) => name === 'query value' && requests.includes(parentSpanId))
+  })
   expect(await waitForSpan('web', 'notify webhook')).toMatchObject({
     traceId: (await waitForSpan('web', 'POST /api/v1/channels/{id}/test')).traceId,
   })

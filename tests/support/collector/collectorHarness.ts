@@ -78,7 +78,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
       })
       running = { collector, close: () => writer.close() }
     },
-    async recorded(revision, deadlineMs = 30_000) {
+    async recorded(revision, deadlineMs) {
       const from = await openedReader()
       await until(
         `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,

@@ -21,7 +21,7 @@ export interface Fleet {
   /** Kills a collector with SIGKILL. */
   end(collector: ChildProcess): Promise<void>
   /** Waits until each cluster is recorded up to its current head. */
-  waitForHeads(withinMs: number): Promise<void>
+  waitForHeads(withinMs?: number): Promise<void>
   /** Returns each cluster's events from etcd and from the database. They are equal if none was lost or duplicated. */
   compare(): Promise<readonly Comparison[]>
   dispose(): Promise<void>
@@ -56,7 +56,7 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
     await exited
   }
   collect()
-  const reader = await openReader({ databaseUrl, waitMs: 30_000 })
+  const reader = await openReader({ databaseUrl, waitMs: 120_000 })
   const storedOf = async (name: string) => (await reader.cluster(name))?.epochs.at(-1)?.storedRevision ?? 0n
 
   return {

@@ -57,14 +57,10 @@ export function watchMembers(
     return found
   }
   const settled = async () => {
-    await until(
-      'a leader and all members healthy',
-      () => {
-        const now = watch.view()
-        return now !== null && now.leader !== null && now.healthy === true && now.members.every((m) => m.healthy)
-      },
-      20_000,
-    )
+    await until('a leader and all members healthy', () => {
+      const now = watch.view()
+      return now !== null && now.leader !== null && now.healthy === true && now.members.every((m) => m.healthy)
+    })
   }
   return { watch, writer, views, logs, view, member, settled }
 }

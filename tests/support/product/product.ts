@@ -57,14 +57,10 @@ export async function startProduct(
         address ??= /address\s+(https?:[^\s"]+)/.exec(line)?.[1] ?? null
       })
     }
-    const found = await until(
-      'the product to print its address',
-      () => {
-        if (started.exitCode !== null) throw new Error(`the product ended: ${output.slice(-5).join('\n')}`)
-        return address as string | null
-      },
-      60_000,
-    )
+    const found = await until('the product to print its address', () => {
+      if (started.exitCode !== null) throw new Error(`the product ended: ${output.slice(-5).join('\n')}`)
+      return address as string | null
+    })
     ;({ protocol: scheme, port } = new URL(found))
     // A test that configures HTTPS uses its own client.
     if (scheme === 'http:') await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok)

@@ -25,7 +25,7 @@ export interface StartOptions {
 
 /** Resolves once the first page is served. The environment is that of the user's shell plus `env`. */
 export async function startProgram(command: readonly string[], options: StartOptions): Promise<StartedProgram> {
-  const { newcomer, cwd, env = {}, withinMs = 60_000 } = options
+  const { newcomer, cwd, env = {}, withinMs } = options
   const [program = '', ...args] = command
   const startedMs = performance.now()
   const child: ChildProcess = spawn(program, args, {
@@ -57,7 +57,7 @@ export async function startProgram(command: readonly string[], options: StartOpt
       },
       withinMs,
     )
-    await until('the first page', async () => (await fetch(address).catch(() => null))?.ok ?? false, 60_000)
+    await until('the first page', async () => (await fetch(address).catch(() => null))?.ok ?? false)
     return {
       address,
       get output() {
@@ -89,13 +89,9 @@ interface Cluster {
 }
 
 export function liveCluster(address: string, name: string): Promise<Cluster> {
-  return until(
-    `${name} to be live with a leader`,
-    async () => {
-      const response = await fetch(`${address}/api/v1/clusters`)
-      const { items } = (await response.json()) as { items: Cluster[] }
-      return items.find((item) => item.name === name && item.state === 'live' && item.leader !== null)
-    },
-    60_000,
-  )
+  return until(`${name} to be live with a leader`, async () => {
+    const response = await fetch(`${address}/api/v1/clusters`)
+    const { items } = (await response.json()) as { items: Cluster[] }
+    return items.find((item) => item.name === name && item.state === 'live' && item.leader !== null)
+  })
 }
