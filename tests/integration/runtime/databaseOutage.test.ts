@@ -9,6 +9,7 @@ import postgres from 'postgres'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
 import { startEtcd } from '../../support/etcd/etcdServer'
+import { isLongRun } from '../../support/longRun'
 import { startTcpProxy } from '../../support/network/tcpProxy'
 import { startPostgres } from '../../support/postgresql/postgresServer'
 import { startProduct } from '../../support/product/product'
@@ -21,6 +22,8 @@ let [etcd, server, proxy, receiver, product] = []
 
 const get = (route: string) => fetch(`${product.address}${route}`)
 const changes = async () => (await (await get('/api/v1/clusters/prod/changes?limit=100')).json()).items ?? []
+const leaderChanges = async () =>
+  (await (await get(`/api/v1/clusters/prod/leader-changes?from=${Date.now() - 3_600_000}`)).json()).items
 const notified = () =>
   receiver.requests.map(({ body }) => body).filter((body) => body.includes('etcdscopeStorageFailing'))
 
@@ -79,7 +82,6 @@ it('serves other requests while one waits for a lock', async () => {
     isWaiting = false
   })
   await until('the query to wait', async () => (await sql`SELECT FROM pg_locks WHERE NOT granted`).length > 0)
-  await sleep(300)
   expect([(await get('/livez')).status, (await changes()).length > 0, isWaiting]).toEqual([200, true, true])
   await sql.unsafe('ROLLBACK')
   await sql.end()
@@ -87,23 +89,24 @@ it('serves other requests while one waits for a lock', async () => {
 })
 
 it('responds with 503 while the database refuses connections, and resumes recording afterwards', async () => {
-  const leaderChanges = async () =>
-    (await (await get(`/api/v1/clusters/prod/leader-changes?from=${Date.now() - 600_000}`)).json()).items
   const before = (await leaderChanges()).length
   proxy.refuse(true)
   onTestFinished(() => proxy.refuse(false))
   proxy.cut()
-  await sleep(3_000)
   for (const route of ['clusters', 'silences', 'clusters/prod/changes']) {
-    const response = await get(`/api/v1/${route}`)
-    expect([route, response.status, response.headers.get('retry-after')]).toEqual([route, 503, '5'])
+    const response = await until(`${route} to respond with 503`, async () => {
+      const response = await get(`/api/v1/${route}`)
+      return response.status === 503 && response
+    })
+    expect(response.headers.get('retry-after'), route).toBe('5')
   }
   await moveLeader()
   await etcd.etcdctl('put', '/refused', 'x')
-  await sleep(5_000)
+  // In the long run, the outage outlasts the collector's lease.
+  if (isLongRun) await sleep(8_000)
   expect((await get('/livez')).status).toBe(200)
   proxy.refuse(false)
-  await until('the change', async () => (await changes()).some(({ key }) => key === '/refused'), 90_000)
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/refused'))
   await until('the leader change', async () => (await leaderChanges())?.length === before + 1)
 })
 
@@ -115,8 +118,9 @@ it('reports a frozen database, and afterwards records what happened during the f
     body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
   })
   expect(created.status).toBeLessThan(300)
-  // The storage check reads the channels ten seconds after its previous run has ended.
+  // The storage check reads the channels ten seconds after its previous run has ended, and gives no sign of it.
   await sleep(12_500)
+  const before = (await leaderChanges()).length
   proxy.stall(true)
   const frozenMs = Date.now()
   const response = await get('/api/v1/clusters')
@@ -126,20 +130,18 @@ it('reports a frozen database, and afterwards records what happened during the f
 
   await moveLeader()
   await etcd.etcdctl('put', '/during', 'x')
-  await until('a notification', () => notified().length > 0, 90_000)
+  await until('a notification', () => notified().length > 0)
   expect(notified()[0]).toContain('The database is not responding.')
 
   // The long run outlasts the timeouts of the database connections.
-  if (process.env.ETCDSCOPE_TEST_LONG === '1') await sleep(frozenMs + 120_000 - Date.now())
+  if (isLongRun) await sleep(frozenMs + 120_000 - Date.now())
   expect((await get('/livez')).status).toBe(200)
   const thawedMs = Date.now()
   proxy.stall(false)
-  await until('the change', async () => (await changes()).some(({ key }) => key === '/during'), 90_000)
-  await until('the leader change', async () => {
-    const { items = [] } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
-    return items.length > 0
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/during'))
+  await until('a leader change that was seen during the freeze', async () => {
+    const items = (await leaderChanges()) ?? []
+    return items.filter(({ at }) => Date.parse(at) < thawedMs).length > before
   })
-  const { items } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
-  expect(Date.parse(items[0].at), 'the members were polled during the freeze').toBeLessThan(thawedMs)
   await until('the resolution', () => notified().some((body) => JSON.parse(body).status === 'resolved'))
 })
