@@ -8,11 +8,11 @@ export type Role = (typeof tokenRoles)[number]
 export interface RequiredPermissions {
   readonly needs: 'anyone' | Role
   /**
-   * What a caller receives who is limited to some clusters or namespaces:
+   * What the endpoint gives a caller who is limited to some clusters or namespaces:
    * - `filtered`: only the data that the caller has access to.
    * - `byCluster`: the data of the caller's clusters. Callers limited to namespaces are denied.
-   * - `refused`: like `byCluster` under `/clusters/{cluster}`. Other paths are denied.
-   * - `never`: always denied, even for the caller's own clusters.
+   * - `refused`: the same as `byCluster` if the path contains `{cluster}`. On any other path, the caller is denied.
+   * - `never`: nothing. The caller is denied, even for the caller's own clusters.
    */
   readonly limited: 'filtered' | 'byCluster' | 'refused' | 'never'
 }

@@ -3,8 +3,8 @@ import { regexError } from '../../core/parse/linearRegex'
 import { alertStates, changeGroupNames, comparisons } from '../api/constants'
 
 /**
- * The expression language of alert rules, represented as data. As in Prometheus, each node is evaluated at one point in
- * time and returns a list of labelled values. Expressions can read metrics, recorded changes and cluster states.
+ * The expression language of alert rules, as a JSON tree. As in Prometheus, a node returns labelled values for one
+ * point in time. Nodes read metrics, recorded changes or states (computed values, see `alertStates`).
  */
 
 const duration = z
@@ -16,7 +16,6 @@ const duration = z
 const metricName = z.string().regex(/^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$/, 'a metric name')
 const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
 
-/** As in Prometheus: `=~` and `!~` match the whole value. */
 export const labelMatcher = z
   .object({
     name: labelName.describe('Label name.'),
@@ -88,7 +87,7 @@ export const changeSelector = z.object({
 })
 export type ChangeSelector = z.infer<typeof changeSelector>
 
-/** A field to group changes by. Without any, all changes are counted together. */
+/** A field to group changes by. A rule that names no field counts all changes together. */
 export const changeGroup = z.enum(changeGroupNames)
 const changeGroups = z
   .array(changeGroup)

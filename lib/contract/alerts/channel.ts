@@ -10,7 +10,7 @@ import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } fro
  */
 
 const text = z.string('a value is required').min(1, 'a value is required').max(200)
-/** YAML reads an unquoted ID as a number. */
+/** Converts an integer to a string, because YAML parses an unquoted ID as a number. */
 const integerAsText = (value: unknown) => (Number.isSafeInteger(value) ? String(value) : value)
 
 const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {

@@ -7,7 +7,7 @@ export interface ChannelField {
   readonly label: string
   readonly type: keyof FieldTypes
   readonly hint?: string
-  /** Text for OpenAPI and the configuration reference, if the form hint is missing or needs its label. */
+  /** Describes the field in OpenAPI and the configuration reference. Defaults to `hint`, which the form shows. */
   readonly description?: string
   readonly optional?: true
   /**
@@ -226,7 +226,7 @@ export type ChannelKind = keyof typeof channelKinds
 export const channelKindNames = Object.keys(channelKinds) as ChannelKind[]
 
 type FieldOf<K extends ChannelKind> = (typeof channelKinds)[K]['fields'][number]
-/** These fields have defaults, so they are always present. */
+/** The schema gives port and encryption fields a default, so a parsed channel always has them. */
 type FieldWithDefault = { readonly type: 'port' | 'encryption' }
 type OptionalField<F> = F extends FieldWithDefault
   ? never
@@ -243,7 +243,7 @@ export type ChannelTarget = {
 
 export const fieldsOf = (kind: ChannelKind): readonly ChannelField[] => channelKinds[kind].fields
 
-/** Returns the first missing required field. Unlike the schema, this also requires secrets. */
+/** Returns the name of the first missing required field. Secrets can be required here, but not in the schema. */
 export function missingField(target: ChannelTarget): string | null {
   const given = new Map<string, unknown>(Object.entries(target))
   return fieldsOf(target.kind).find(({ name, optional }) => !optional && given.get(name) === undefined)?.name ?? null

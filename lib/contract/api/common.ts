@@ -64,7 +64,7 @@ export const atParam = z
   .max(60)
   .transform((text) => readRevision(text) ?? text)
 
-/** Part of every response about a key or a prefix. */
+/** A response field that names the key or prefix that was used instead of the request's. See `withSlashFallback`. */
 export const meant = z
   .string()
   .optional()

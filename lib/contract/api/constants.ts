@@ -1,6 +1,6 @@
 /** Enum values and constants shared by the schemas and the UI. This file has no schemas, so the browser can load it. */
 
-/** A request header that the web server sets on page requests. It contains the ID of the stream's newest frame. */
+/** The web server adds this header to page requests. It holds the newest event ID of the live update stream. */
 export const streamPositionHeader = 'etcdscope-stream-position'
 
 /** The steps of a connection check. Each step depends on the previous one. */
@@ -13,11 +13,11 @@ export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
 /** The fields that change counts can be grouped by. */
 export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key'] as const
 
-/** The states that alert rules can measure in addition to metrics. Each has one value per combination of its labels. */
+/** States are values that etcdscope computes for alert rules to measure. Each has one value per set of labels. */
 export const alertStates = [
   'leader-changes', // leader changes within the window
-  'unplanned-leader-changes', // those that were neither requested nor explained by a member restart
-  'recent-leader-changes', // the same over a fixed 15 minutes, with an equivalent in PromQL
+  'unplanned-leader-changes', // leader changes that no request or member restart explains
+  'recent-leader-changes', // unplanned leader changes in the last 15 minutes; has a PromQL equivalent
   'application-leader-changes', // labels: application, root
   'unplanned-application-leader-changes', // labels: application, root
   'application-failovers', // labels: application, root
@@ -70,7 +70,7 @@ export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', 
 type Aggregation = 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'
 
 const dayMs = 86_400_000
-/** The policy of a new database. */
+/** The retention policy that a new database starts with. */
 export const recommendedRetention = {
   heartbeatsMs: 7 * dayMs,
   eventsMs: 30 * dayMs,
@@ -79,6 +79,6 @@ export const recommendedRetention = {
   maxDatabaseBytes: null,
 }
 
-/** A restriction that the overview also shows, because it limits what the history contains. */
+/** The collector reports this as a cluster restriction. The UI also warns of it, because the history lacks keys. */
 export const v2InUseMessage =
   'Clients write through the v2 API, whose keys are not recorded. For Patroni, use etcd3 instead of etcd'

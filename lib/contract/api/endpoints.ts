@@ -118,9 +118,8 @@ export interface Endpoint<
   readonly body?: B
   /** The schema of the JSON response. Null if the response is not JSON. */
   readonly response: A
-  /** The media type of the response. */
   readonly produces: string
-  /** The pool of limited slots that a long-running request occupies. See lib/http/limits.ts. */
+  /** Limits how many slow requests run at once: each holds a slot in this pool. See lib/http/limits.ts. */
   readonly slotPool?: 'costly' | 'stream'
 }
 

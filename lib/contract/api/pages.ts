@@ -47,7 +47,7 @@ export function objectHref(
   return screenHref(cluster, 'history/object', { ...keyParams(named), ...ends }, shared)
 }
 
-/** `namespace` is null for a cluster-scoped workload. `kind` is `Kind.group` for a custom resource. */
+/** Identifies a workload in URLs. `namespace` is null if cluster-scoped. A custom resource's kind is `Kind.group`. */
 export interface WorkloadName {
   readonly kind: string
   readonly namespace: string | null
@@ -100,7 +100,7 @@ export function ruleHref(cluster: string, rule: string): string {
   return screenHref(cluster, `alerts/rules/${encodeURIComponent(rule)}`)
 }
 
-/** Opens the form with the labels of an alert as matchers. */
+/** Opens the form for a new silence, with an alert's labels filled in as matchers. */
 export function silenceHref(cluster: string, labels: Readonly<Record<string, string>>): string {
   return screenHref(cluster, 'alerts/silences', { new: JSON.stringify(labels) })
 }

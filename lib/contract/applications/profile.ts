@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** An application profile as users write it. Built-in profiles have the same form, with a few additions. */
+/** Schemas for user-written profiles, which say what an application's keys mean. Built-in ones add a few fields. */
 
 const word = z.string().regex(/^[a-z][a-z0-9_-]{0,39}$/, 'a word of up to 40 lowercase letters, digits, "_" and "-"')
 const text = z.string().min(1).max(200)
@@ -9,7 +9,7 @@ const fields = z.preprocess(
   z.array(text).min(1).max(50),
 )
 
-/** Each placeholder has its own segment and only one can span several, so that matching stays fast. */
+/** To keep matching fast, a segment has at most one placeholder, and a pattern has at most one `{name...}`. */
 const isPattern = (pattern: string) =>
   pattern.split('/').every((segment) => /^[^{}*]*(\{[a-zA-Z]+(\.\.\.)?\})?[^{}*]*$/.test(segment)) &&
   pattern.split('...}').length <= 2

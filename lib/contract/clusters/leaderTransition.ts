@@ -1,7 +1,7 @@
 export const leaderClassifications = ['planned', 'unplanned', 'unknown'] as const
 export type LeaderClassification = (typeof leaderClassifications)[number]
 
-/** What the collector observed when leadership changed hands. The keys are stored in the database. */
+/** Maps each way of losing leadership to its classification. The database stores these names, so do not rename them. */
 const transitions = {
   /** The old leader handed over and kept running. */
   transfer: 'planned',
@@ -28,7 +28,7 @@ export function isLeaderTransition(value: unknown): value is LeaderTransition {
   return typeof value === 'string' && Object.hasOwn(transitions, value)
 }
 
-/** Changes stored by earlier versions have only the `planned` flag. */
+/** Classifies a leader change. Earlier etcdscope releases stored no `transition`, only the `planned` flag. */
 export function classificationOf(change: {
   readonly planned?: boolean
   readonly transition?: LeaderTransition

@@ -186,7 +186,7 @@ const rows: readonly Row[] = [
   ['go_memstats_heap_sys_bytes', 'bytes', 'gauge', 'Heap obtained from the system.'],
   ['go_gc_duration_seconds', 'seconds', 'gauge', 'Garbage collection pauses.'],
   ['go_info', 'count', 'gauge', 'Go version, as a label.'],
-  // 3.6
+  // added in etcd 3.6
   ['etcd_debugging_server_alarms', 'count', 'gauge', 'Alarms raised, by type.'],
   ['etcd_server_feature_enabled', 'ratio', 'gauge', 'Feature gates: 1 when enabled.'],
 ]

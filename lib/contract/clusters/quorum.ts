@@ -35,11 +35,11 @@ export function quorumOf(
   }
 }
 
-/** Null if there is no evidence either way. */
+/** Whether the cluster has a leader. Returns null if there is no evidence either way. */
 export function hasLeader({ leader, quorum, dbSizeBytes }: Pick<Cluster, 'leader' | 'quorum' | 'dbSizeBytes'>) {
   if (leader !== null) return true
   if (quorum.state === 'lost') return false
-  // Status and /metrics report both the size and the leader. Without either, only a successful read implies a leader.
+  // A known size means that Status or /metrics responded, and both would have named a leader if there were one.
   if (dbSizeBytes !== null) return false
   return quorum.state === 'available' ? true : null
 }

@@ -38,7 +38,7 @@ export const clusterSnapshot = z.object({
   alarms: z.array(alarm),
   alarmsKnown: z.boolean().default(true),
   endpoint: z.string().nullable().describe('The endpoint that the watch reads from.'),
-  // Snapshots written by earlier versions lack this field.
+  // Snapshots written by earlier etcdscope releases lack this field.
   restrictions: z.array(restriction).default([]),
   membership: storedMembership.optional(),
   /** The user's profiles, so that every reader interprets the keys as the collector did. */

@@ -8,7 +8,7 @@ export const blameQuery = z.object({
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
-/** The version that last changed a part of a value. The fields are null if it is older than the examined versions. */
+/** The version that last changed a part of a value. The fields are null if blame did not search back that far. */
 const origin = {
   revision: int64.nullable(),
   at: time.nullable(),

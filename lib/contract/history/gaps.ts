@@ -6,7 +6,7 @@ interface Gap {
   readonly fromRevision: string | bigint
 }
 
-/** After a change of scope, the earlier revisions are a gap of the new epoch, but the previous epoch has them. */
+/** False for the gap that precedes a change of the recorded scope, because the previous epoch has those revisions. */
 export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
 
 /** Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count. */

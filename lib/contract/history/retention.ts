@@ -57,7 +57,7 @@ const classUsage = z.object({
   bytes: z.number().describe('Estimated from a sample of changes. Includes indexes.'),
 })
 
-/** How far a class was pruned. At or below `revision`, only the versions current at that revision are guaranteed. */
+/** Retention has pruned this class up to `revision`. Only the versions still current there are sure to remain. */
 export const retentionHorizon = z.object({
   epoch: z.number().int(),
   class: retentionClass,

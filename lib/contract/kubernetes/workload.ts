@@ -53,7 +53,7 @@ export const insightKind = z.enum([
 ])
 export type InsightKind = z.infer<typeof insightKind>
 
-/** A finding by etcdscope. It is reported separately and never affects the kstatus status. */
+/** A problem that etcdscope found in a workload, such as crashing Pods. It never affects the kstatus status. */
 export const insight = z.object({
   kind: insightKind,
   severity: z.enum(['warning', 'info']),
@@ -85,7 +85,7 @@ export type RolloutOutcome = z.infer<typeof rolloutOutcome>
 export const rolloutCause = z.enum(['create', 'template', 'scale', 'rollback', 'other'])
 export type RolloutCause = z.infer<typeof rolloutCause>
 
-/** One generation change and its outcome. */
+/** A rollout: one change of a workload's `metadata.generation`, and its outcome. */
 const rolloutSpan = {
   generation: int64,
   fromRevision: int64.describe('The revision that changed the generation.'),
@@ -171,7 +171,6 @@ export const workloadsQuery = z.object({
   ...pageParams,
 })
 
-/** The number of workloads per status. */
 export const statusCounts = z.object({
   total: z.number().int(),
   Current: z.number().int(),
