@@ -12,15 +12,15 @@ import { resolvePrefix } from '../common/slashFallback'
 import { selectClusters } from './selectClusters'
 
 /**
- * The time of the previous page's last change, and the position in each cluster that has contributed a change. Other
- * clusters continue from that time, because anything they have written since is newer than this page.
+ * The cursor holds the time of the last listed change, and a position for each cluster that has had a change listed. A
+ * cluster without a position continues from that time, so its later writes stay out of the following pages.
  */
 const cursorShape = z.tuple([
   z.number().int(),
   z.array(z.tuple([z.number().int(), z.number().int().min(0), digits, z.number().int().min(0)])),
 ])
 
-/** The minimum batch size per cluster. Above it, each cluster reads twice its even share of a page. */
+/** Each cluster reads twice its even share of a page at a time, but at least this many changes. */
 const minBatchSize = 20
 
 /** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */

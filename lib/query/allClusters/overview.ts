@@ -62,7 +62,6 @@ export function ratesOf({ series, stepMs }: SeriesResponse): [number, number | n
     .map(([t, value]) => [t, value])
 }
 
-/** Counts heartbeats, status updates and no-op writes. */
 export function countNoise({ series }: SeriesResponse): number {
   return series
     .filter(({ labels }) => Object.values(labels).some((label) => noise.has(label)))

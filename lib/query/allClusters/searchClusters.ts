@@ -36,7 +36,6 @@ async function searchCluster(
   return { ...found, workloads: (await workloads(scope, { cluster, q, limit, at: 'now' })).items }
 }
 
-/** Sorts watched clusters before archived ones. */
 const watchedFirst = (nowMs: number) => (a: ClusterRow, b: ClusterRow) =>
   Number(isArchived(a, nowMs)) - Number(isArchived(b, nowMs))
 const isArchived = (row: ClusterRow, nowMs: number) => snapshotOf(row, nowMs)?.document.state === 'archived'

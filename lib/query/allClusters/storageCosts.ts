@@ -7,7 +7,7 @@ import { selectClusters } from './selectClusters'
 const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
 const minSpanMs = 60_000
-/** More resources than any cluster has. */
+/** A query limit that is high enough to return every resource of any cluster. */
 const allResources = 10_000
 
 /** Estimates daily database growth by cluster and resource. Counts are exact, and sizes come from a sample. */

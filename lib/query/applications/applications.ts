@@ -46,7 +46,7 @@ export async function applications(scope: Scope, input: InputOf<'applications'>)
   }
 }
 
-/** Locks sort last, so that the limit drops them first. A cluster can have any number of them. */
+/** Locks sort last, so that `applicationsLimit` drops them first. A cluster can have any number of locks. */
 const rank = ({ claims }: DiscoveredApplication) => (claims === null ? 1 : claims.rule.role === 'lock' ? 2 : 0)
 
 async function itemOf(
@@ -89,7 +89,7 @@ async function itemOf(
   }
 }
 
-/** The application was removed during a gap. */
+/** Clears the current state of an application that disappeared during a gap, and keeps its history. */
 const markRemoved = ({ leadership, instances, ...item }: Application): Application => ({
   ...item,
   leadership: leadership && { ...leadership, holder: null, waiters: [] },

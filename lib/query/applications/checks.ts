@@ -9,7 +9,7 @@ import type { DiscoveredApplication } from './discover'
 export const hasChecks = ({ profile }: DiscoveredApplication): boolean =>
   profile.assess !== undefined || profile.checks !== undefined
 
-/** Desired and actual state of an application after a revision. */
+/** Compares an application's desired and actual state as of a revision, using the checks of its profile. */
 export async function checksAt(source: EpochSource, found: DiscoveredApplication, revision: bigint): Promise<Check[]> {
   const { assess, checks = [] } = found.profile
   const keys = applicationKeys(source, found.root)

@@ -62,7 +62,7 @@ export async function discover(
     limit: keysPerResource,
     liveAt: { epoch, revision: toRevision },
   })
-  // One page for each resource, so that a busy lock cannot hide an election.
+  // Each resource gets its own query limit, so that a busy lock's deletions cannot crowd out an election's.
   const deleted = await Promise.all(
     present.map((resource) =>
       reader.changes(
@@ -78,7 +78,7 @@ export async function discover(
   for (const key of [...keys.keys()].sort()) {
     for (const { profile, rule } of rules.get(keys.get(key) ?? '') ?? []) {
       const match = patternOf(rule)(key, null)
-      // A rule without a value check is recognized only by its root, so skip it under any other root.
+      // If a rule does not check the value, only its `root` pattern identifies the application, so that must match.
       if (match === null || (rule.value === undefined && rule.root?.test(match.root) === false)) continue
       add(found, key, match.root, profile, rule)
       break

@@ -8,7 +8,7 @@ import { readGroup } from './readGroup'
 
 export type Leadership = NonNullable<Application['leadership']>
 
-/** A range that starts with the state after `from` and ends with `toRevision`, whose state lasts until `toMs`. */
+/** A range of history. Its initial state is the one after `from`. The state at `toRevision` lasts until `toMs`. */
 export interface Span {
   readonly from: RecordedTime
   readonly toRevision: bigint
@@ -61,7 +61,7 @@ export async function readLeadership(
   return { leadership: { kind, holder, waiters, terms, changes }, truncated }
 }
 
-/** Refines the times of changes that were not seen live. */
+/** Replaces the estimated times of backfilled holder changes with the application's own timestamps, if known. */
 async function withRefinedTimes(
   source: EpochSource,
   standings: readonly HolderState[],

@@ -15,7 +15,7 @@ export interface LeaseHistory {
 
 const rowsLimit = 2_000
 
-/** Controllers append a random ID to their host name. */
+/** Removes the random ID that a controller appends to its host name in a Lease's holder identity. */
 export const shortHolder = (holder: string | null): string | null =>
   holder?.replace(/_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '') ?? null
 
@@ -29,7 +29,7 @@ export async function readLeaseChanges(
   const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })
   const leases = new Map<string, LeaseHistory>()
   const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
-  // The time of a backfilled change comes from the Lease itself.
+  // A backfilled change takes its time from the Lease itself, so only the time of a resync is an estimate.
   const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null

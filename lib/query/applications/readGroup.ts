@@ -11,7 +11,7 @@ const eventsLimit = 1_000
 export interface GroupHistory {
   readonly start: ReplayStart
   readonly events: readonly ClaimEvent[]
-  /** The history starts later than requested, or has too many keys. */
+  /** True if a limit was reached: `start` is later than requested, or some keys were not read. */
   readonly truncated: boolean
 }
 
@@ -56,7 +56,7 @@ export async function readGroup(
     newest({ ...within, ops: ['create', 'delete'] }, eventsLimit),
     rule.role === 'lock' ? [] : newest({ ...within, ops: ['update'], significances }, eventsLimit),
   ])
-  // A full page does not reach back to `from`, so the initial state is read where that page ends.
+  // A full page may omit older changes, so the history then starts at the page's oldest change instead of `from`.
   const [cut] = pages
     .flatMap((rows) => (rows.length === eventsLimit ? (rows.at(-1) ?? []) : []))
     .sort((a, b) => Number(b.revision - a.revision))

@@ -12,7 +12,7 @@ export async function spansWithin(
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
   nowMs: number,
 ): Promise<{ readonly source: EpochSource; readonly span: Span }[]> {
-  // A gap in some Kubernetes resources does not concern applications.
+  // Gaps with `keyPrefixes` affect only some Kubernetes resources, so applications can ignore them.
   const gaps = cluster.gaps.filter(({ keyPrefixes }) => keyPrefixes === undefined)
   const ranges = stateCoverage({ ...cluster, gaps }, snapshotOf(cluster, nowMs))
   const spans = await Promise.all(

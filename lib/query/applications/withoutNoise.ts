@@ -17,7 +17,7 @@ export function recognizeVersions(cluster: ClusterRow, versions: readonly (Value
   return recognize(profilesOf(cluster), { key: textOfBytes(row.key) ?? '', leaseId: row.leaseId, values })
 }
 
-/** The fields of a configuration that every save changes. */
+/** Returns the noise of a configuration key: fields that its profile ignores, because every save changes them. */
 export function noiseOf(cluster: ClusterRow, versions: readonly (ValueRow | null)[]): readonly string[] {
   const rule = recognizeVersions(cluster, versions)?.rule
   return rule !== undefined && typeOf(rule) === 'configuration' ? (rule.noise ?? []) : []

@@ -40,7 +40,7 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<Au
   }
 }
 
-/** Conclusions about a user are drawn only if there is a single candidate. */
+/** Returns the request behind a change, or null if several users could have made it, so that none is blamed. */
 const soleRequest = (found: ChangeAuthor | undefined) => (found && found.certainty !== 'oneOf' ? found.request : null)
 
 async function causeChainOf(

@@ -45,7 +45,7 @@ export async function causeOf(
   }
   if (isGarbageCollector) return newest(filter, (change) => change.op === 'delete' || isDeletionRequest(change))
   const changes = await before(filter)
-  // A write by another controller counts as a cause even if it is not classified as a spec change, as with ReplicaSets.
+  // Any write to the owner by another controller is a cause too. ReplicaSet writes may not count as spec changes.
   const authors = await scope.reader.authorsOf(cluster, changes)
   const byOtherController = new Set(
     authors

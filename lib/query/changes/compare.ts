@@ -112,7 +112,7 @@ function alive(row: ChangeRow | null): ChangeRow | null {
   return row === null || row.op === 'delete' ? null : row
 }
 
-/** If there was exactly one change, its stored summary is reused. Otherwise, the two values are compared. */
+/** Summarizes a difference. Reuses the stored summary if the key changed once, and otherwise compares the values. */
 async function describe(
   scope: Scope,
   cluster: ClusterRow,
@@ -138,7 +138,7 @@ async function describe(
   )
 }
 
-/** Uses the nearest retained version. If heartbeats were pruned, that version is usually a heartbeat too. */
+/** Guesses the significance from the nearest retained version. A pruned heartbeat's neighbour is usually one too. */
 function significanceOf({ before, after }: DifferenceRow): CompareItem['significance'] {
   return (after ?? before)?.significance ?? 'none'
 }

@@ -99,7 +99,7 @@ interface Pair {
   readonly to: KeyAtRow | undefined
 }
 
-/** Pairs two sorted batches by key. Stops where a full batch ends, because its next batch may have matches. */
+/** Pairs two sorted batches by key. Keys past the end of a full batch wait, as their match may be in the next batch. */
 export function pairByKey(
   from: readonly KeyAtRow[],
   to: readonly KeyAtRow[],

@@ -30,7 +30,7 @@ interface CacheEntry {
   readonly pods: readonly DeletionRequest[]
 }
 
-/** Deletions are reported only after minutes, so the cache is refreshed at this interval. */
+/** A deletion counts as stuck only after minutes, so results can be cached for this long. */
 const cacheTtlMs = 60_000
 /** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
@@ -58,7 +58,7 @@ export async function deletionRequests(
     for (const row of rows) {
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const before = found.get(id)?.row
-      // Every change to a terminating redacted object repeats the request in its summary, so keep the first one.
+      // Every later change to a redacted object repeats the deletion request in its summary. Keep the first change.
       const isSameObject = row.createRevision !== 0n && before?.createRevision === row.createRevision
       found.set(id, { row: isSameObject ? before : row, goneMs: null })
     }
@@ -81,7 +81,7 @@ const significances = ['spec', 'metadata', 'status'] as const
 /** Covers Deployment, ReplicaSet and Pod, plus one level for a custom resource that owns them. */
 const maxOwnerDepth = 4
 const maxObjects = 200_000
-/** The kubelet reports that a Pod has stopped shortly after its grace period ends. */
+/** A Pod is stuck this long after its grace period. A working kubelet confirms the stop sooner. */
 const overdueMs = 60_000
 
 /** Returns the terminating Pods that still exist after their grace period. */
@@ -132,7 +132,7 @@ export async function deletions(scope: Scope, input: InputOf<'deletions'>): Prom
   return { items: items.sort((a, b) => (a.since < b.since ? -1 : 1)), nextCursor: null }
 }
 
-/** The finalizers are unknown, because they are part of the redacted value. */
+/** Describes the pending deletion of a redacted object. Its finalizers are unknown, because they are in the value. */
 function redactedItem(row: ChangeRow): PendingDeletion {
   return {
     ...identityOf(row),
@@ -159,7 +159,7 @@ function itemOf(row: ChangeRow, object: JsonObject): PendingDeletion {
   }
 }
 
-/** `deletionTimestamp` is the end of the grace period, so subtract that period. */
+/** Returns when the deletion was requested: `deletionTimestamp` minus the grace period, which it includes. */
 function requestedAtMs(object: JsonObject): number | null {
   const ms = deletionTimestampMs(object)
   return ms === null ? null : ms - (integerAt(objectAt(object, 'metadata'), 'deletionGracePeriodSeconds') ?? 0) * 1000
@@ -169,7 +169,7 @@ function deletionTimestampMs(object: JsonObject): number | null {
   return timeAt(objectAt(object, 'metadata'), 'deletionTimestamp')
 }
 
-/** A Namespace's conditions list the remaining objects and their finalizers. */
+/** Explains what else a deletion waits for: a Pod's node, or the remaining content that a Namespace's status lists. */
 function remarksOf(object: JsonObject, hasFinalizers: boolean): string[] {
   const node = object.kind === 'Pod' && !hasFinalizers ? textAt(objectAt(object, 'spec'), 'nodeName') : null
   if (node) return [`the node ${node}, which has not confirmed that the Pod stopped`]

@@ -54,7 +54,7 @@ async function exportTransaction(scope: Scope, cluster: ClusterRow, input: Input
   const key = onlyKey(input)
   const range = key === null ? prefixRange(prefixOf(input)) : keyRange(key)
   const point = await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range })
-  // Both ends must be known, or keys that are not recorded yet would count as absent.
+  // The current state must be fully recorded too. Otherwise, keys that are not recorded yet would count as absent.
   await resolveCoveredPoint(scope, cluster, 'now', { range })
   const plan = await planRollback(scope, cluster, { range, to: point, isOneKey: key !== null })
   const heading = [

@@ -9,8 +9,8 @@ import { keyFieldsOf } from '../common/keyBytes'
 import { entriesOf, fingerprintOf, secretMetadataOf } from '../values/value'
 
 /**
- * Pure functions that format a recorded version for export. For a Secret, both formats contain only fingerprints and
- * lengths. The YAML has no document for it, because applying one would overwrite the real Secret with empty data.
+ * Pure functions that format a key's value for an NDJSON or YAML export. Both show only a Secret's fingerprints and
+ * lengths. The YAML has no document for a Secret, because applying one would overwrite the real data with nothing.
  */
 
 /** Formats a key as recorded, as one NDJSON line that includes the newline. */
@@ -78,7 +78,7 @@ export function restorePart(
     const note = presented.note === null ? [] : ['some bytes cannot be decoded and are not in this document']
     return { kind: 'object', text: `---\n${[...comments, ...note].map(comment).join('')}${printYaml(object)}` }
   }
-  // It is a comment, so that a placeholder or an incomplete object is never applied by accident.
+  // The object is commented out, so that a placeholder or an incomplete object is never applied by accident.
   const lines = [...comments, ...obstacles, '---', ...printYaml(object).trimEnd().split('\n')]
   return { kind: 'withheld', text: lines.map(comment).join('') }
 }
@@ -115,14 +115,14 @@ function withheld(
   }
 }
 
-/** Values that no user can fill in, by the Secret's type. */
+/** Advice by Secret type, for Secrets whose values a tool generates and a user cannot fill in. */
 const generatedSecrets: Readonly<Record<string, string>> = {
   'helm.sh/release.v1':
     "this is Helm's release history, which cannot be filled in: run helm upgrade --install after the rollback",
   'bootstrap.kubernetes.io/token': 'this is a bootstrap token: run kubeadm token create for a new one',
 }
 
-/** A deleted Secret without its values. It is a comment, so that a placeholder is never applied by accident. */
+/** Returns a template for re-creating a deleted Secret. It is commented out, so placeholders are never applied. */
 function secretToFillIn(row: ValueRow, name: string): string {
   const secret = secretMetadataOf(row)
   const generated =

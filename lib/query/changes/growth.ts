@@ -35,7 +35,7 @@ export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<Re
   }
 }
 
-/** Returns the start of the range or, if that is later, the start of the gapless history that ends at `to`. */
+/** Returns the revision at `fromMs`, but no earlier than the start of the gapless history that contains `to`. */
 async function startOf(scope: Scope, cluster: ClusterRow, fromMs: number, to: RevisionAt): Promise<RevisionAt> {
   const covered = stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).find(
     ({ epoch, fromRevision, toRevision }) =>

@@ -15,9 +15,9 @@ import { structuralDiff } from '../values/structuralDiff'
 
 const [pageSize, maxPages] = [2_000, 10]
 const maxWritesPerKey = 100
-/** Most busy objects never repeat a value. This many writes are read to rule them out. */
+/** Only this many of an object's writes are read at first, because most busy objects never repeat a value. */
 const sampleSize = 12
-/** Fewer reversions may be a user who rolls back a deployment. */
+/** A conflict needs this many returns to an earlier value. Fewer may just be a user rolling back a deployment. */
 const minReversions = 4
 const existence = '(existence)'
 
@@ -110,7 +110,7 @@ async function mostRevertedField(reader: Reader, cluster: ClusterRef, changes: r
     for (const [field, value] of steps[at] ?? [])
       byField.set(field, [{ atMs, manager, value }, ...(byField.get(field) ?? [])])
   }
-  // A shorter path is the field itself, and a longer one is often its copy in an annotation.
+  // On a tie, the shorter path wins, because the longer one is often a copy of the field in an annotation.
   const [most] = [...byField]
     .filter(([field, writes]) => !isAutoscaling(field, writes))
     .map(([field, writes]) => ({ field, writes, turns: reversionsOf(writes).length }))
@@ -136,7 +136,7 @@ async function fieldsSetBy(
     .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)])
 }
 
-/** Helm and Argo CD create and delete a hook with every deployment. */
+/** Whether the object is a Helm or Argo CD hook. Every deployment re-creates its hooks, which is not a conflict. */
 function isHook(object: JsonObject | null | undefined): boolean {
   return Object.keys(labelsIn(metadataOf(object ?? {}), 'annotations')).some((name) =>
     /^(helm\.sh|argocd\.argoproj\.io)\/hook$/.test(name),

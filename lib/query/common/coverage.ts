@@ -63,7 +63,7 @@ function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 
   return found
 }
 
-/** Resynced keys keep their own revisions inside a gap, so those revisions do not mark the start of the history. */
+/** Returns where an epoch's history starts. A leading gap counts, because resynced keys have revisions inside it. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]
@@ -83,7 +83,7 @@ export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {
     .sort((a, b) => (a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : 0))
 }
 
-/** While the collector is live, the state is known up to its last snapshot, minus its lag, even without new changes. */
+/** Returns the time up to which a live collector confirms the state: its last snapshot's time minus its lag. */
 function seenUntilMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): number | null {
   if (snapshot?.document.state !== 'live') return null
   const { revision: head, lagMs } = snapshot.document

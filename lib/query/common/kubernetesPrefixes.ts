@@ -5,7 +5,7 @@ import type { Scope } from './scope'
 
 const recorded = z.object({ kubernetesPrefixes: z.array(z.string()) })
 
-/** A cluster that is not configured here keeps the prefixes with which it was last recorded. */
+/** Returns a cluster's Kubernetes key prefixes: the configured ones, or else those it was last recorded with. */
 export const kubernetesPrefixesOf = (scope: Scope, cluster: ClusterRow): readonly string[] =>
   scope.redacted?.[cluster.name]?.kubernetesPrefixes ??
   recorded.safeParse(cluster.snapshot?.document).data?.kubernetesPrefixes ??

@@ -4,7 +4,7 @@ import type { ChangeFilter, ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 import type { Scope } from './scope'
 
-/** Reports what retention has pruned. Every response that may be incomplete as a result includes this. */
+/** Reports what retention has pruned. A response includes this report if pruning may have made it incomplete. */
 
 /** The maximum number of removed ranges that are listed for one key. */
 const maxRemovedRanges = 1_000

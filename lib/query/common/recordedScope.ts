@@ -9,7 +9,7 @@ import type { Scope } from './scope'
 const scopeOfEpoch = (cluster: ClusterRow, epoch: number) =>
   cluster.epochs.find((one) => one.epoch === epoch)?.scope ?? null
 
-/** Returns a test for whether all of these epochs record a key. Whether a key outside the scope exists is unknown. */
+/** Returns a test for whether a key is in the recorded scope of all these epochs. Nothing is known of other keys. */
 export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly number[]): (key: Uint8Array) => boolean {
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const filters = epochs.map((epoch) => scopeFilter(scopeOfEpoch(cluster, epoch), prefixes))

@@ -2,7 +2,7 @@ import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 
-/** The collector's latest snapshot of a cluster, after validation. */
+/** The latest status report that the collector stored for a cluster, after validation. It is not an etcd snapshot. */
 export interface RecordedSnapshot {
   readonly document: ClusterSnapshot
   readonly atMs: number
@@ -10,22 +10,22 @@ export interface RecordedSnapshot {
   readonly fresh: boolean
 }
 
-/** The collector writes every two seconds, so a slow write does not explain five seconds without a snapshot. */
+/** An older snapshot is stale. The collector writes every two seconds, so this leaves room for one slow write. */
 export const staleAfterMs = 5_000
 
 export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
   const stored = storedSnapshot(row, nowMs)
   const { archivedMs = null } = row
   if (archivedMs === null) return stored
-  // A cluster that another instance records is not archived, and an imported one already is.
+  // Keep a fresh snapshot: either another instance still records the cluster, or it is an import that says `archived`.
   if (stored?.fresh && stored.document.state !== 'stopped') return stored
   if (stored !== null && stored.atMs > archivedMs + rolloutMs) return stored
   return archivedSnapshot(stored?.document, stored?.atMs ?? archivedMs)
 }
 
 /**
- * Replicas receive a new configuration one at a time. If an instance records a removed cluster for longer than this, it
- * does so on purpose, and its failure must be shown.
+ * How long a new configuration may take to reach all replicas. An instance that records an archived cluster for longer
+ * than this does so on purpose, so its failure must be shown.
  */
 const rolloutMs = 15 * 60_000
 
@@ -37,7 +37,7 @@ function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null
   return { document: parsed.data, atMs: row.snapshot.atMs, fresh }
 }
 
-/** Keeps what identifies the cluster and its history. Nothing is known about its current health. */
+/** Builds an archived cluster's snapshot. It keeps the identity and last revision, and leaves the health unknown. */
 function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): RecordedSnapshot {
   const { version = null, clusterId = null, storedRevision = null, labels = {} } = last ?? {}
   const document: ClusterSnapshot = {

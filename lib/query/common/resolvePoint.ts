@@ -13,7 +13,7 @@ import type { Scope } from './scope'
 export interface ResolvedPoint {
   readonly epoch: number
   readonly revision: bigint
-  /** Set if the complete state at this point is unknown. The state of a single key may still be known. */
+  /** The error to throw if the caller needs all keys but this point is not fully recorded. Otherwise null. */
   readonly uncovered: ScopeError | null
 }
 
@@ -79,7 +79,7 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   return found
 }
 
-/** A change of scope starts an epoch but keeps the revision numbers, so an earlier revision is not ambiguous. */
+/** Finds the epoch that has a revision. Revision numbers continue when a change of scope starts a new epoch. */
 function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
   const isEarlier = row.gaps.some(
     (gap) => gap.epoch === epoch.epoch && gap.reason === earlierScope && revision < gap.toRevision,
@@ -126,7 +126,7 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, paramete
   )
   if (within) {
     const found = await scope.reader.revisionAt(row, within.epoch, atMs)
-    // The keyspace was read at the end of the gap before any later change was seen, so clamp to the range's start.
+    // A range after a gap starts with a full keyspace read, so a time within it never maps to an earlier revision.
     const revision = found === null || found < within.fromRevision ? within.fromRevision : found
     return { epoch: within.epoch, revision: minBigInt(revision, within.toRevision), uncovered: null }
   }

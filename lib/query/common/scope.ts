@@ -16,7 +16,7 @@ export interface Scope {
   readonly filePolicies?: Readonly<Record<string, RetentionPolicy>>
   /** The configured redaction rules, by cluster. */
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
-  /** Absent in a process that serves no HTTP. */
+  /** The status of the audit webhook. Absent in a process that serves no HTTP. */
   readonly webhook?: AuditWebhook | undefined
 }
 

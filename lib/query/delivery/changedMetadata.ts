@@ -4,7 +4,7 @@ import type { ChangeRow, ClusterRef } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 
-/** The labels and annotations of the object that a change wrote or deleted. Those of a Secret come from its fingerprint. */
+/** Returns the labels and annotations of a changed or deleted object. A Secret's are stored with its fingerprint. */
 export async function changedMetadata({ reader }: Scope, cluster: ClusterRef, { op, epoch, key, revision }: ChangeRow) {
   const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
   const secret = row?.fingerprint ? readFingerprint(row.fingerprint).secret : null

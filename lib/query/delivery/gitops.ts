@@ -33,7 +33,7 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<Gi
   if (change === undefined || change.origin !== 'watch' || !['spec', 'metadata'].includes(change.significance))
     return unmanaged
   const { labels, annotations, isOwned } = await changedMetadata(scope, cluster, change)
-  // Operators copy labels and annotations to the objects that they own.
+  // An owned object is not attributed to a tool, because operators copy their labels and annotations to it.
   const found = isOwned ? null : sourceOf(change.name, labels, annotations)
   if (found === null) return unmanaged
   const history = new History(scope, cluster, change)

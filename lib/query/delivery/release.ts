@@ -88,7 +88,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   }
 }
 
-/** Helm annotates what it owns, except for hooks. Others can write to the same objects meanwhile. */
+/** Whether this Helm operation made the change. Helm annotates its objects, except hooks, but others edit them too. */
 async function belongsTo(
   scope: Scope,
   cluster: ClusterRow,

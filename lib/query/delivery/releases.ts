@@ -5,7 +5,7 @@ import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Helm keeps one Secret per release revision. Its name and labels are sufficient, so the payload is never stored. */
+/** Helm keeps a Secret per release revision. Its payload is never stored, so releases come from names and labels. */
 
 export const releasePrefix = 'sh.helm.release.v1.'
 const maxWrites = 5_000
@@ -21,7 +21,7 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     ...(only && { namespaces: [only.namespace] }),
   }
   const rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: maxWrites, after: null })
-  // A reinstall uses the same Secret names again.
+  // A reinstall reuses the Secret names, so writes are grouped by lifetime: each creation starts a new group.
   const lifetimes: ChangeRow[][] = []
   const open = new Map<string, ChangeRow[]>()
   for (const row of rows.toReversed()) {
@@ -42,9 +42,9 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     const [, name, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(first?.name ?? '') ?? []
     if (first === undefined || name === undefined || (only !== undefined && name !== only.name)) return []
     const ended = writes.find((row) => !statusOf(row)?.startsWith('pending'))
-    // Versions before format 6 have no labels, so the end of their operation is unknown.
+    // Before database format 6, a Secret's labels were not stored, so the end of those Helm operations is unknown.
     const complete = first.op === 'create' && first.origin === 'watch' && statusOf(first) !== null
-    // An atomic install that fails goes straight to the uninstall.
+    // A failed `helm install --atomic` goes straight to `uninstalling`, so that status means it failed.
     const outcome =
       ended === undefined ? null : complete && statusOf(ended) === 'uninstalling' ? 'failed' : statusOf(ended)
     const status = writes.map(statusOf).findLast((one) => one !== null) ?? null

@@ -2,7 +2,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
 import { type Labels, timeAt } from '../../kubernetes/kinds/identity'
 
-/** How Argo CD and Flux mark the objects that they manage, and how they report a sync. */
+/** The Argo CD or Flux object that manages an object, according to the managed object's labels and annotations. */
 
 export interface Source {
   readonly tool: 'Argo CD' | 'Flux'
@@ -10,7 +10,7 @@ export interface Source {
   readonly resource: string
   readonly namespace: string | null
   readonly name: string
-  /** Helm sets the same label, so the Application must exist. */
+  /** True if only `app.kubernetes.io/instance` names the source. Helm sets that label too, so it needs confirming. */
   readonly isGuessed?: boolean
 }
 
@@ -28,7 +28,7 @@ export function sourceOf(objectName: string | null, labels: Labels, annotations:
   const trackingId = annotations['argocd.argoproj.io/tracking-id']
   if (trackingId !== undefined && !trackingId.endsWith(`/${objectName}`)) return null
   const tracked = trackingId?.split(':')[0] ?? labels['argocd.argoproj.io/instance']
-  // Argo CD renders charts without making a Helm release.
+  // A Helm release annotation rules out Argo CD, which renders charts without making a release.
   if (tracked === undefined && annotations['meta.helm.sh/release-name'] !== undefined) return null
   // An Application outside Argo CD's own namespace is written as namespace_name.
   const [name, namespace = null] = (tracked ?? labels['app.kubernetes.io/instance'] ?? '').split('_').reverse()
@@ -57,7 +57,7 @@ export function syncAt({ tool }: Source, object: JsonObject, atMs: number, isLat
   const status = objectAt(object, 'status')
   if (tool === 'Flux') {
     const isRunning = conditionsOf(object)?.some((one) => one.type === 'Reconciling' && one.status === 'True') ?? false
-    // A short reconciliation is first reported by the version that ends it.
+    // Trust a reconciliation that was running at the change, or the first finished one after it, if it was short.
     const revision = isRunning !== isLater ? textAt(status, 'lastAttemptedRevision') : null
     return revision === null
       ? null

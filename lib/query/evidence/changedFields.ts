@@ -9,7 +9,7 @@ import { structuralDiff } from '../values/structuralDiff'
 import { secretMetadataOf } from '../values/value'
 
 export interface ChangedFields {
-  /** The empty path is the whole value. */
+  /** The changed fields. An empty path stands for the whole value. */
   readonly fields: readonly DiffResponse['changes'][number][]
   /** Why `fields` does not fully describe the change. Null if it does. */
   readonly note: string | null
@@ -52,10 +52,10 @@ function contentOf(row: ValueRow | null): { value: unknown; note: string | null 
     return { value, note: 'The value is redacted.' }
   }
   const { encoding, object, text, note } = presentValue(row.key, row.value, row.revision)
-  // An older version may have stored a Secret that was outside the known key prefixes.
+  // An earlier etcdscope release may have stored a Secret unredacted if it was outside the known key prefixes.
   if (isJsonObject(object) && object.kind === 'Secret') return { value: 'redacted', note: 'The value is redacted.' }
   if (encoding === 'kubernetes' && isJsonObject(object)) {
-    // These two change with every write.
+    // `managedFields` and `resourceVersion` are left out, because they change with every write.
     return {
       value: withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion']),
       note,

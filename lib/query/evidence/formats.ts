@@ -4,7 +4,7 @@ import { csvLine } from '../../core/text/csv'
 import type { ChangedFields } from './changedFields'
 import type { limitationsOf } from './limitations'
 
-/** docs/guides/auditing.md describes both formats. */
+/** Opens an export of changes. docs/guides/auditing.md describes the CSV and NDJSON formats. */
 
 export interface Header extends Awaited<ReturnType<typeof limitationsOf>> {
   readonly cluster: string
@@ -43,7 +43,7 @@ const columns = [
   ...['user', 'impersonated_user', 'client', 'confidence', 'candidates', 'field_manager', 'key', 'fields', 'note'],
 ] as const
 
-/** Statements about the export are rows too, because CSV has no comments. */
+/** Formats a CSV row. The export's header, warnings and totals are rows too, because CSV has no comments. */
 const row = (cells: Partial<Record<(typeof columns)[number], string | null | undefined>>) =>
   `${csvLine(columns.map((column) => cells[column] ?? ''))}\r\n`
 

@@ -6,9 +6,9 @@ import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
-/** A live collector confirms its position every few seconds. */
+/** A history that ends this recently is up to date, because a collector confirms its position every few seconds. */
 const currentWithinMs = 10_000
-/** The API server retries a webhook batch for about 90 seconds. */
+/** Audit events can arrive this late, because the API server retries a webhook batch for about 90 seconds. */
 const auditDelayMs = 120_000
 
 /** Everything that can make an export of the history incomplete. */

@@ -5,7 +5,7 @@ import { readSignals } from './readSignals'
 
 /** Returns the ranked causes of a leader change, and caches them indefinitely once they can no longer change. */
 
-/** Until then, later restarts can still make the change part of a rolling restart. */
+/** A leader change's causes are final after this long. Until then, more restarts can reveal a rolling restart. */
 const settledAfterMs = rollingRestartWindowMs + 5 * 60_000
 /** The UI requests the same leader changes on every stream update, so unsettled results are cached briefly. */
 const freshForMs = 5_000

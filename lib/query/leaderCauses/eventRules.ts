@@ -7,7 +7,7 @@ import { leaderOf, type MemberSignals, type Signals, type Span } from './signals
  */
 interface EventRule {
   readonly kind: string
-  /** Whether the rule applies to planned changes or to all others. */
+  /** If true, the rule applies only to planned leader changes. If false, it applies only to the others. */
   readonly planned: boolean
   readonly find: (signals: Signals) => { readonly score: number; readonly evidence: string } | null
 }
@@ -16,9 +16,9 @@ interface EventRule {
 export const rollingRestartWindowMs = 10 * 60_000
 /** Members that start within this time of each other were started together. */
 const togetherMs = 5_000
-/** Polls are one second apart, and one may be in flight. */
+/** A member's state can be observed this late, because polls are one second apart and one may be in flight. */
 const pollSlackMs = 2_500
-/** Process start times come from the member's clock. */
+/** The tolerance for process start times, which come from the member's clock instead of etcdscope's. */
 const clockSlackMs = 2_000
 /** A leader whose WAL writes take this long looks isolated without a network fault. */
 const stalledFsyncS = 0.5
@@ -191,13 +191,13 @@ export const eventRules: readonly EventRule[] = [
   },
 ]
 
-/** Changes per second at which etcd starts to queue on a slow disk, and on a fast one. */
+/** Write rates in changes per second. etcd starts to queue at the first on a slow disk, at the second on a fast one. */
 export const minBurstRate = 200
 const decisiveBurstRate = 10_000
 const burstTimesUsual = 3
 const burstWeight = 0.6
 
-/** When the old leader's next process started. A restart after the member had responded again is a separate event. */
+/** Returns when the old leader restarted, or null. A restart after it had responded again is unrelated. */
 function restartOf(signals: Signals): number | null {
   const leader = leaderOf(signals)
   if (leader === null || leader.respondedMs === null) return null
@@ -212,7 +212,7 @@ function restartOf(signals: Signals): number | null {
   )
 }
 
-/** A scrape after the change found the process that had been running before it. */
+/** Whether the old leader kept running: a scrape after the change found the same process as before it. */
 function hasSameProcess(signals: Signals): boolean {
   const { lastLedMs, change } = signals
   const lifetimes = leaderOf(signals)?.lifetimes ?? []

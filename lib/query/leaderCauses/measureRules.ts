@@ -61,7 +61,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'peer-round-trip',
     signal: 'peerRoundTrip',
-    // The threshold of etcd's upstream alert.
+    // `notable` is the threshold of etcd's upstream alert.
     notable: 0.15,
     decisive: electionTimeoutS,
     timesUsual: 3,
@@ -84,8 +84,8 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'backend-commit',
     signal: 'backendCommit',
-    // The threshold of etcd's upstream alert. Commits do not block the WAL, so they slow applies before they cause an
-    // election.
+    // `notable` is the threshold of etcd's upstream alert. `decisive` is higher than for the WAL, because slow commits
+    // delay applies well before they cause an election.
     notable: 0.25,
     decisive: 2 * electionTimeoutS,
     timesUsual: 3,
@@ -117,7 +117,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'cpu',
     signal: 'cpu',
-    // In cores. The number of cores is unknown, so high usage alone is never conclusive.
+    // The thresholds are in CPU cores. The host's core count is unknown, so high usage alone is never conclusive.
     notable: 0.8,
     decisive: 4,
     timesUsual: 2,

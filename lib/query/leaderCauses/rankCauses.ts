@@ -5,10 +5,10 @@ import type { Signals } from './signals'
 
 export type Cause = LeaderChange['causes'][number]
 
-/** Below this a cause is noise. */
+/** Causes with a lower score are dropped as noise. */
 const minScore = 0.1
 const maxCauses = 8
-/** Once one cause explains the change, weak signals are more likely its effects or coincidence. */
+/** A cause with this score explains the change. Weak signals are then dropped as likely effects or coincidence. */
 const conclusiveScore = 0.9
 const minContributingScore = 0.5
 

@@ -19,9 +19,9 @@ const baselineMs = 60 * minuteMs
 /** The baseline ends this long before the last minute, because the problem may have started earlier. */
 const baselineMarginMs = 30_000
 const scrapeMs = 5_000
-/** Samples from the leaderless period are scraped slightly later. */
+/** Samples are read for this long past an interval, because a scrape reports events slightly after they happen. */
 const scrapeLagMs = 3 * scrapeMs
-/** A shorter interval is one slow response, not an outage. */
+/** A member that was down for less than this had one slow response, not an outage. */
 const minOutageMs = 2_000
 
 export async function readSignals(

@@ -11,7 +11,7 @@ export interface SignalSource {
   readonly counted?: true
 }
 
-/** The signals that rules can use. */
+/** Signals are the etcd metrics that the rules for ranking causes can read. */
 export const signalNames = [
   'walFsync',
   'backendCommit',
@@ -62,7 +62,7 @@ export interface MemberSignals {
   readonly name: string
   /** The intervals in which the member did not respond. */
   readonly down: readonly Span[]
-  /** The intervals in which it responded but followed no leader. This includes a deposed, unaware leader. */
+  /** The intervals in which the member responded but followed no leader, or wrongly believed that it still led. */
   readonly leaderless: readonly Span[]
   /** When the member was first seen responding at or after the change. Null if it was not. */
   readonly respondedMs: number | null

@@ -10,9 +10,9 @@ export interface BackupHistory {
   readonly lastMs: number | null
 }
 
-/** etcd's snapshot duration histogram is unsuitable: it also counts transfers to lagging members. */
+/** Counts Snapshot calls. etcd's snapshot duration histogram would also count transfers to lagging members. */
 const snapshots = { metric: 'grpc_server_handled_total', labels: { grpc_method: 'Snapshot', grpc_code: 'OK' } }
-/** Positive in every scrape of a working member. */
+/** This metric is positive in every scrape of a working member, so its samples show when scraping took place. */
 export const scrapeMarker = 'etcd_server_has_leader'
 
 const searchedMs = 90 * 86_400_000
@@ -20,7 +20,7 @@ const searchedMs = 90 * 86_400_000
 const coarseStepMs = 600_000
 const fineStepMs = 1_000
 const cachedMs = 5_000
-/** A scrape is stored shortly after its timestamp. */
+/** Each search overlaps the previous one by this much, because a scrape is stored shortly after its timestamp. */
 const overlapMs = 60_000
 
 const cache = new WeakMap<StoreReader, Map<number, BackupHistory & { readonly atMs: number }>>()
@@ -30,7 +30,7 @@ export async function backupOf(reader: StoreReader, cluster: ClusterRef, nowMs: 
   return sinceMs === null ? null : { lastSnapshotAt: timeOrNull(lastMs), observedSince: timeOf(sinceMs) }
 }
 
-/** After the first call, only the time since the previous call is searched. */
+/** Finds the last snapshot up to `atMs`. Results are cached, so a later call searches only the time since then. */
 export async function backupHistory(reader: StoreReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
   if (!cache.has(reader)) cache.set(reader, new Map())
   const cached = cache.get(reader)?.get(cluster.id)

@@ -30,7 +30,7 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
     fromName: row.fromName,
     toMemberId: row.toMemberId,
     toName: row.toName,
-    // For a handover, the stored bound measures only the polling interval.
+    // A planned handover has no leaderless time. Its stored value only reflects the polling interval.
     leaderlessMs: row.planned ? 0 : row.leaderlessMs,
     classification: classificationOf(row),
     planned: row.planned,

@@ -55,7 +55,7 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<Re
   }
 }
 
-/** A catalogued metric without samples results in an empty chart. An unknown metric is a BAD_REQUEST. */
+/** Looks up a metric. `known` is false if it is in the catalogue but has no samples. Other names are a BAD_REQUEST. */
 async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof clusterOf>>, name: string) {
   const recorded = (await recordedMetrics(scope, cluster)).find((metric) => metric.name === name)
   if (recorded) return { ...recorded, known: true }

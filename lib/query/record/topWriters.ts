@@ -26,7 +26,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
   return { items, nextCursor: null }
 }
 
-/** Returns the total bytes, including unlisted writers. There are only three operations, so the top three cover all. */
+/** Returns the bytes written by all writers. It sums the top three operations, which are all that exist. */
 async function bytesWritten(
   scope: Scope,
   cluster: Awaited<ReturnType<typeof clusterOf>>,

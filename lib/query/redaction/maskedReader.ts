@@ -40,7 +40,7 @@ export function maskedReader(
     return row && replacement ? { ...row, ...replacement, isMasked: true } : row
   }
 
-  /** Returns the same row if nothing changes, because `valueWritten` recognizes its own rows. */
+  /** Returns the original row object if nothing is masked, because the store can read that row's value directly. */
   async function maskChange(cluster: ClusterRef, row: ChangeRow, readsValue: boolean): Promise<ChangeRow> {
     const value = readsValue && row.op !== 'delete' ? await reader.valueWritten(cluster, row) : null
     const replacement = await (await maskerOf(cluster)).mask({ ...row, value })
@@ -56,7 +56,7 @@ export function maskedReader(
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       for (const row of rows) {
         const masked = await maskChange(cluster, row, covers(row.key))
-        // A search must not confirm a guess of the hidden text.
+        // Match the search against the masked summary again, so that a hit cannot confirm a guess of the hidden text.
         const text = masked === row ? needle : `${Buffer.from(row.key)}\n${masked.summary}`.toLowerCase()
         if (text.includes(needle)) found.push(masked)
       }
@@ -104,11 +104,11 @@ export function maskedReader(
     return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
   }
 
-  // The reader replaces its own methods after a failover, so they must be looked up on each call.
+  // Inherit from the reader instead of copying its methods, because it replaces them after a failover.
   return Object.assign(Object.create(reader), masked)
 }
 
-/** Detects by fingerprint that a value stored before a rule equals a redacted one, which the store cannot do. */
+/** Whether both sides have equal fingerprints after masking. The store cannot tell if only one was stored redacted. */
 function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
   const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))
   return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'

@@ -8,13 +8,13 @@ import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../s
 export interface Masker {
   /** Null if the change stays as it is. */
   mask(change: StoredChange): Promise<Replacement | null>
-  /** Whether the summary can quote something that a rule for this key redacts. */
+  /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
 }
 
-/** `reader` must not mask. */
+/** `reader` must return the values as stored, so it cannot be a `maskedReader`. */
 export function createMasker(
   reader: Pick<StoreReader, 'valueAt'>,
   cluster: ClusterRef,
@@ -48,7 +48,7 @@ export function createMasker(
       ...{ previous: before?.value ?? null, previousFingerprint: before?.fingerprint ?? null },
     })
 
-  /** The summary of a version without credentials can quote an earlier credential only if the field was removed. */
+  /** Whether the summary may quote a credential that this change removed, although the new value has none. */
   async function quotesRemoved(change: StoredChange): Promise<boolean> {
     const { key, value, summary, op } = change
     if (op !== 'update' || !/→ (unset|"")|\] removed/.test(summary ?? '')) return false
@@ -75,7 +75,7 @@ export function createMasker(
       const previous =
         stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
       const now = describe(key, value, leaseId, previous, change.op === 'create')
-      // Whether a write bypassed the API server depends on when it was observed, so it cannot be derived again.
+      // Keep the stored mark of a write that bypassed the API server. It could only be detected during recording.
       const wasOutside = change.summary?.startsWith(outsideWritePrefix) && !now.summary?.startsWith(outsideWritePrefix)
       const summary = wasOutside ? `${outsideWritePrefix}: ${now.summary}` : now.summary
       if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }

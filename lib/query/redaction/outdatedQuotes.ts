@@ -9,9 +9,9 @@ export interface Quote {
 const maxChanges = 200
 
 /**
- * Returns the change summaries that an alert can quote and that the current rules redact, longest first. Earlier
- * transitions and notifications quote earlier changes, so the key's history is read back to the start of the alert.
- * `reader` must not mask.
+ * Returns the change summaries that an alert may quote and that the current rules redact, longest first. The alert's
+ * earlier transitions and notifications quote earlier changes, so the key's history is read back to the alert's start.
+ * `reader` must return the values as stored, so it cannot be a `maskedReader`.
  */
 export async function outdatedQuotes(
   reader: Pick<StoreReader, 'changes' | 'valueWritten'>,
@@ -25,7 +25,7 @@ export async function outdatedQuotes(
   if (masker.covers(key)) {
     const page = { order: 'desc', limit: maxChanges, after: null } as const
     const changes = await reader.changes(cluster, { key, toRevision: revision }, page)
-    // Retention has removed the change, so the quote cannot be checked.
+    // If retention has removed the change, its summary cannot be checked, so all of it is hidden.
     if (changes[0]?.revision !== revision) quotes.set(summary, 'changed')
     for (const change of changes) {
       const value = change.op === 'delete' ? null : await reader.valueWritten(cluster, change)

@@ -6,7 +6,7 @@ import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { listKeysIn } from '../restore/exportTarget'
 
-/** These resources are copies, bookkeeping or schemas. A rule for a Pod template also covers its copies. */
+/** The scan skips Secrets, bookkeeping, schemas and copies of Pod templates, which a rule for the template covers. */
 const skipped =
   /^\/?[^/]+\/(secrets|events|leases|masterleases|minions|replicasets|controllerrevisions|endpointslices|services\/endpoints|apiextensions\.k8s\.io)\//
 const limits = { values: 20_000, bytes: 256 * 1024 * 1024, findings: 200, examples: 3 }

@@ -8,7 +8,7 @@ import type { KeyRange } from '../common/keyBytes'
 import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 
-/** Restores `value`, or deletes the key if it is null. `modRevision` is the current one, or 0n if absent. */
+/** Restores `value`, or deletes the key if `value` is null. `modRevision` is the key's current one, or 0n if absent. */
 export interface Write {
   readonly key: Uint8Array
   readonly value: Uint8Array | null
@@ -22,7 +22,7 @@ export interface RollbackPlan {
   readonly leftOut: readonly { readonly key: Uint8Array; readonly reason: string }[]
 }
 
-/** The plan is built in memory, so that nothing is sent before it is complete. */
+/** The plan's size is limited, because it is built in memory so that nothing is sent before it is complete. */
 const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
 
 /** Plans the writes that return a range of plain keys from the newest recorded state to an earlier one. */
@@ -84,7 +84,7 @@ function skipReason(
   if (versions.some(({ leaseId }) => leaseId !== 0n)) return 'leased'
   if (earlier !== null && (earlier.value === null || earlier.fingerprint !== null))
     return 'redacted, the earlier value is not stored in full'
-  // The deletion could not be undone from the history.
+  // The key is not deleted, because its value is redacted and so could not be restored from the history.
   if (earlier === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
   const found = recognizeVersions(cluster, versions)
   const isState = found !== null && typeOf(found.rule) !== 'configuration'

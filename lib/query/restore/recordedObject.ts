@@ -9,7 +9,7 @@ export function recordedObject(row: ValueRow): JsonObject | null {
   return presented?.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
 }
 
-/** A redacted value has no readable labels, so it is matched by name. */
+/** Whether an object belongs to the application. A redacted object has no readable labels, so its name must match. */
 export function isOfApp(row: ValueRow, app: string): boolean {
   const object = recordedObject(row)
   return object === null ? row.name === app : belongsToApp(object, app)

@@ -4,7 +4,7 @@ import type { RollbackPlan, Write } from './plainRollback'
 
 /** etcd's defaults for `--max-txn-ops` and `--max-request-bytes`. */
 const limits = { operations: 128, bytes: 1.5 * 1024 * 1024 } as const
-/** More than the protobuf framing of one comparison and one operation. */
+/** An upper bound on the protobuf framing that one write adds: one comparison and one operation. */
 const overheadBytes = 64
 
 /** Quotes like Go's `%q`, which etcdctl parses. The result is printable ASCII, so it survives any editor and locale. */
@@ -51,7 +51,7 @@ function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly st
     .join('')
 }
 
-/** etcdctl has no comments, but it stops reading after the third empty line, so the notes follow there. */
+/** Formats the input for `etcdctl txn`. It allows no comments, so the notes come last, where it has stopped reading. */
 export function txnFile(plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   if (batches.length > 1) {
@@ -62,7 +62,7 @@ export function txnFile(plan: RollbackPlan, heading: readonly string[]): string 
   return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])
 }
 
-/** The commands are wrapped in a function, so that a truncated file runs nothing. */
+/** Formats a shell script of several transactions. They run from a function, so a truncated file runs nothing. */
 export function txnScript(plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   const run = (failure: string, text: string) => `  txn '${failure}' "$@" <<'TXN'\n${text}TXN\n`

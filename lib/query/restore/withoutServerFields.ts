@@ -11,7 +11,7 @@ export function withoutServerFields({ encoding, object }: Pick<PresentedValue, '
   return restorableObject(object, null)?.object ?? object
 }
 
-/** Returns null for an object created by an owner or the control plane, whose name differs per cluster. */
+/** Keeps only user-set fields. Returns null if an owner or the control plane made the object, as its name varies. */
 export function userSpecifiedFields(object: JsonObject): JsonObject | null {
   const restorable = restorableObject(object, null)
   return restorable === null || restorable.leftOut !== null ? null : restorable.object

@@ -79,7 +79,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   }
 }
 
-/** An unwritable database also stops snapshots, so report its error instead if there is one. */
+/** If the database is not writable, that is why the snapshot is stale, so this returns the write error instead. */
 async function preferWriteError({ reader }: Scope, staleness: string | null): Promise<string | null> {
   return staleness === null ? null : ((await reader.writeError()) ?? staleness)
 }

@@ -3,12 +3,12 @@ import type { Scope } from '../common/scope'
 import { isScaling, rolloutsAsOf } from '../workloads/rolloutSpans'
 import { type Family, family, type Sample } from './prometheusText'
 
-/** One short-lived series for each leader change and rollout. Its value is the time at which Grafana draws it. */
+/** Each leader change and rollout gets a short-lived series. Its value is the event's time, for Grafana annotations. */
 
 export const leaderChangeMetric = 'etcdscope_leader_change_timestamp_seconds'
 export const rolloutMetric = 'etcdscope_rollout_start_timestamp_seconds'
 
-/** Long enough for any usual scrape interval, and for a restart of Prometheus. */
+/** How long an event stays exposed. This outlasts any usual scrape interval, and a restart of Prometheus. */
 const windowMs = 10 * 60_000
 /** The limit per cluster, which bounds the number of series. */
 const maxEvents = 100

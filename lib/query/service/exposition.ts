@@ -43,7 +43,7 @@ export async function exposedFamilies(scope: Scope, context: ServerContext): Pro
   ]
 }
 
-/** Bounds the number of series. More active alerts than this indicate one large incident, which a subset shows too. */
+/** Bounds the number of `ALERTS` series. More alerts than this mean one large incident, which a subset also reveals. */
 const alertsLimit = 5_000
 
 /** Mirrors `ALERTS` in https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */

@@ -9,7 +9,7 @@ export interface Family {
   readonly name: string
   readonly type: 'gauge' | 'counter'
   readonly help: string
-  /** Declared explicitly, because the Grafana dashboard and the metrics reference need them even without samples. */
+  /** The label names are declared, because the Grafana dashboard and metrics reference need them without samples. */
   readonly labelNames: readonly string[]
   readonly samples: readonly Sample[]
 }

@@ -19,7 +19,7 @@ import { RequestCounts } from './requestCounts'
  */
 export interface ServerContextInput {
   readonly reader: StoreReader
-  /** Absent if the reader runs in this thread. */
+  /** Cancels a request's reads when it is aborted or too slow. Absent if the reader runs in this thread. */
   readonly cancellable?: ServerStores['cancellable']
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
@@ -37,7 +37,7 @@ export interface ServerContextInput {
     /** The grants in the configuration file. */
     readonly groups?: readonly Grant[]
   }
-  /** Absent if this process cannot reload. */
+  /** Returns the result of the last configuration reload. Absent if this process cannot reload. */
   readonly configuration?: () => ConfigurationStatus
   /** The host names that requests may use. Defaults to the loopback names. */
   readonly names?: HostPolicy
@@ -48,12 +48,12 @@ export interface ConfiguredClusterInfo extends RedactedCluster {
   readonly name: string
   /** Credentials are removed. */
   readonly endpoints: readonly string[]
-  /** The policy in the configuration file. */
+  /** The retention policy from the configuration file, if it sets one. */
   readonly retention?: RetentionPolicy | undefined
 }
 
 export interface ServerContext extends ServerContextInput {
-  /** Shared by all bundles. It starts with the first subscriber. */
+  /** Delivers commit notifications to the event streams of all bundles. It starts with the first subscriber. */
   readonly live: LiveHub
   readonly requests: RequestCounts
   readonly admission: Admission

@@ -16,7 +16,7 @@ export interface BlameNode<Origin> {
   readonly lines: readonly LineBlame<Origin>[] | null
   /** The version that set this value. For a map or list, it is the version that added it. */
   origin: Origin | null
-  /** True while some part of this subtree has no origin. */
+  /** True while some part of this subtree has no origin, so that older versions still have to be compared. */
   open: boolean
   /** For a list element, its index in the version that was compared last. */
   index: number

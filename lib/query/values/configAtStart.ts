@@ -13,7 +13,7 @@ import type { Scope } from '../common/scope'
 /** The number of versions read per ConfigMap or Secret. The result is unknown for containers older than these. */
 const versionLimit = 500
 
-/** `prefix` is the part of this cluster's keys before `pods/`. */
+/** Lists the ConfigMaps and Secrets that a Pod uses. `prefix` is the part of this cluster's keys before `pods/`. */
 export async function configItemsOf(
   pod: ValueRow,
   prefix: string,

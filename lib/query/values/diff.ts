@@ -54,7 +54,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
   }
 }
 
-/** For a comparison across clusters, server-managed fields are removed. */
+/** Formats one side of the diff. Server-managed fields are removed if the other side is in another cluster. */
 function sideOf(row: ValueRow | null, isCrossCluster: boolean, noise: readonly string[]): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent

@@ -51,7 +51,7 @@ const resourcePrefixPattern = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
 const resourcePrefixOf = (key: Uint8Array = new Uint8Array()) =>
   resourcePrefixPattern.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
-/** Yields a null row for each key that is skipped individually, so that it counts towards the limit. */
+/** Yields the objects to examine, and null for each skipped key outside a resource, so that `maxObjects` counts it. */
 async function* objectsOf(
   { reader, signal }: Scope,
   cluster: ClusterRef,
@@ -80,7 +80,7 @@ async function* objectsOf(
       const batch = page.slice(from, sampled < sampleSize ? Math.min(end, from + sampleSize - sampled) : end)
       from += batch.length
       sampled += batch.length
-      // 0xff never occurs in UTF-8, so this skips the rest of the resource. Keys without a resource are not contiguous.
+      // Appending 0xff, which UTF-8 never uses, skips the rest of a resource. Other keys have no prefix to skip.
       afterKey =
         isPlain && currentPrefix !== ''
           ? Buffer.concat([Buffer.from(currentPrefix), Uint8Array.of(0xff)])

@@ -49,7 +49,7 @@ export function plainDiff(before: string, after: string, sides: Sides): string {
   ].join('\n')
 }
 
-/** One string for all lines, because a value can have a million. */
+/** Prefixes each line with `mark`. The result is one string, because a value can have a million lines. */
 const marked = (mark: string, lines: readonly string[]) => (lines.length === 0 ? [] : [mark + lines.join(`\n${mark}`)])
 
 function headerOf({ name, version }: DiffSide): string {

@@ -13,7 +13,7 @@ import type { Span } from './span'
 
 /** Finds what started a workload's current problem: a change to the workload, or a Node that failed or was drained. */
 
-/** Kubernetes' default progress deadline. An earlier change is not named as the cause. */
+/** A cause is searched for this long before the problem began. It is Kubernetes' default progress deadline. */
 const lookBackMs = 600_000
 /** The maximum time between an eviction and the status change that it causes. */
 const evictionMs = 120_000
@@ -101,8 +101,8 @@ export async function causeOf(
   const edits = { key: workload.key, epoch, significances: ['spec'] as const, fromMs, toMs: healthSinceMs }
   const [edit] = await reader.changes(cluster, edits, { ...newest, limit: 1 })
   const { node = null, sinceMs = null } = (await nodeCause()) ?? {}
-  // A version from a snapshot has no known time. A Node that failed between the edit and the problem is the likelier
-  // cause.
+  // Only an edit seen by a watch has a known time, so others are not named as the cause. Nor is an edit that was
+  // followed by a Node failure before the problem began, because the Node is then the likelier cause.
   const isCause = edit?.origin === 'watch' && (sinceMs === null || sinceMs < edit.atMs || sinceMs > healthSinceMs)
   return { change: await withAuthor(isCause ? edit : undefined), node }
 }

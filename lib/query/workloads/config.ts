@@ -30,7 +30,7 @@ export async function workloadConfig(
   return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(aggregate)
 }
 
-/** Only the detail page has this insight, because a list would have to read every Pod to compute it. */
+/** Reports Pods with outdated configuration. Only the detail page does so, as a list would have to read every Pod. */
 export function staleConfig(config: readonly ConfigItem[]): Insight[] {
   const stale = config.filter((item) => item.stale === true)
   const [first] = stale

@@ -16,7 +16,7 @@ import type { Span } from './span'
 type EventItem = WorkloadResponse['events'][number]
 
 const maxEvents = 200
-/** Owned objects whose names do not start with the workload's name need one query each. */
+/** Limits the owned objects whose names do not start with the workload's name, because each needs its own query. */
 const maxOtherNames = 40
 
 export async function eventsAbout(

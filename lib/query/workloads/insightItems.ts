@@ -2,7 +2,7 @@ import type { Insight, InsightKind } from '../../contract'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
 import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
 
-/** Converts stored insights to messages, with the objects that they refer to. */
+/** Converts stored insights (problems found in a workload) to messages, with the objects that they refer to. */
 
 const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig'])
 

@@ -4,14 +4,14 @@ import { prefixRange } from '../common/keyBytes'
 import { eventOf, prefixOf } from './events'
 
 /**
- * Finds why Pod creation is rejected, such as by a quota or webhook. Deployments report that in their conditions. For
- * these resources, it appears only in the newest creation Event.
+ * These workloads report a rejected Pod creation, such as by a quota or webhook, only in an Event. Their newest
+ * creation Event therefore has to be read. Deployments report it in their conditions instead.
  */
 const eventOnlyResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
 
-/** Controllers retry at least every 17 minutes, and the API server keeps an Event for an hour. */
+/** Older rejections are ignored. Controllers retry at least every 17 minutes, and Events expire after an hour. */
 const freshMs = 3_600_000
-/** If many workloads are affected, as when a namespace exceeds its quota, they usually share one reason. */
+/** Only this many workloads are examined. If more lack Pods, they usually share one reason, such as a quota. */
 const maxWorkloads = 50
 const maxEvents = 20
 
@@ -44,7 +44,7 @@ export async function withPodRejections(
 
 function lacksPods({ resource, step }: TrackedRow): boolean {
   if (!eventOnlyResources.has(resource ?? '') || step.status === 'Failed' || step.status === 'Terminating') return false
-  // Completions of a Job no longer need a Pod.
+  // A Job's `available` counts its succeeded Pods, which do not have to be created again.
   const done = resource === 'jobs' ? (step.available ?? 0) : 0
   return (step.current ?? 0) + done < (step.desired ?? 0)
 }

@@ -3,10 +3,10 @@ import type { StatusLane } from '../../store/interfaces/workloads'
 import type { Span } from './span'
 import { type Delta, steppedPoints } from './steppedPoints'
 
-/** Other kinds either run to completion or own one of these, whose replicas would be counted twice. */
+/** The kinds that are summed. Others run to completion, or own one of these and would count its replicas twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
-/** Caps available replicas at the desired count, so that one workload's surplus cannot hide a shortage. */
+/** Sums replicas over time. A workload's available count is capped at its desired one, so surplus hides no shortage. */
 export function replicaTotals(
   lanes: readonly StatusLane[],
   span: Pick<Span, 'fromMs' | 'toMs'>,

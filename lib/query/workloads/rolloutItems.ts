@@ -11,7 +11,7 @@ import type { Span } from './span'
 
 const maxRollouts = 500
 
-/** `rows` are the rollouts as of the end of the range, oldest first. */
+/** `rows` must be the workload's rollouts as of the end of the range, oldest first. */
 export async function rolloutItems(
   scope: Scope,
   cluster: ClusterRow,

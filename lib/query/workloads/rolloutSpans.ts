@@ -10,7 +10,7 @@ export function rolloutsAsOf(rows: readonly RolloutRow[], revision: bigint): Rol
   return rows.filter((row) => isRollout(row) && row.fromRevision <= revision).map((row) => asOf(row, revision))
 }
 
-/** Earlier versions stored edits that replace no Pod, such as a pause, with the cause `other`. */
+/** Edits that replace no Pod, such as a pause, are not rollouts. Earlier etcdscope releases stored them as `other`. */
 function isRollout({ cause, template }: RolloutRow): boolean {
   return cause !== 'baseline' && cause !== 'run' && !(cause === 'other' && template !== null)
 }
@@ -66,7 +66,6 @@ export function spanOfRollout(row: RolloutRow): RolloutSpan {
   }
 }
 
-/** Returns the median duration, or null if there are no values. */
 export function usualDuration(convergedMs: readonly number[]): number | null {
   return median(convergedMs)
 }

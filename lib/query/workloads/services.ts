@@ -41,7 +41,7 @@ export async function workloadServices(
       name: service.name ?? '',
       key: Buffer.from(service.key).toString('utf8'),
       type: textAt(spec, 'type') ?? 'ClusterIP',
-      // There are no counts if no EndpointSlices were recorded.
+      // A step has no endpoint counts if no EndpointSlices were recorded, and is then left out.
       steps: steps
         .filter(({ ready, status }) => ready !== null || status === 'gone')
         .map(({ atMs, revision, current, ready }) => ({
@@ -133,7 +133,7 @@ async function specChange(
   return null
 }
 
-/** There are rarely more edits than this between two versions of an EndpointSlice. */
+/** Limits the spec edits examined. There are rarely more between two versions of an EndpointSlice. */
 const maxEdits = 20
 
 async function specAt(

@@ -5,7 +5,7 @@ type Points = [number, number][]
 
 const maxPoints = 2_000
 
-/** A running total. If it has too many points, `extreme` chooses the value that represents each interval. */
+/** Turns deltas into a running total. To downsample, `extreme` (min or max) picks the value for each interval. */
 export function steppedPoints(
   deltas: readonly Delta[],
   { fromMs, toMs }: Pick<Span, 'fromMs' | 'toMs'>,
