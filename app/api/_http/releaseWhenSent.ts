@@ -3,7 +3,7 @@
  * until then, because it reads the database during the entire download.
  */
 export function releaseWhenSent(response: Response, request: Request, release: () => void): Response {
-  // The body is never read in these cases, and Next.js does not cancel it even if the client has disconnected.
+  // Release now if no body will be read. Next.js does not cancel an unread body, even if the client has disconnected.
   if (response.body === null || request.method === 'HEAD') release()
   if (response.body === null) return response
   request.signal.addEventListener('abort', release, { once: true })

@@ -35,7 +35,7 @@ function headersOf({ status }: Problem, error: unknown): Record<string, string> 
   return seconds === null ? {} : { 'retry-after': String(seconds) }
 }
 
-/** The client cancelled the request, as a rule preview does on every edit. Next.js calls that ResponseAborted. */
+/** Whether the client cancelled the request, as a rule preview does on every edit. Next.js throws ResponseAborted. */
 function isClientAbort(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }

@@ -78,7 +78,7 @@ export function onRaw<N extends EndpointName>(
     const params = parsePath(endpoint.params, (await context.params) ?? {})
     const query = parseQuery(endpoint.query, new URL(request.url).searchParams)
     const body = endpoint.body === undefined ? {} : { body: await parseBody(endpoint.body, request) }
-    // All parts were just parsed with the schemas that InputOf is inferred from.
+    // The cast is safe, because all parts were just parsed with the schemas that InputOf is inferred from.
     const input = { ...params, ...query, ...body } as InputOf<N>
     if (endpoint.slotPool === undefined) return respond(services, input, request)
     const release = services.admission.acquire(endpoint.slotPool, limitKeyOf(services.caller, request))
