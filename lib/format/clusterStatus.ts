@@ -31,7 +31,7 @@ export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
   return { tone: 'neutral', label: dbSizeInUseBytes === null ? '' : `${formatBytes(dbSizeInUseBytes)} in use` }
 }
 
-/** etcd only reports that it served a snapshot, not that the file was kept. */
+/** Says "snapshot" rather than "backup", because etcd reports that it served one, but not that the file was kept. */
 export function formatBackupStatus({ backup }: Pick<Cluster, 'backup'>, nowMs: number): string {
   if (backup === null) return 'unknown (no member metrics)'
   const age = formatSpan(Math.max(0, nowMs - Date.parse(backup.lastSnapshotAt ?? backup.observedSince)))

@@ -26,9 +26,7 @@ function roundTo3(value: number): number {
   return value === 0 ? 0 : Number(value.toPrecision(3))
 }
 
-/**
- * Formats a count. It is exact up to 9,999, and has three significant figures above that. Millions use M, billions G.
- */
+/** Formats a count: exact up to 9,999, then three significant figures. Millions use M, and billions use G. */
 export function formatCount(value: number): string {
   if (Math.abs(value) < 10_000) return grouped.format(Math.round(value))
   if (Math.abs(value) < 1_000_000) return grouped.format(roundTo3(value))
@@ -38,7 +36,7 @@ export function formatCount(value: number): string {
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
-/** Returns the number and the unit separately, for text such as "5.9 of 8 GiB". `unitOf` selects the unit. */
+/** Returns the number and unit separately, as for "5.9 of 8 GiB". The unit is the one that suits `unitOf` bytes. */
 export function splitBytes(bytes: number, unitOf = bytes): { readonly amount: string; readonly unit: string } {
   const power = Math.min(byteUnits.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(unitOf))) / 10)))
   const scaled = bytes / 1024 ** power
@@ -145,7 +143,7 @@ const padTwoDigits = (n: number) => String(n).padStart(2, '0')
 
 let zone: 'local' | 'utc' = 'local'
 
-/** Sets the time zone of the formatters below. Only the browser may call it, because the server is shared by users. */
+/** Sets the time zone of the formatters below. Call it only in the browser: on the server, it affects all users. */
 export function setTimeZone(chosen: typeof zone): void {
   zone = chosen
 }
@@ -193,13 +191,13 @@ export function exactTimestamp(ms: number): string {
   return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
 }
 
-/** The value of a `datetime-local` input. */
+/** Formats a time as the value of a `datetime-local` input. */
 export const dateTimeField = (ms: number): string => wallClock(ms).toISOString().slice(0, 19)
 
 /** Reads the value of a `datetime-local` input. NaN if it is not a time. */
 export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
-/** Formats a key's version, which counts the writes since its creation. An API server source has none and stores 0. */
+/** Formats a key's version, the number of writes since its creation. API servers report none, which is stored as 0. */
 export function formatKeyVersion(version: string): string {
   return version === '0' ? 'version unknown' : `version ${formatCount(Number(version))}`
 }
