@@ -45,7 +45,7 @@ export const expression = (of: AlertExpression): AlertMeasure => ({ kind: 'expre
 
 type Threshold = readonly [severity: Severity, value: number, forMs: number]
 
-/** Only summary and description may contain placeholders. The runbook is also shown without an alert. */
+/** Only `summary` and `description` may contain placeholders, because the runbook is also shown without an alert. */
 interface Texts extends Runbook {
   readonly summary: string
   readonly description: string
@@ -74,7 +74,7 @@ export function rule(
     clusters: [],
     missingData: 'resolve',
     labels: {},
-    // The annotation is for readers who cannot open etcdscope, such as users of the rules exported to Prometheus.
+    // The `runbook` annotation serves readers who cannot open etcdscope, such as users of the Prometheus export.
     annotations: { summary, description, runbook: runbook.mitigation.join(' ') },
     runbookUrl: null,
     ...overrides,

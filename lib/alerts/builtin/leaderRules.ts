@@ -27,7 +27,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfLeaderChanges',
-    // etcd's own counter rises with every handover and restart, so it would page for a rolling upgrade.
+    // etcd's own counter is not used: it rises with every handover and restart, so a rolling upgrade would fire.
     { kind: 'state', state: 'recent-leader-changes' },
     '>=',
     [['warning', 4, 5 * minute]],

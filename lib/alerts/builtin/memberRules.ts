@@ -49,7 +49,7 @@ export const memberRules: readonly BuiltInRule[] = [
       ],
     },
   ),
-  // The delay covers a restore: all members have a new cluster ID for a few seconds before the new epoch starts.
+  // The pending period ignores a restore, where all members have a new cluster ID just before the new epoch starts.
   rule('etcdClusterIdMismatch', { kind: 'state', state: 'cluster-id-mismatch' }, '>', [['critical', 0, 30 * second]], {
     summary:
       '{{ cluster }}: endpoint {{ labels.endpoint }} belongs to cluster {{ labels.cluster_id }}, expected {{ labels.expected_cluster_id }}',

@@ -45,7 +45,7 @@ const failedRequestsRunbook = {
 export const performanceRules: readonly BuiltInRule[] = [
   rule(
     'etcdHighNumberOfFailedGRPCRequests',
-    // Needs more than 3 calls in the window. Otherwise one denied call, such as our own HashKV, is a 100% failure rate.
+    // 0.01/s is 3 calls per window. Without a minimum, one denied call, such as etcdscope's HashKV, is 100% failures.
     failedShareAbove(0.01),
     '>',
     [

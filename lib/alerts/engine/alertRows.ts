@@ -7,7 +7,7 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, valueText } from '../rules/template'
 
-/** Converts between the state machine's alert states and the rows of the store. */
+/** The rule and cluster that an alert belongs to. Converting an `AlertState` to a database row requires them. */
 
 export interface AlertSubject {
   readonly cluster: ClusterRef
@@ -16,7 +16,7 @@ export interface AlertSubject {
   readonly unit: string
 }
 
-/** Identifies a rule, cluster, severity and series. Repeated alerts for them have the same fingerprint. */
+/** Hashes the rule, cluster, severity and series labels. An alert that fires again later has the same fingerprint. */
 export function fingerprintOf(subject: AlertSubject, state: Pick<AlertState, 'severity' | 'labels'>): string {
   const identity = [subject.effective.id, subject.cluster.name, state.severity, labelsKey(state.labels)]
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16)
@@ -105,7 +105,7 @@ export function restoreRuleState(alerts: readonly AlertInput[]): RuleState | nul
   return { evaluatedMs: Math.max(...alerts.map((alert) => alert.evaluatedMs)), alerts: states, known: [] }
 }
 
-/** Another version may have written the state. A state with an incompatible shape is discarded. */
+/** Another etcdscope release may have stored the state, so its shape is checked. An incompatible one is discarded. */
 function isAlertState(state: unknown): state is AlertState {
   if (typeof state !== 'object' || state === null) return false
   const fields: Partial<Record<keyof AlertState, unknown>> = state

@@ -2,19 +2,19 @@ import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../..
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
-/** A cluster whose rules this process evaluates. Each new lease gets a new object, which drops the old state. */
+/** A cluster whose rules this process evaluates. A new lease gets a new object, so its rule state is loaded anew. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease
   readonly faults: RuleErrorList
 }
 
-/** This process's share of the clusters that its configuration lists. */
+/** Alert processes divide the configured clusters among them with leases. This class holds this process's leases. */
 export class ClusterShare {
   leased: readonly LeasedCluster[] = []
   latest: AlertShare | null = null
   #known: readonly ClusterRef[] = []
-  /** The cache key of `#known`. Renaming or deleting a cluster increments the rules revision. */
+  /** The inputs of the last lookup of `#known`. Renaming or deleting a cluster increments `rulesRevision`. */
   #lookedUp: { readonly names: readonly string[]; readonly rulesRevision: number } | null = null
 
   constructor(private readonly options: EngineOptions) {}

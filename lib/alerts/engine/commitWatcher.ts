@@ -38,7 +38,7 @@ export class CommitWatcher {
     if (version === this.#version) return false
     const { rulesRevision } = await this.#reader.alertEngine()
     const pulses = await this.#reader.pulses()
-    // The version is saved after the reads, so that a failed read is retried.
+    // The database version is saved only after both reads succeed, so that the next call retries a failed read.
     this.#version = version
     let moved = rulesRevision !== this.#rulesRevision
     this.#rulesRevision = rulesRevision

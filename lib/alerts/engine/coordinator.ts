@@ -22,7 +22,7 @@ export interface CoordinatorOptions extends EngineOptions {
 const retryAfterMs = 2_000
 const cleanUpEveryMs = 600_000
 const dayMs = 86_400_000
-/** Alerts that fired are kept as long as the coarsest samples. */
+/** Alerts that fired are kept for as long as the metric samples with the lowest resolution. */
 const resolvedKeptMs = 400 * dayMs
 const cancelledKeptMs = 7 * dayMs
 
@@ -120,7 +120,7 @@ const keyOf = (clusterIds: readonly number[]) => clusterIds.toSorted().join()
 async function endOrphanedAlerts(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
   const { store, reader, clock, share } = options
   const open = await store.openAlerts()
-  // The share is read after the alerts, so that it includes every process that opened one of them.
+  // The configured clusters are read after the alerts, so that they cover every process that opened one of the alerts.
   const { configured } = await share.renew(leaseTtlMs, options.report())
   const atMs = clock.nowMs()
   const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))

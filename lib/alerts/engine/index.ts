@@ -8,14 +8,14 @@ import { runRuleLoop } from './ruleLoop'
 
 export type { EngineOptions, EngineSettings }
 
-/** Rules about changes have their own loop, so that slow rules do not delay them. */
+/** Rules about key changes (`events`) have their own loop, so that the slower `measures` rules do not delay them. */
 const loops = {
   events: { topics: ['changes'], spacingMs: 100 },
   measures: { topics: ['metrics', 'members', 'leader', 'state'], spacingMs: 200 },
 } as const
 const newClusterCheckMs = 500
 
-/** Evaluates the rules of this process's share of the clusters. Resolves after the signal, when all leases are released. */
+/** Evaluates the rules of the clusters that this process leases. On abort, it releases the leases and then resolves. */
 export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const { clock, signal } = options
   const failureLog = new FailureLog(options.log)

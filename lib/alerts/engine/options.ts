@@ -28,6 +28,6 @@ export interface EngineOptions {
   readonly log: Log
 }
 
-/** A process on another machine takes over from a dead one after this time. One on the same machine does so at once. */
+/** A process on another machine takes over a dead one's leases after this time. A local process does so at once. */
 export const leaseTtlMs = 10_000
 export const leaseRenewMs = 3_000

@@ -4,7 +4,7 @@ import { ruleDependencies } from '../evaluation/dependencies'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 
-/** Rules in `events` measure only key changes, and are evaluated as soon as a change is stored. */
+/** `events` rules count only key changes and run as soon as a change is stored. All other rules are `measures`. */
 export type RuleGroup = 'events' | 'measures'
 
 /** Caches the effective rules and reloads them when a rule changes. */

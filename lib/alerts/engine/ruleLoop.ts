@@ -18,7 +18,7 @@ export interface LoopOptions extends EngineOptions {
   readonly leased: () => readonly LeasedCluster[]
   readonly ruleCache: RuleCache
   readonly topics: readonly StreamTopic[]
-  /** The minimum time between two evaluations that commits trigger. */
+  /** The minimum time between two evaluations, however often data is committed. */
   readonly spacingMs: number
   readonly group: RuleGroup
   /** Called after each cycle over all clusters, with its start time or its error. */
@@ -61,7 +61,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
     }
     const tookMs = performance.now() - fromMs
     await clock.sleep(Math.max(options.spacingMs, tookMs * (cpuShareDivisor - 1)), signal)
-    // If the database cannot be read, the next evaluation reports it.
+    // A database error is ignored here, because the next evaluation reports it.
     await commits.next(startedMs + idleIntervals * options.settings().intervalMs, signal).catch(() => undefined)
   }
 }
@@ -75,7 +75,7 @@ async function evaluateAll(options: LoopOptions, entries: WeakMap<LeasedCluster,
       entries.set(leased, entry)
       await evaluate(options, leased, entry)
     } catch (error) {
-      // Another process has taken over the cluster.
+      // NOT_OWNER is not a failure. It means that another process has taken over the cluster.
       if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) failures.push(error)
     }
     if (options.signal.aborted) return

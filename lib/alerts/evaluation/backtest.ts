@@ -13,8 +13,8 @@ import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } fro
 
 /**
  * A backtest replays a rule over a stored range with the live engine's evaluator and state machine, at multiples of the
- * interval. It starts early by the longest pending period, so that conditions that were already true are known. An
- * alert that fired before the range is reported from the start of the range.
+ * interval. A warm-up as long as the longest pending period precedes the range, to find conditions that were already
+ * true. An alert that fired before the range is reported from the start of the range.
  */
 
 export interface BacktestOptions {

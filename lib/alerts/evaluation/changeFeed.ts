@@ -3,8 +3,8 @@ import type { ChangeTally } from './changeTally'
 import type { ChangesRead } from './states/state'
 
 /**
- * Reads each change of a cluster once, in history order, and feeds it to the tallies. The first read covers the longest
- * window before the first evaluation. Later reads cover only new changes.
+ * `ChangeFeed` reads each change of a cluster once, in history order, and adds it to every `ChangeTally`. The first
+ * read covers the longest window before the first evaluation. Later reads cover only new changes.
  */
 
 const pageLimit = 1_000
@@ -47,7 +47,7 @@ export class ChangeFeed {
     const fromMs = Math.max(0, nowMs - Math.max(...this.#tallies.map(({ windowMs }) => windowMs)))
     const filter = this.#started ? this.#filter : { ...this.#filter, fromMs }
     const reachedEnd = await this.#read(filter, nowMs, isBacktest || !this.#started, signal)
-    // Skips the changes up to the head that the filter excluded, so that the next read starts after them.
+    // The filter excluded all remaining changes up to `head`, the newest one, so the next read can start after it.
     if (head !== undefined && reachedEnd && isAfter(head, this.#after)) this.#after = positionOf(head)
     this.#started = this.#after !== null
   }

@@ -5,8 +5,8 @@ import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
- * Counts the changes that match one selector in a sliding window. Changes must be added in history order. Changes that
- * were reconstructed after a gap are not counted, because they were not written at their recorded time.
+ * `ChangeTally` counts the changes that match one selector in a sliding window. Changes must be added in history order.
+ * Changes that were reconstructed after a gap are not counted, because they were not written at their recorded time.
  */
 
 /** Each change stays in memory until it leaves the window. A selector that matches more than this is rejected. */

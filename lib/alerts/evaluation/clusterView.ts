@@ -23,7 +23,7 @@ export interface FeedOptions {
   readonly aheadMs: number
 }
 
-/** In live mode, the rows that states depend on are read again after this time. */
+/** In live mode, the database rows behind a `RecordedState` are read again after this time. */
 const liveStateMs = 1_000
 
 export function openClusterView(
@@ -144,7 +144,7 @@ function collect(dependencies: readonly Dependencies[]): Collected {
       }
     }
   }
-  // Member health and membership determine whether the last samples of a member are still valid.
+  // Member health and membership are loaded too, because they decide whether a member's last samples are still valid.
   const readsOnlyChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
   if (!readsOnlyChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)

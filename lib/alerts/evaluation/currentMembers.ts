@@ -13,7 +13,7 @@ export const membershipMetrics = [pollMetric, votingMetric] as const
 
 const newest = (series: SampleSeries, nowMs: number) => series.rows[series.firstAfter(nowMs) - 1]
 
-/** Null if no member list was stored recently, as in imported metrics. */
+/** Returns when the member list was last stored. Returns null if there is no recent list, as in imported metrics. */
 export function latestPollMs({ series, nowMs }: StateView): number | null {
   const atMs = Math.max(...series(pollMetric).flatMap((one) => newest(one, nowMs)?.atMs ?? []))
   return atMs > nowMs - lookbackMs ? atMs : null

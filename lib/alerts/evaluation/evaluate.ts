@@ -109,7 +109,7 @@ function matcherOf(leaf: MetricLeaf): LabelMatch {
   return match
 }
 
-/** Deduplicates series with equal labels, which occur when a histogram's buckets change. The one with data wins. */
+/** Measures each matching series. Changed histogram buckets give two series equal labels. The one with data wins. */
 function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: SampleSeries) => number | null): Measured[] {
   const values = new Map<string, Measured>()
   const matches = matcherOf(leaf)
@@ -122,14 +122,14 @@ function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: Sample
 }
 
 /**
- * Returns the newest sample, or null if it is stale: too old, or its member has stopped responding since. Counter
- * totals are not stored, so validation rejects rules that need them.
+ * Returns a gauge's newest value. Returns null if that value is too old or its member has since stopped responding.
+ * Counters give null, because their totals are not stored. Validation rejects rules that need those totals.
  */
 function latestOf(series: SampleSeries, view: View): number | null {
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  // A removed member's alarm is still sampled, so only samples older than the latest poll are dropped.
+  // A removed member's values are dropped, unless the latest poll still wrote them, as it does for the member's alarm.
   if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
   return lastSeenDownMs(view, series.labels.member_id) > newest.atMs ? null : newest.value
 }

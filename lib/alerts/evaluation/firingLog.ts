@@ -2,7 +2,7 @@ import type { AlertRuleInput, BacktestResponse } from '../../contract'
 import { labelsKey } from './measured'
 import type { AlertState, AlertTransition, RuleState } from './ruleState'
 
-/** Collects the firings of a rule within a range from the transitions of its state machine. */
+/** A firing is the period from when an alert fires until it resolves. `FiringLog` collects those of a backtest. */
 
 interface OpenFiring {
   readonly alert: AlertState

@@ -2,12 +2,12 @@ import type { BacktestResponse, Comparison } from '../../contract'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
- * The maximum number of points per series in a backtest chart. Each point keeps the value of its evaluations that is
- * closest to firing, so that no peak is lost.
+ * The maximum number of points per series in a backtest chart. If a point covers several evaluations, it keeps the
+ * value that is closest to firing, so that no peak is lost.
  */
 
 const maxPoints = 2_000
-/** Only the first series are charted. Firings are still reported for all of them. */
+/** The chart is limited to this many series. Firings are still reported for all series. */
 const maxSeries = 100
 
 interface ChartSeries {

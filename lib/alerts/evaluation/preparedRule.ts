@@ -27,15 +27,15 @@ export interface Evaluated extends RuleUpdate {
   readonly measured: readonly Measured[]
 }
 
-/** Members count as unobserved when no sample has arrived for this long and for several scrape intervals. */
+/** Members count as unobserved when no sample has arrived for this long, and also for several scrape intervals. */
 const unobservedAfterMs = 15_000
 const unobservedAfterScrapes = 2.5
 const intervalSamples = 10
 
 /**
- * Decides whether the time since the last evaluation counts toward the pending period. Samples stay valid for minutes,
- * so that a slow scrape does not end an alert. Time during which no member is scraped must still not bring a pending
- * alert closer to firing.
+ * Decides whether the time since the last evaluation counts toward the pending period. For a rule that reads member
+ * metrics, it does not count while no member is scraped. Samples stay valid for minutes so that a slow scrape does not
+ * end an alert, and those old samples would otherwise make a pending alert fire.
  */
 export function stepOptionsAt({ dependencies }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
   const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))

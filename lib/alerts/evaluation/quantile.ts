@@ -57,7 +57,7 @@ function quantileOf(quantile: number, cumulative: ReadonlyMap<number, number>): 
   const buckets = [...cumulative].sort(([a], [b]) => a - b)
   const top = buckets.at(-1)
   if (buckets.length < 2 || top?.[0] !== Number.POSITIVE_INFINITY) return Number.NaN
-  // If only some series have a bound, the sums can decrease. A cumulative count must not, so it is made monotonic.
+  // If only some series have a bucket bound, the summed counts can decrease. Cumulative counts must never decrease.
   let highest = 0
   const monotonic = buckets.map(([bound, count]): [number, number] => {
     highest = Math.max(highest, count)

@@ -1,11 +1,7 @@
 import type { Severity } from '../../contract'
 import type { Labels } from './measured'
 
-/**
- * The state of one rule on one cluster between two evaluations. It is JSON-safe, because it is stored across restarts.
- */
-
-/** One severity of one series, while its condition is true or missing data is treated as true. */
+/** One pending or firing alert: one severity of one series. It is JSON-safe, because it is stored across restarts. */
 export interface AlertState {
   readonly severity: Severity
   /** The labels of the series. Together with the severity, they identify the alert within its rule. */
@@ -27,6 +23,7 @@ export interface AlertState {
   readonly supersededBy: Severity | null
 }
 
+/** What the state machine remembers about one rule on one cluster between two evaluations. */
 export interface RuleState {
   readonly evaluatedMs: number
   readonly alerts: readonly AlertState[]

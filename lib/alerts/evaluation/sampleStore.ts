@@ -8,7 +8,7 @@ import { SampleSeries } from './view'
 
 /** A scrape is stored shortly after its timestamp, so each live read overlaps the previous one by this much. */
 const overlapMs = 15_000
-/** Extra history, because the first increase in a window starts before the window. */
+/** Samples are kept this much longer than their window, because a window's first increase starts before the window. */
 const marginMs = 60_000
 
 export class SampleStore {

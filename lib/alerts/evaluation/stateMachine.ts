@@ -102,7 +102,7 @@ function nextAlertState(
   { nowMs, observedMs }: { nowMs: number; observedMs: number },
 ): AlertState | null {
   if (measured === null && missingData === 'resolve') return null
-  // With `keep`, the alert is frozen. It neither ends nor gets closer to firing.
+  // With `missingData: 'keep'`, an alert without data is frozen. It neither ends nor gets closer to firing.
   if (measured === null && missingData === 'keep')
     return previousAlert === undefined ? null : { ...previousAlert, value: null }
   if (measured !== null && !comparisonHolds(comparison, measured.value, threshold.value)) return null
@@ -145,7 +145,7 @@ function seriesInputs(
   return [...inputs.values()]
 }
 
-/** If a rule fires on missing data, the alert lasts only as long as its series is remembered. */
+/** If a rule fires on missing data, the alert lasts only as long as its series is in `known`. */
 function stillMissing(
   rule: RuleCondition,
   labels: Labels,

@@ -77,7 +77,7 @@ export function arithmetic(
   })
 }
 
-/** Without `bool`, filters the series by the comparison. A kept series has the value of the (left) vector operand. */
+/** With `bool`, returns 1 or 0. Otherwise, keeps the series that pass, with the leftmost vector's value. */
 export function compare(
   fn: Comparison,
   left: Operand,

@@ -11,7 +11,7 @@ export interface View {
   readonly nowMs: number
   /** All series of the metric. They can contain samples from before the window and, in a backtest, after `nowMs`. */
   series(metric: string): readonly SampleSeries[]
-  /** Counts the changes in (nowMs - windowMs, nowMs] per value of the `by` labels. Without `by`, no change gives 0. */
+  /** Counts the changes in (nowMs - windowMs, nowMs] per `by` group. If `by` is empty, an empty window gives 0. */
   changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
   state(state: AlertStateName, windowMs: number): readonly Measured[]
   /** Leaf results that the rules of this evaluation share, keyed by expression. */

@@ -102,8 +102,8 @@ function spanStartMs(row: StoredSample | undefined): number {
 }
 
 /**
- * Computes Prometheus' extrapolation factor. It extends to a window edge that is within 1.1 sample intervals, and
- * otherwise by half an interval. Returns 0 if the samples cover no time.
+ * Computes Prometheus' extrapolation factor. The sampled span is extended to each window edge that is within 1.1 sample
+ * intervals, and otherwise by half an interval. Returns 0 if the samples cover no time.
  */
 function extrapolation(firstMs: number, lastMs: number, intervals: number, { nowMs, windowMs }: TimeWindow): number {
   const measuredMs = lastMs - firstMs

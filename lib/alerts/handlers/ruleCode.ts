@@ -35,7 +35,7 @@ function withoutDefaults(rule: AlertRuleInput): object {
 const ruleCode = z.object({ alerts: z.object({ rules: z.array(z.unknown()) }) })
 const named = z.object({ name: z.string().max(200) })
 const maxRules = 2_000
-/** Validation allocates memory for each error, and YAML aliases can expand a short text into a million errors. */
+/** Limits the memory that validation errors use. YAML aliases can expand a short text into a million invalid values. */
 const maxValuesPerRule = 20_000
 
 /** Validates all rules before it saves any. With `check`, it saves nothing. */
@@ -103,7 +103,7 @@ function parseRules(text: string): AlertRuleInput[] {
   return rules
 }
 
-/** Counts the values in a parsed document. `parseYaml` limits the recursion depth. */
+/** Counts the values in a parsed document. The recursion is safe, because `parseYaml` limits the nesting depth. */
 function countValues(value: unknown): number {
   const parts = typeof value === 'object' && value !== null ? Object.values(value) : []
   return parts.reduce<number>((sum, part) => sum + countValues(part), 1)

@@ -12,7 +12,7 @@ import { compileMatchers } from '../rules/labelMatch'
 import { firingAlerts } from './firingAlerts'
 
 const silencesLimit = 1_000
-/** Users would forget a longer silence, along with the alerts that it hides. */
+/** A silence is limited to a year, because users would forget a longer one and the alerts that it hides. */
 const maxDurationMs = 366 * 86_400_000
 
 export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<ResponseOf<'silences'>> {

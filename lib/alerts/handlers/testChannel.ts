@@ -38,7 +38,7 @@ export async function testChannel(
   }
 }
 
-/** The test alert is already resolved, so it leaves no open incident at the receiver. PagerDuty ignores the resolve. */
+/** The test alert is already resolved, so it opens no incident at the receiver. PagerDuty ignores such an alert. */
 function testMessage(channel: DecryptedChannel, nowMs: number): Notification {
   const alert: NotifiedAlert = {
     id: 'test',

@@ -33,9 +33,9 @@ const maxChannelBackoffMs = 15_000
 const maxMessageBackoffMs = 10 * 60_000
 /** How many waiting messages are read at once. The query returns at most two per group. */
 const waitingPageSize = 200
-/** After this many failures, the next message of the group may overtake a message. */
+/** After a message has failed this often, the next message of its group may be sent first. */
 const maxAttemptsInOrder = 5
-/** Statuses that may be caused by one message. Other statuses indicate a problem with the receiver or the network. */
+/** HTTP statuses that one bad message can cause. Other statuses indicate a problem with the receiver or network. */
 const messageSpecificStatuses: ReadonlySet<number | null> = new Set([403, 500])
 /** A message that is still undelivered after this time is outdated, and is marked as failed. */
 export const giveUpAfterMs = 24 * 3_600_000
@@ -150,7 +150,7 @@ export class ChannelWorker {
     const outcome = await this.#attempt(row, failures)
     if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
       return
-    // The next message is tried immediately, so that a receiver that recovers in between does not cause a drop.
+    // The next message is tried at once. If it succeeded later, after a mere outage, this one would be dropped.
     if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures)
   }
 

@@ -25,7 +25,7 @@ interface OpenAlert {
   alert: DirectAlert
   readonly startsMs: number
   endsMs: number | null
-  /** When each channel last received it as firing. */
+  /** Maps a channel ID to the time when the channel last received this alert as firing. */
   readonly sentMs: Map<string, number>
 }
 
@@ -33,7 +33,7 @@ const severities: readonly Severity[] = ['info', 'warning', 'critical']
 /** A resolution that cannot be delivered is retried for this long. */
 const resolveWithinMs = 3_600_000
 
-/** Sends alerts about the database itself. Their state is in memory, because the outbox is in that database. */
+/** Sends alerts about etcdscope's own database. They bypass the outbox, because the outbox is in that database. */
 export class DirectAlerts {
   readonly #open = new Map<string, OpenAlert>()
 

@@ -31,7 +31,7 @@ export const notifiedAlert = z.object({
   isStored: z.boolean().optional(),
   /** The cluster's health when the notification was queued. */
   health: z.string().optional(),
-  /** The likely cause or related events. Payloads and channel templates use this name. */
+  /** The likely cause or related events. Payloads and channel templates also call this field `surroundings`. */
   surroundings: z.string().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
@@ -53,7 +53,7 @@ export const notification = z.object({
   groupLabels: labels,
   /** True if an alert that was sent to the channel is still firing, even if it is currently muted. */
   stillFiring: z.boolean(),
-  /** The severities of all such alerts. */
+  /** The severities of the alerts that were sent to the channel and are still firing. */
   firingSeverities: z.array(severity).default([]),
   /** The firing alerts and those that ended since the last message. */
   alerts: z.array(notifiedAlert).min(1),
@@ -89,7 +89,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
 
 /** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
 export function detailLines({ health, surroundings, annotations, firing, rule }: NotifiedAlert): string[] {
-  // A built-in description states the problem in the present tense.
+  // A resolved alert omits a built-in description, because that describes the problem as ongoing.
   const description = firing || runbookOf(rule) === null ? annotations.description : undefined
   return [health, surroundings, description].flatMap((line) => (line ? [line] : []))
 }

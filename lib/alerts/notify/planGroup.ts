@@ -13,7 +13,7 @@ const member = z.object({
   told: z.boolean(),
   /** True if the channel was notified of the acknowledgement. */
   toldAcknowledged: z.boolean(),
-  /** True if the channel was notified of the resolution. A keep-alive receiver gets it again for a while. */
+  /** True if the channel was notified of the resolution. With `keepAlive`, the resolution is resent for a while. */
   endTold: z.boolean().default(false),
   /** The ID of the more severe alert of the same series that inhibits this one. */
   supersededBy: z.string().nullable(),
@@ -40,9 +40,9 @@ export interface GroupRules {
   readonly groupIntervalMs: number
   readonly repeatIntervalMs: number
   readonly sendResolved: boolean
-  /** The receiver expires alerts that are not resent, so repeats continue for muted and acknowledged alerts. */
+  /** If true, muted and acknowledged alerts are repeated too, because the receiver would otherwise expire them. */
   readonly keepAlive: boolean
-  /** The receiver is notified when all firing alerts are acknowledged. */
+  /** If true, the receiver is notified when all firing alerts are acknowledged. */
   readonly sendAcknowledged: boolean
 }
 
@@ -111,7 +111,7 @@ function flushTime(newsSinceMs: number | null, lastMs: number | null, rules: Gro
   return Math.max(newsSinceMs, lastMs + rules.groupIntervalMs)
 }
 
-/** Tests whether a new alert is more severe than all that the channel considers firing. A recurrence is not. */
+/** Tests whether a new alert is more severe than every alert that the channel still considers firing. */
 function isEscalation(unsent: readonly GroupMember[], members: readonly GroupMember[]): boolean {
   const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]
   const notifiedRanks = members.filter((one) => one.told && !one.endTold).map(rankOf)
@@ -162,7 +162,7 @@ function planMessage(
           },
     )
   const next = { ...group, members: remaining, newsSinceMs: null, lastMs: nowMs }
-  // Muted members were not copied above, so they are still keys of `muted`.
+  // `muted` is keyed by object identity. The lookup still works, because muted members were not copied above.
   const unmuted = remaining.filter((one) => !muted.has(one))
   const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)
   const stillFiring = remaining.filter((one) => one.told && one.alert.firing)

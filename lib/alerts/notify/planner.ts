@@ -80,7 +80,7 @@ export class Planner {
     if (transitions.length === 0 && before === this.#revision && this.#routes.length === 0) {
       return { more: false, dueMs: null, channelIds: new Set() }
     }
-    // The revision is read after the transitions, so that a silence created before an alert always applies to it.
+    // `revision` tracks silence and channel edits. It is read last, so a silence older than an alert applies to it.
     const { revision } = await reader.notifyState()
     const touched = new Map<string, TouchedGroup>()
     if (revision !== this.#revision) {
@@ -247,7 +247,7 @@ export class Planner {
 const severityRank = { info: 0, warning: 1, critical: 2 }
 const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
 
-/** An unreadable document from another version is discarded. A duplicate notification is better than a lost one. */
+/** Discards an unreadable group from another etcdscope release. A duplicate notification is better than a lost one. */
 function documentOf(row: NotifyGroupRow): GroupDocument {
   return groupDocument.safeParse(row.document).data ?? emptyGroup
 }
@@ -287,7 +287,7 @@ function groupKeyOf(
 ): string {
   const values = groupBy.toSorted().map((name) => [name, labels[name] ?? ''])
   const key = values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values])
-  // A label can hold a key of any length, and PostgreSQL limits an index entry to 2,704 bytes.
+  // A long group key is hashed, because labels have any length and PostgreSQL limits an index entry to 2,704 bytes.
   return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 }
 

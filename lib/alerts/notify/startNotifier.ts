@@ -14,7 +14,7 @@ export interface NotifierOptions {
   readonly writer: NotifyWriter
   readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   readonly deliver: Deliver
-  /** Defaults to reading health and causes from the database. */
+  /** Adds the cluster's health and the likely cause to alerts. By default, both are read from the database. */
   readonly contextAt?: PlannerOptions['contextAt']
   /** Returns the coordinator lease, or null while this process does not hold it. */
   readonly ownership: () => Ownership | null
@@ -81,7 +81,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const [id, worker] of workers) {
       if (channels.some((channel) => channel.id === id)) continue
       workers.delete(id)
-      // Its last attempt may be slow, and must not delay other channels.
+      // The stop is not awaited, because the worker's last attempt may be slow and must not delay other channels.
       void worker.stop()
     }
     for (const channel of channels) {

@@ -159,7 +159,7 @@ function checkMetric(
     reject(`${path}.windowMs`, `the window must be at least ${minWindowMs / 1000} s to contain two scrapes`)
 }
 
-/** Two scrapes at the usual interval. */
+/** The shortest allowed window. It contains two scrapes at the usual interval. */
 const minWindowMs = 10_000
 
 function checkChanges({ where }: Extract<AlertExpression, { op: 'changes' }>, path: string): void {

@@ -22,7 +22,7 @@ export function defaultSummary(
   const event = countedEvent(measure)
   const finding =
     event === null ? `${name}: ${valueText(value, unit)}` : `${plural(value, event)} in the last ${windowText(measure)}`
-  // The name is included because nothing else identifies the keys that were counted.
+  // The rule's name is included, because nothing else identifies the keys that were counted.
   const subject = measure.kind === 'changes' ? `${name}: ` : ''
   return `${cluster}: ${subject}${finding}${where} (threshold ${valueText(threshold, unit)})`
 }

@@ -103,7 +103,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'secrets-read': 'Secret reads per user (excluding Kubernetes components)',
 }
 
-/** States that count over a window. The others have a value at each point in time. */
+/** The states (rule inputs that etcdscope computes) that count over a window. The others describe a point in time. */
 export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'leader-changes',
   'unplanned-leader-changes',

@@ -20,7 +20,7 @@ export interface EffectiveRule {
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
 
-/** Returns the rules sorted by name. Unreadable rows from other versions are skipped, so a built-in default applies. */
+/** Sorts the merged rules by name. Unreadable rows from other releases are skipped, so built-in defaults apply. */
 export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readonly AlertRuleRow[]): EffectiveRule[] {
   const parsedRows = rows.flatMap((row) => {
     const parsed = alertRuleInput.safeParse(row.document)
@@ -39,7 +39,7 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
         id,
         source: 'builtin',
         modified: edit !== undefined,
-        // A built-in rule is identified by its name, so an edit cannot change it.
+        // The original name is kept, because a built-in rule is identified by its name.
         rule: edit === undefined ? original : { ...edit.rule, name: original.name },
         updatedMs: edit?.row.updatedMs ?? null,
         unused: null,

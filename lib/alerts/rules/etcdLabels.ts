@@ -18,7 +18,7 @@ export function etcdLabelsOf(metrics: readonly string[], labels: readonly string
 const connectionMetrics = /^etcd_network_(active|disconnected|known)_peers/
 const peerLabelOf = (metric: string) => (connectionMetrics.test(metric) ? 'Remote' : 'To')
 
-/** Maps the labels of a `without` clause. It adds `Local`, which etcdscope does not store because it is the member. */
+/** Maps the labels of a `without` clause. Adds `Local`, which etcdscope does not store because it repeats `member`. */
 export function etcdLabelsWithout(metrics: readonly string[], labels: readonly string[]): string[] {
   const local = metrics.some((metric) => connectionMetrics.test(metric)) ? ['Local'] : []
   return [...etcdLabelsOf(metrics, labels), ...local]

@@ -2,8 +2,8 @@ import type { AlertExpression, LabelMatcher } from '../../contract'
 import { compileMatchers } from './labelMatch'
 
 /**
- * etcdscope identifies a member by name. Prometheus identifies it by its scrape address, whose port may differ from the
- * client port, and a peer by its ID. Exported rules therefore match hosts or IDs instead of names.
+ * etcdscope identifies members and peers by name. Prometheus identifies a peer by its ID, and a member by its scrape
+ * address, whose port may differ from the client port. Exported rules therefore match hosts or IDs instead of names.
  */
 export interface KnownMember {
   readonly id: string
@@ -11,7 +11,7 @@ export interface KnownMember {
   readonly clientUrls: readonly string[]
 }
 
-/** A matcher selects no known member, or only members without a known address. */
+/** Thrown if a matcher selects no known member, or only members without a known address. */
 export class UnknownMember extends Error {}
 
 /** Rewrites member and peer matchers for Prometheus. Throws {@link UnknownMember} if one selects no known member. */

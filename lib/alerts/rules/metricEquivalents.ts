@@ -7,8 +7,8 @@ const sendFailures = aggregated('sum', rate('etcd_network_peer_sent_failures_tot
 const majority = divided({ op: 'arithmetic', fn: 'add', left: members, right: number(1) }, number(2))
 
 /**
- * Approximations of states from etcd's metrics, as in etcd's monitoring mixin. They apply where there is no
- * member list: in rules exported to Prometheus, and in backtests over imported or older data.
+ * Approximates states (rule inputs that etcdscope computes) from etcd's metrics, as etcd's monitoring mixin does. They
+ * apply where there is no member list: in rules exported to Prometheus, and in backtests over imported or older data.
  */
 export const metricEquivalents: Readonly<Partial<Record<AlertStateName, AlertExpression>>> = {
   'recent-leader-changes': aggregated('max', {

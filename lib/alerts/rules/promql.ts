@@ -13,7 +13,7 @@ import { metricEquivalents } from './metricEquivalents'
 
 export interface PrintedExpression {
   readonly text: string
-  /** Whether Prometheus can evaluate it. */
+  /** True if `text` is PromQL, and false if it is an English description. */
   readonly promql: boolean
 }
 
@@ -27,7 +27,7 @@ export function printExpression(expression: AlertExpression): PrintedExpression 
     : { text: describeExpression(expression), promql: false }
 }
 
-/** Prometheus has no key changes and no `etcdscope_` metrics, and it can only approximate a few states. */
+/** Prometheus has no key changes, no `etcdscope_` metrics, and only the states that `metricEquivalents` lists. */
 function isExpressible(node: AlertExpression): boolean {
   switch (node.op) {
     case 'number':

@@ -79,7 +79,7 @@ function escapeTemplate(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}')
 }
 
-/** Template actions that users commonly copy from Prometheus rules. They run no queries, so they are kept. */
+/** Matches the Go template actions that users commonly copy from Prometheus. They run no queries, so they are kept. */
 const safeActions = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
 
 /** Prints values below 1 as decimals, because `humanize` would print 0.5 as `500m`. */
@@ -109,8 +109,8 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
   }
   const labelPlaceholder = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
-    // Prometheus adds rule labels after templating, so the value is inlined. Single braces are escaped too, because
-    // another one may follow.
+    // Prometheus adds a rule's own labels after templating, so their values are inlined. Single braces are escaped too,
+    // because the text after the value may start with another brace.
     if (own !== undefined) return own.replace(/\{+/g, '{{ "$&" }}')
     return `{{ $labels.${etcdLabelsOf(metricsIn(expression), [label])[0] ?? label} }}`
   }

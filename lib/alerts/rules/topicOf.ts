@@ -2,7 +2,7 @@ import type { AlertMeasure, AlertRule } from '../../contract'
 import { ruleDependencies } from '../evaluation/dependencies'
 import { expressionOf } from './expressionOf'
 
-/** Patterns for the names of the states and metrics that a measure reads. The first match applies. */
+/** Assigns a topic by the names of the metrics and computed inputs that a measure reads. The first match applies. */
 const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['keys', /application-/],
   ['leadership', /leader.changes/],
@@ -12,7 +12,7 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['keys', /^(workload|rollout|deletion|writers?|node|secrets?|outside|rbac|requests|sessions)-/],
 ]
 
-/** Derived from the measure, so that custom rules get the same context as built-in ones. */
+/** Derives a rule's topic from its measure, so that custom rules get the same notification context as built-in ones. */
 export function topicOf(measure: AlertMeasure): AlertRule['topic'] {
   const { states, metrics } = ruleDependencies([expressionOf(measure)])
   const names = [...states.map(({ state }) => state), ...metrics.keys()]

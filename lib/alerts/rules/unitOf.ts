@@ -1,6 +1,6 @@
 import { type AlertExpression, type AlertStateName, describeMetric, metricCatalogue } from '../../contract'
 
-/** The unit of each state, using the unit names of the metric catalogue. */
+/** The unit of each state (a rule input that etcdscope computes). The unit names are those of the metric catalogue. */
 
 const stateUnits: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'count',

@@ -12,7 +12,7 @@ import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
 
-/** The checks that are unmet from `atMs` until the next entry. */
+/** The health checks that an application fails from `atMs` until its next result. */
 interface CheckResult {
   readonly atMs: number
   readonly unmet: readonly string[]
@@ -28,10 +28,10 @@ interface ApplicationHistory {
   readonly untilMs: number
 }
 
-/** All live rules share one read, so it must cover the usual windows. */
+/** Applications are read for at least this window, so that live rules with shorter windows share one cached read. */
 const sharedWindowMs = 900_000
 const cacheTtlMs = 3_000
-/** A collector reports its position every few seconds, so the last state is assumed to last this much longer. */
+/** A collector reports its progress only every few seconds, so the last result stays valid this long after a report. */
 const knownAheadMs = 15_000
 const maxCheckResults = { live: 12, backtest: 200 } as const
 
@@ -98,7 +98,7 @@ async function readApplicationHistories(
   return histories
 }
 
-/** Walks back through the changes of an application until it finds a converged state before the range. */
+/** Runs an application's checks at each of its changes, going back until they all pass at a time before the range. */
 async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,
@@ -143,7 +143,7 @@ function countState(counts: (change: HolderChange) => boolean): RecordedState {
       return ({ nowMs }) =>
         histories.map(({ labels, changes }) => {
           const isWithin = (atMs: number) => atMs > nowMs - range.windowMs && atMs <= nowMs
-          // A backfill would otherwise count years of changes as happening now.
+          // Changes with an estimated time are skipped. A backfill would otherwise count years of them as recent.
           const found = changes.filter(
             (change) =>
               !change.estimated &&

@@ -20,7 +20,7 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
   },
 })
 
-/** Counting stops here, which is far above any useful threshold. */
+/** At most this many requests are read and counted. The limit is far above any useful threshold. */
 const maxRequests = 10_000
 
 type Requests = Awaited<ReturnType<Parameters<RecordedState['read']>[0]['notableRequests']>>

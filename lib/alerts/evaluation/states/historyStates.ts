@@ -2,7 +2,7 @@ import { gapsWithin } from '@/lib/contract/history/gaps'
 import type { GapRow } from '@/lib/store'
 import type { RecordedState } from './state'
 
-/** States that are computed from the stored history: write shares and gaps. */
+/** Rule inputs that are computed from the stored history: each writer's share of the writes, and the size of gaps. */
 
 /** The width of the buckets in which writes are counted. */
 const bucketMs = 10_000
@@ -64,7 +64,7 @@ export const gapRevisions: RecordedState = {
   },
 }
 
-/** Gaps of different resources can overlap. */
+/** Counts each missing revision once, because the gaps of different resources can overlap. */
 function distinctRevisions(gaps: readonly GapRow[]): number {
   let [count, epoch, countedTo] = [0, 0, 0n]
   for (const gap of gaps.toSorted((a, b) => a.epoch - b.epoch || Number(a.fromRevision - b.fromRevision))) {

@@ -4,17 +4,17 @@ import type { SampleSeries } from '../view'
 import type { RecordedState, StateView } from './state'
 
 /**
- * Counts all leader changes in the window, or only the unplanned ones. A planned handover never counts as unplanned, and
- * an observed failure always does. Without either observation, as in older or imported data, a restart of the old
- * leader is taken as maintenance unless that member is in a crash loop.
+ * These rule inputs count all leader changes in the window, or only the unplanned ones. An observed handover is
+ * planned, and an observed failure is unplanned. Older or imported data can have neither observation. A restart of the
+ * old leader is then taken as maintenance, unless that member is in a crash loop.
  */
 
 const processStart = 'process_start_time_seconds'
-/** Process start times use the member's clock, but leader changes use etcdscope's clock. */
+/** The tolerance for clock skew. Process start times use the member's clock, but leader changes use etcdscope's. */
 const clockSlackMs = 2_000
-/** A leader that is shut down transfers leadership first and exits a few seconds later. */
+/** A leader that is shut down transfers leadership first, and is expected to exit within this time. */
 const stopLagMs = 15_000
-/** How long a change is not counted while the old leader has not been scraped again. */
+/** A leader change is not counted as unplanned for this long while the old leader has not been scraped again. */
 const unknownForMs = 30_000
 /** The longest usual scrape interval. The old leader may have exited at any time within it. */
 const maxScrapeIntervalMs = 60_000
@@ -137,8 +137,8 @@ interface Election {
 }
 
 /**
- * Finds when a member started to report itself as leader. Only the start counts, because a deposed leader can keep
- * reporting that for a while.
+ * Finds the times at which a member started to report itself as leader. Only the start counts, because a deposed leader
+ * can keep claiming leadership for a while.
  */
 function electionsOf(series: SampleSeries, nowMs: number): Election[] {
   const { member_id: memberId = '', member = '' } = series.labels

@@ -17,7 +17,7 @@ const sizeMetric = 'etcd_mvcc_db_total_size_in_bytes'
 const quotaMetric = 'etcd_server_quota_backend_bytes'
 /** The fit uses one point per minute, because more would not change the result. */
 const fitStepMs = 60_000
-/** The window in which the top prefix is determined. */
+/** The prefix with the most bytes written is determined over this window. */
 const writersMs = hourMs
 const writersStepMs = 600_000
 

@@ -5,7 +5,7 @@ import { labelsKey, type Measured } from '../measured'
 import type { SampleSeries } from '../view'
 import type { SampledState } from './state'
 
-/** States that the collector stores as samples, so that they are also available for past times. */
+/** Rule inputs ("states") that the collector stores as samples, so that they are also available for past times. */
 
 /** Builds a state from the newest sample of each series. If `value` returns null, the series is omitted. */
 function newestOf(
@@ -67,7 +67,7 @@ export const appliedLag = votersOnly(newestOf('etcdscope_raft_lag_entries', asIs
 
 /** 1 for each active alarm. A cleared alarm is sampled as 0 and omitted. */
 const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['member', 'type'])
-/** CORRUPT is often raised for the cluster instead of a member, because etcd cannot determine whose data is wrong. */
+/** Adds `raisedBy`. It is "etcd" for a CORRUPT alarm without a member, where etcd cannot tell whose data is wrong. */
 export const alarm: SampledState = {
   ...raised,
   at: (view, windowMs) =>
@@ -91,7 +91,7 @@ export const clusterIdMismatch: SampledState = {
 }
 export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, [])
 
-/** A collector counts as down when it has written no sample for this long and for several of its intervals. */
+/** A collector is down after this long without a sample, or after `downAfterIntervals` of its intervals if longer. */
 const downAfterMs = 15_000
 const downAfterIntervals = 3
 /** How far back to search for the last sample of a collector that is down. */

@@ -5,8 +5,8 @@ import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 
 /**
- * The input of a state at one point in time. A state may only use data at or before `nowMs`, so that a backtest sees
- * what the live engine saw.
+ * A "state" is a named rule input that etcdscope computes, such as `quorum-lost` or `secret-age-days`. It may only use
+ * data at or before `nowMs`, so that a backtest sees what the live engine saw. `StateView` gives a state its samples.
  */
 
 export interface StateView {
@@ -39,7 +39,7 @@ export interface StateRange {
 }
 export type StateEvaluator = (view: StateView) => readonly Measured[]
 
-/** Filters the changes in the query, so that the other changes of a busy cluster cost nothing. */
+/** Tells the database query which changes to return, so that the other changes of a busy cluster are never loaded. */
 export interface ChangesRead {
   /** Null selects all resources. */
   readonly resources: readonly string[] | null
@@ -47,6 +47,7 @@ export interface ChangesRead {
   readonly orUnnamedWriter?: boolean
 }
 
+/** A state that counts the matching key changes within a sliding window. */
 export interface ChangeCountState {
   readonly kind: 'changes'
   readonly reads: ChangesRead

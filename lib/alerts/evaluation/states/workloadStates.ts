@@ -14,10 +14,7 @@ import type {
 import type { Measured } from '../measured'
 import type { RecordedState, StateRange } from './state'
 
-/**
- * The derived status of workloads or Nodes within one epoch. Their health is unknown during a gap, so a gap counts as
- * neither healthy nor unhealthy.
- */
+/** The derived status of workloads or Nodes within one epoch. During a gap, they are neither healthy nor unhealthy. */
 
 interface EpochStatus {
   readonly fromMs: number
@@ -42,7 +39,7 @@ export const workloadUnconvergedSeconds: RecordedState = {
   },
 }
 
-/** Is 1 from the failure of the newest rollout until the workload is Current again or a newer rollout starts. */
+/** The value is 1 from the newest rollout's failure until the workload is Current again or a newer rollout starts. */
 export const rolloutFailed: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
@@ -124,7 +121,7 @@ function clampTimes(step: StatusStepRow, nowMs: number): StatusStepRow {
 
 function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
   const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
-  // The derived state is stale during a rebuild. A rule that throws keeps its open alerts and opens no new ones.
+  // Workload status is stale during a rebuild. Throwing makes the rule keep its open alerts and open no new ones.
   if (epoch?.isRebuilding)
     throw new ScopeError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
@@ -142,7 +139,7 @@ function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
   })
 }
 
-/** An unrecognized status is no evidence of a problem, but an unreadable object is. */
+/** Unknown health alone is no problem. The status `Unknown` is one, because it means that the object is unreadable. */
 function isUnhealthy({ status, health }: StatusStepRow): boolean {
   return needsAttention(health) || status === 'Unknown'
 }

@@ -5,7 +5,7 @@ import type { Secrets } from './sealedSecrets'
 
 type Kind = ChannelTarget['kind']
 
-/** Lists the secret fields of a kind. The API's `secretSet` refers to the first one. */
+/** Lists the secret fields of a channel kind. The API's `secretSet` reports whether the first of them is set. */
 const secretNames = (kind: Kind) => fieldsOf(kind).flatMap(({ name, secret }) => (secret === undefined ? [] : [name]))
 
 export interface SplitTarget {

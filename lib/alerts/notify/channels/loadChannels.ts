@@ -15,10 +15,7 @@ export async function loadChannels(
   return [...stored, ...configured]
 }
 
-/**
- * Decrypts a stored channel. If that fails, the channel is kept with an error, so that its queued messages are not
- * lost.
- */
+/** Decrypts a stored channel. On failure, it returns the channel with a `fault`, so that queued messages are kept. */
 export function decryptChannel(row: ChannelRow, keys: SecretKeys): DecryptedChannel {
   const document: object = typeof row.document === 'object' && row.document !== null ? row.document : {}
   const shown: unknown = 'target' in document ? document.target : null
@@ -36,7 +33,7 @@ export function decryptChannel(row: ChannelRow, keys: SecretKeys): DecryptedChan
   }
 }
 
-/** No data is lost. The secrets can be decrypted again once the key is restored. */
+/** The `fault` of a channel that cannot be decrypted. Its secrets are kept, and work again if the key is restored. */
 export const unreadableSecrets =
   'The channel secrets were encrypted with another key. Set ETCDSCOPE_SECRET_KEY to that key, or enter the secrets again.'
 

@@ -20,12 +20,12 @@ interface ExplainInput {
 
 /** A condition becomes true some time after the event behind it, because metrics are scraped at intervals. */
 const detectionLagMs = 2 * 60_000
-/** Ranking the causes of a change takes several queries, and the notification waits for them. */
+/** At most this many leader changes are analysed, because each takes several queries that delay the notification. */
 const rankedChangesLimit = 10
 
 export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
-/** Returns one line of evidence on the rule's topic, or null. A database alert never mentions a leader change. */
+/** Returns one line of evidence, or null. The rule's topic selects it, so a database alert cites no leader change. */
 export async function explain(input: ExplainInput): Promise<string | null> {
   const { cluster, rule } = input
   switch (topicOf(rule.measure)) {
@@ -42,7 +42,7 @@ export async function explain(input: ExplainInput): Promise<string | null> {
   }
 }
 
-/** The most frequent cause in the rule's window. Planned changes are the explanation only if there are no others. */
+/** Names the most frequent cause of leader changes in the window. Planned changes count only if there are no others. */
 async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const changes = await changesBetween(input, input.nowMs - windowMsOf(input.rule.measure), input.nowMs)
   const latest = changes.at(-1)
@@ -63,7 +63,7 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   ].join(' ')
 }
 
-/** These events coincide with the start of the alert. They may be its cause or its effect. */
+/** Lists the member failures and the leader change just before the alert fired. They may be its cause or its effect. */
 async function memberEvents(input: ExplainInput): Promise<string | null> {
   const { reader, row, rule, alert, nowMs } = input
   const pendingMs = rule.thresholds.find(({ severity }) => severity === alert.severity)?.forMs ?? 0
@@ -85,7 +85,7 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
 async function databaseUsage({ reader, row, cluster }: ExplainInput): Promise<string | null> {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   if (dbSizeBytes === null || quotaBytes === null) return null
-  // The forecast's prefix is cached, so it can predate the burst of writes that filled the database.
+  // The prefix is read anew, because the forecast's cached one can predate the writes that filled the database.
   const prefix = await mainPrefix(reader, row)
   return [
     `Database: ${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used.`,

@@ -12,7 +12,7 @@ import { explain, utcTime } from './explain'
 export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
 
 const problemsLimit = 3
-/** The first read of a cause also loads Prisma, which takes seconds on a busy machine. */
+/** The timeout is long because the first read of a cause also loads Prisma, which takes seconds on a busy machine. */
 const readTimeoutMs = 15_000
 
 /**
@@ -22,7 +22,7 @@ const readTimeoutMs = 15_000
  */
 export function contextAt(reader: StoreReader, nowMs: number, failureLog: FailureLog): WithContext {
   const scope = { reader, nowMs, version: '' }
-  // A cycle can contain hundreds of alerts of the same rule and cluster.
+  // The reads are cached, because a cycle can contain hundreds of alerts of the same rule and cluster.
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
   const explanations = bestEffort<string | null>(failureLog, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined

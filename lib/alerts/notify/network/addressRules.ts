@@ -29,9 +29,7 @@ const blockedV4: readonly (readonly [string, number])[] = [
   ['224.0.0.0', 4],
   ['240.0.0.0', 4],
 ]
-/**
- * The public IPv6 range. The blocked parts of it are protocol assignments, documentation and 6to4, which embeds IPv4.
- */
+/** The public IPv6 range. `blockedV6` excludes protocol assignments, documentation and 6to4, which embeds IPv4. */
 const publicV6 = ['2000::', 3] as const
 const blockedV6: readonly (readonly [string, number])[] = [
   ['2001::', 23],
@@ -46,7 +44,7 @@ for (const [network, bits] of blockedV6) blocked.addSubnet(network, bits, 'ipv6'
 const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
-/** A null address means that it is unknown. It passes only if the policy allows the host regardless of its address. */
+/** Tests a host and its resolved address. An unknown address (null) passes only if the host is allowed by itself. */
 export type AddressCheck = (host: string, address: string | null) => boolean
 
 /** Returns a function that tests whether a connection to a host may use one of its resolved addresses. */

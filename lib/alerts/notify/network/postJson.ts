@@ -25,7 +25,7 @@ export interface PostRequest {
   readonly body: string
 }
 
-/** The rest of a response is not read, because only its start is quoted. */
+/** A response is read only up to this size, because only its start is quoted. */
 const maxResponseBytes = 64 * 1024
 const quotedCharacters = 200
 
@@ -46,7 +46,7 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
     })
     timedOut.catch(() => {})
     const proxy = proxyFor(target)
-    // The response to a plain HTTP request may be the proxy's own.
+    // The outcome names the proxy, because the response to a plain HTTP request may come from the proxy itself.
     if (proxy !== null) receiver += ` (through the proxy ${proxy.origin})`
     const checked =
       proxy === null

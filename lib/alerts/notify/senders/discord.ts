@@ -16,7 +16,7 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   const { title, parts } = messageText(channel, delivery)
   const { alerts } = delivery.notification
   const charactersPerEmbed = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))
-  // Discord rejects the whole message if the host of a link has no dot. The description also contains the URL.
+  // Discord rejects a message if a link's host has no dot. The link is then omitted, but the text still has the URL.
   const isLinkable = /\../.test(new URL(delivery.externalUrl).hostname)
   const embeds = parts.slice(0, embedsLimit).flatMap((part, i) => {
     const alert = alerts[i]

@@ -9,8 +9,8 @@ import { caOptions } from '../network/postJson'
 import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 
 /**
- * The recipients that accepted an email which others deferred, by delivery key. A retry skips them. After a restart
- * they receive the email again, with the same Message-ID.
+ * Maps a delivery key to the recipients that accepted the email while other recipients deferred it. A retry skips the
+ * ones that accepted. After a restart, they receive the email again, with the same Message-ID.
  */
 const acceptedBy = new Map<string, ReadonlySet<string>>()
 const maxTrackedEmails = 1_000
@@ -39,7 +39,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
       new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject)),
     ])
     socket.removeAllListeners('error')
-    // The transport reports socket errors. An error without any listener would end the process.
+    // This listener is empty because the transport reports socket errors. Without one, an error would end the process.
     socket.on('error', () => {})
     const transport = nodemailer.createTransport({
       host,

@@ -4,7 +4,7 @@ import { messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { annotationsOf, commonLabels, isoOf } from '../notification'
 
-/** Further alerts are omitted and counted in `truncatedAlerts`. */
+/** A payload lists at most this many alerts. The others are only counted in `truncatedAlerts`. */
 const alertsLimit = 500
 /** Go's zero time, which receivers of Alertmanager webhooks expect for an alert without an end. */
 const noEnd = '0001-01-01T00:00:00Z'
