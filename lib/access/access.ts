@@ -9,9 +9,7 @@ import { createProvider, type Provider } from './provider'
 import { hashOfSecret, tokenPrefix } from './secret'
 import { createSessions, type Sessions, touchEveryMs } from './sessions'
 
-/**
- * Authenticates requests and signs users in. Each process has one instance, which routes get from lib/query/service.
- */
+/** Authenticates requests and signs users in. Routes get their process's only instance from lib/query/service. */
 export interface Access {
   readonly settings: AccessSettings
   readonly store: AccessStore
@@ -31,7 +29,7 @@ export interface AccessOptions {
   readonly log: (line: string) => void
 }
 
-/** The caller of an unauthenticated `/metrics` request, if that is allowed. It sees all clusters. */
+/** The caller of a `/metrics` request without credentials, if `openMetrics` allows that. It sees all clusters. */
 const scraper: Caller = { ...anonymousAdmin, role: 'viewer' }
 
 export function createAccess({ store, operator, clock, settings, log }: AccessOptions): Access {

@@ -5,7 +5,7 @@ import { isGoogleIssuer } from '../core/knownIssuers'
 export interface Identity {
   /** Null if the groups were not sent. */
   readonly groups: readonly string[] | null
-  /** The user has more groups than the provider puts in a token. */
+  /** True if the groups are missing because the user has more of them than the provider puts in a token. */
   readonly hasGroupOverage: boolean
   /** In lower case. Null unless the address is verified. */
   readonly email: string | null
@@ -26,7 +26,7 @@ export function identityOfClaims(
     groups,
     hasGroupOverage: groups === null && sources.some((claims) => hasOverage(claims, groupsClaim)),
     email,
-    // A personal Google account can have a verified address in any domain. Only `hd` proves membership.
+    // A personal Google account can have a verified address in any domain. Only the `hd` claim proves its domain.
     domain: isGoogleIssuer(issuer) ? lowerCase(verified?.hd) : domainOf(email),
   }
 }

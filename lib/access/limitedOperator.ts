@@ -101,9 +101,7 @@ function isSilenceWithinGrant({ clusters, namespaces }: Grant, { matchers }: Pic
   return isLimitedTo('cluster', clusters) && isLimitedTo('namespace', namespaces)
 }
 
-/**
- * Returns true if the silence is visible under the grant, which requires that it names no other cluster or namespace.
- */
+/** Returns true if the grant may see the silence. The silence must name no cluster or namespace outside the grant. */
 export function isSilenceShown({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
   const limits = { cluster: clusters, namespace: namespaces } as const
   return matchers.every(({ name, op, value }) => {

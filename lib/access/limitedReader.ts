@@ -117,7 +117,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       requireCluster(reader.keysAt)(cluster, epoch, revision, range, restrictPage(page)),
     namedKeys: async (cluster, resources, options) => {
       const found = await requireCluster(reader.namedKeys)(cluster, resources, options)
-      // The resource names are not secret, but their keys can be.
+      // A namespace-limited caller gets only the resource names, because a key can belong to a forbidden namespace.
       return namespaces === null ? found : found.map(({ resource }) => ({ resource, key: new Uint8Array(0) }))
     },
     findKeys: (cluster, terms, options) =>
@@ -209,7 +209,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
     verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
 
-    // Showing which silence matches an alert, and which channels were notified, needs all silences and channels. The
+    // Silences and channels are not filtered here, because an alert shows its silence and its notified channels. The
     // silence list filters its own results, and the channel list is only available to unrestricted callers.
     silences: reader.silences,
     async silence(id) {
@@ -239,7 +239,7 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<StoreReader['
   return [...counts.values()]
 }
 
-/** Removes the inaccessible clusters from a stored rule. Returns null if none remains. An empty list means all. */
+/** Removes the inaccessible clusters from a stored rule, or returns null if none remains. An empty list is kept. */
 function restrictRuleClusters(document: unknown, isAllowed: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document

@@ -8,8 +8,8 @@ export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; rea
 export type MissingClaim = 'groups' | 'email'
 
 /**
- * Returns the grant of the first entry that matches. An entry that cannot be evaluated might have matched, so a later
- * entry applies only if it grants no more than that one. Otherwise a missing claim would lift a restriction.
+ * Returns the grant of the first entry that matches. An entry whose claim is missing might have matched. A later entry
+ * then applies only if it grants no more than the undecided one. Otherwise a missing claim would lift a restriction.
  */
 export function matchGrant(entries: readonly GroupGrant[], identity: Identity): GrantMatch {
   const undecided: GroupGrant[] = []
@@ -17,7 +17,7 @@ export function matchGrant(entries: readonly GroupGrant[], identity: Identity): 
     const isMatch = matches(entry, identity)
     if (isMatch === null) undecided.push(entry)
     if (isMatch !== true) continue
-    // After an overage the user is known to have groups, so even a smaller grant is probably the wrong one.
+    // If the token omitted the groups because there are too many, even a smaller grant is probably the wrong one.
     const blocking = undecided.find(
       (earlier) => !isWithin(entry, earlier) || (identity.hasGroupOverage && earlier.group !== undefined),
     )
@@ -32,7 +32,7 @@ function denied(undecided: GroupGrant | undefined): GrantMatch {
   return { grant: null, lacks: undecided === undefined ? null : undecided.group === undefined ? 'email' : 'groups' }
 }
 
-/** Null means unknown. */
+/** Returns null if the identity lacks the groups or email address that the entry tests. */
 function matches({ group, email, domain }: GroupGrant, identity: Identity): boolean | null {
   if (group !== undefined) return group === '*' || (identity.groups?.includes(group) ?? null)
   if (identity.email === null) return null

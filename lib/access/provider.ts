@@ -21,14 +21,14 @@ import { denialReason, oauthError, providerReason } from './signInFailure'
 export interface Provider {
   /** Redirects the browser to the provider. `to` is the page to return to, without the base path. */
   begin(to: string, request: Headers): Promise<Headers>
-  /** `search` is the query of the callback URL. */
+  /** Completes the sign-in when the provider redirects back. `search` is the query of the callback URL. */
   finish(search: URLSearchParams, request: Headers): Promise<Headers>
 }
 
 const callbackPath = '/api/v1/session/oidc/callback'
 const cookieName = 'etcdscope-oidc'
 const attemptMaxAgeS = 600
-/** Groups are only read at sign-in, so this limits how long a user who left a group keeps access. */
+/** The longest SSO session. Groups are only read at sign-in, so a user who left a group keeps access for this long. */
 const sessionMaxMs = 86_400_000
 
 const maxLogCharacters = 1_500
@@ -50,7 +50,7 @@ export function createProvider(options: {
   const usesEmail = options.groups.some(({ group }) => group === undefined)
   let discovered: Promise<oidc.Configuration> | null = null
 
-  /** The result is cached. After a failure, the next sign-in tries again. */
+  /** Discovers the provider's configuration and caches it. After a failure, the next sign-in tries again. */
   function configuration(): Promise<oidc.Configuration> {
     discovered ??= oidc
       .discovery(new URL(settings.issuer), settings.clientId, {}, clientAuthentication(settings), {
@@ -64,7 +64,7 @@ export function createProvider(options: {
     return discovered
   }
 
-  /** The message quotes the provider, which may repeat the secret or send line breaks. */
+  /** Masks the client secret and removes line breaks, because the message quotes text from the provider. */
   function log(message: string): void {
     const { clientSecret: secret } = settings
     const masked =
@@ -72,7 +72,7 @@ export function createProvider(options: {
     options.log(`sign-in: ${masked.replace(/[\p{Cc}\s]+/gu, ' ').slice(0, maxLogCharacters)}`)
   }
 
-  /** The reason is only logged, because the user has not signed in. */
+  /** Logs the reason and throws a generic error, because a user who has not signed in must not see the details. */
   async function fail(step: string, error: unknown): Promise<never> {
     log(`${step} failed: ${await providerReason(error)}`)
     const message = `Sign-in with ${settings.name} failed. Try again, or ask an admin to check the etcdscope log.`
@@ -167,7 +167,7 @@ export function createProvider(options: {
     return { sub: idToken.sub, sources }
   }
 
-  /** Some providers put little more than the subject in the ID token. */
+  /** UserInfo is needed if the ID token lacks the groups or email. Some providers put little more than `sub` in it. */
   function needsUserInfo(idToken: Claims): boolean {
     const { groups, hasGroupOverage, email } = identityOfClaims([idToken], settings)
     return (groups === null && !hasGroupOverage) || (usesEmail && email === null)

@@ -4,7 +4,7 @@ import { sendRequest } from '../core/outbound/sendRequest'
 
 const maxResponseBytes = 4 * 1024 * 1024
 
-/** The HTTP client of openid-client. The built-in `fetch` ignores the proxy variables. */
+/** The HTTP client for openid-client. It replaces the built-in `fetch`, which ignores the proxy variables. */
 export const providerFetch: CustomFetch = async (href, { method, headers, body, signal }) => {
   const url = new URL(href)
   // The authorization code flow sends only forms.

@@ -1,8 +1,8 @@
-/** These functions describe the URL that the browser uses. The server overwrites the headers that they read. */
+/** These functions describe the browser's URL. The headers are trusted, because the server overwrites them. */
 
 export const isHttps = (request: Headers): boolean => request.get('x-forwarded-proto') === 'https'
 
-/** Such as `/etcdscope`. Empty at the root. */
+/** Returns the path under which etcdscope is served, such as `/etcdscope`. It is empty at the root. */
 export const basePathOf = (request: Headers): string => request.get('x-forwarded-prefix') ?? ''
 
 export function baseUrlOf(request: Headers): string {

@@ -30,8 +30,8 @@ export function createSessions(options: {
   settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs' | 'groups'>
 }): Sessions {
   const { store, clock, settings } = options
-  // An SSO user's role was derived from these entries, and the claims are not stored. The digest is part of the
-  // session's secret, so a browser cannot change it.
+  // An SSO session ends when `settings.groups` changes, because its role came from those entries and the claims are not
+  // stored. The digest is part of the session's secret, so a browser cannot change it.
   const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>
@@ -101,7 +101,7 @@ function cookieOf(request: Headers, name: string): string | null {
   return parseCookie(request.get('cookie') ?? '')[name] ?? null
 }
 
-/** An HMAC keyed with the password hash. It needs no storage, and becomes invalid when the password changes. */
+/** Marks a known browser. The HMAC's key is the password hash, so it needs no storage and a new password voids it. */
 function browserToken(passwordHash: string, nonce: string): string {
   return `${nonce}.${createHmac('sha256', passwordHash).update(nonce).digest('base64url')}`
 }

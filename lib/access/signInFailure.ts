@@ -4,7 +4,7 @@ import type { MissingClaim } from './matchGrant'
 
 /** Explains failed SSO sign-ins for the log. Tokens are never included. */
 
-/** openid-client has one message for a whole class of errors. The reason is in its fields and in its causes. */
+/** Extracts the reason from the error's fields and causes, because openid-client's own messages are generic. */
 export async function providerReason(error: unknown): Promise<string> {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
     return oauthError(error.error, error.error_description)

@@ -3,8 +3,8 @@ import { ScopeError } from '../core/errors'
 
 /**
  * A password attempt. The main limit is per pair of IP address and username, so that an attacker cannot lock a user
- * out. Attempts from other addresses only lower that limit. A browser that the user has signed in with before has its
- * own counter, so it still works from an address that it shares with an attacker.
+ * out. Many attempts on a name from other addresses lower that limit, but never to zero. A browser that the user has
+ * signed in with before has its own counter, so it still works from an address that it shares with an attacker.
  */
 export interface SignInAttempt {
   readonly name: string
