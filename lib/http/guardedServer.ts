@@ -17,7 +17,7 @@ export interface Guards {
   readonly readForwarded: (request: IncomingMessage) => void
   readonly dev: boolean
   readonly limits?: Limits
-  /** Without it, the server speaks plain HTTP. */
+  /** The certificate for HTTPS. If it is not set, the server uses plain HTTP. */
   readonly tls?: TlsOptions | null
 }
 
@@ -37,7 +37,7 @@ export function createGuardedServer(guards: Guards, handle: RequestHandler): Ser
     const { url = '' } = request
     if (Buffer.byteLength(url) > limits.urlBytes) return sendProblem(response, requestProblem('URL_TOO_LONG'))
     if (!isDecodable(url)) return sendProblem(response, invalidPathProblem())
-    // Next.js would treat a POST to a page as a server action, and etcdscope has none.
+    // Pages accept only safe methods. Next.js would treat a POST as a server action, and etcdscope has none.
     if (!url.startsWith('/api/') && !safeMethods.has(request.method ?? '')) {
       return sendProblem(response, methodProblem(request.method ?? ''))
     }

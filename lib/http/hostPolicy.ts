@@ -10,7 +10,7 @@ export interface HostPolicy {
 
 export interface ListenOptions {
   readonly host: string
-  /** ETCDSCOPE_INSECURE=1. Remote users are expected, even on a loopback address behind a tunnel or proxy. */
+  /** True with ETCDSCOPE_INSECURE=1. Remote users are then expected, even on loopback behind a tunnel or proxy. */
   readonly insecure: boolean
   readonly machineName: string
   /** The configured external URLs, such as `https://etcdscope.example`. */
@@ -19,9 +19,9 @@ export interface ListenOptions {
 
 /**
  * Protects against DNS rebinding, where an attacker's page reaches this machine but still sends its own name as Host.
- * Loopback names and the hosts of the external URLs are always accepted. The port is ignored, because tunnels such as
- * `kubectl port-forward` change it. Beyond loopback, HOST, the machine's name and IP addresses are accepted too. An IP
- * address cannot be rebound.
+ * Loopback names, HOST and the hosts of the external URLs are always accepted. The port is ignored, because tunnels
+ * such as `kubectl port-forward` change it. If the server expects remote users, it also accepts the machine's name and
+ * any IP address, because an IP address cannot be rebound.
  */
 export function createHostPolicy(options: ListenOptions): HostPolicy {
   const beyondLoopback = options.insecure || !isLoopback(options.host)

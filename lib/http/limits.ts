@@ -5,7 +5,7 @@
 export const limits = {
   /** The request line and all headers. The cookies of an authenticating proxy can take half of this. */
   headerBytes: 32 * 1024,
-  /** A URL can contain a long, percent-encoded key. */
+  /** The longest URL. It is generous, because a URL can contain a long, percent-encoded etcd key. */
   urlBytes: 16 * 1024,
   /** Timeouts for receiving the headers and the whole request. */
   headersTimeoutMs: 20_000,

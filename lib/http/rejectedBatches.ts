@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Log } from '../core/log'
 
-/** The API server sends at most 10 MiB per batch if truncation is enabled. */
+/** The largest accepted audit batch. The API server sends at most 10 MiB per batch if truncation is enabled. */
 export const auditBatchBytes = 16 * 1024 * 1024
 
 export interface Rejection {
@@ -12,12 +12,12 @@ export interface Rejection {
 }
 
 const route = /^\/api\/v1\/clusters\/([^/?]+)\/audit-events(?:\?|$)/
-/** Unauthenticated clients choose the cluster name in the URL. */
+/** Bounds memory, because unauthenticated clients can put any cluster name in the URL. */
 const maxEntries = 500
 
 /**
- * Counts the audit webhook batches that this process has rejected. The API server drops such a batch, so its authors are
- * lost. Responses are observed at the server, because the Host check rejects requests before any route runs.
+ * Counts the audit webhook batches that this process has rejected. The API server drops them, so their changes get no
+ * authors. Responses are observed at the server, because the Host check rejects requests before any route runs.
  */
 export class RejectedBatches {
   readonly #entries = new Map<string, Rejection & { readonly cluster: string }>()
@@ -43,7 +43,7 @@ export class RejectedBatches {
     })
   }
 
-  /** Includes batches for unknown clusters, which are most likely a typo for this one. */
+  /** Lists a cluster's rejections. Those for unknown cluster names are included, because they are probably typos. */
   of(cluster: string): Rejection[] {
     return [...this.#entries.values()]
       .filter((entry) => entry.cluster === cluster || entry.status === 404)

@@ -11,9 +11,9 @@ export function removePrefix(request: IncomingMessage, basePath: string): void {
 }
 
 export function restorePrefix(request: IncomingMessage, basePath: string): void {
-  // lib/access reads it for cookies and redirects.
+  // lib/access reads this header to build cookie paths and redirects.
   request.headers['x-forwarded-prefix'] = basePath
   if (basePath === '') return
-  // Next.js redirects "/etcdscope/" to "/etcdscope", and nginx would redirect that back.
+  // The root gets no trailing slash. Next.js would redirect it to "/etcdscope", and nginx would redirect that back.
   request.url = `${basePath}${(request.url ?? '/').replace(/^\/(?=\?|$)/, '')}`
 }

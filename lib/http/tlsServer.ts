@@ -1,7 +1,7 @@
 import type { RequestListener, ServerOptions } from 'node:http'
 import { createServer, type Server } from 'node:https'
 
-/** Every access returns the current contents of the files, or the last valid ones. */
+/** Reading `cert` or `key` returns the file's current contents, or its last valid contents if it is now invalid. */
 export interface ServerCertificate {
   readonly cert: Buffer | null
   readonly key: Buffer | null
