@@ -1,7 +1,7 @@
 import { type Clock, systemClock } from '../core/clock'
 import type { Frame, Subscription } from './subscription'
 
-/** Proxies commonly close a connection that is idle for about 30 seconds. */
+/** An idle stream gets a keep-alive this often, because proxies commonly close a connection after 30 idle seconds. */
 const keepAliveMs = 15_000
 /** Streams are closed regularly, so that the reconnect path is exercised all the time. */
 const maxLifetimeMs = 5 * 60_000

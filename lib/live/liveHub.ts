@@ -127,7 +127,7 @@ export class LiveHub {
       for (const subscription of [...this.#subscriptions]) subscription.offer(updates)
       return true
     } catch {
-      // The readiness check and the queries report the error. Streams just wait for recovery.
+      // The error is not logged, because the readiness check and the queries report it. Streams wait for recovery.
       this.#version = null
       return false
     }

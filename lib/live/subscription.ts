@@ -22,7 +22,7 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
 }
 /** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000
-/** Only one frame per cluster and topic can wait. This limit also bounds the queue if there are many clusters. */
+/** A client with more waiting frames gets a resync. Only one frame can wait per cluster and topic. */
 export const waitingLimit = 256
 
 interface WaitingFrame {
@@ -92,7 +92,7 @@ export class Subscription {
     this.#wake?.()
   }
 
-  /** Wakes the reader if frames are due, and disconnects a stalled client. */
+  /** Wakes a waiting `take` call if frames are due, and disconnects a stalled client. */
   tick(nowMs: number): void {
     if (this.#waiting.size === 0) return
     if (this.#wake) {
