@@ -14,7 +14,7 @@ export interface ArchiveEntry {
 
 type ArchiveFormat = 'tar' | 'zip'
 
-/** A backup has a few files, and a data directory has a few dozen. */
+/** An archive with more files is rejected. A backup has a few files, and a data directory has a few dozen. */
 const maxEntries = 10_000
 
 export async function archiveEntries(path: string, form: ArchiveFormat, signal: AbortSignal): Promise<ArchiveEntry[]> {
@@ -61,13 +61,13 @@ async function headOf(content: AsyncIterable<Buffer>, { drain }: { readonly drai
   return head
 }
 
-/** The libraries' messages describe headers and signatures. Errors of the file system are kept. */
+/** Replaces the tar and zip libraries' errors, which are too technical for users. File system errors are kept. */
 function toUnpackError(error: unknown): unknown {
   if (error instanceof ScopeError || (error instanceof Error && 'syscall' in error)) return error
   return new ScopeError('UNSUPPORTED', 'cannot be unpacked: it is truncated or corrupt', { cause: error })
 }
 
-/** Valid until the next file is requested. */
+/** A file within an archive that is being read. It is valid only until the next file is requested. */
 interface OpenFile {
   readonly name: string
   read(): Promise<AsyncIterable<Buffer>>
@@ -93,7 +93,7 @@ async function* tarFiles(path: string, signal: AbortSignal): AsyncIterable<OpenF
 }
 
 async function* zipFiles(path: string, signal: AbortSignal): AsyncIterable<OpenFile> {
-  // With `decodeStrings`, yauzl rejects an archive that has an absolute path.
+  // Names are not decoded, because yauzl would then reject any archive that contains an absolute path.
   const archive = await openPromise(path, { decodeStrings: false })
   for await (const entry of archive.eachEntry()) {
     signal.throwIfAborted()

@@ -12,9 +12,9 @@ export interface AuditFileBatch {
   readonly leftOut: number
 }
 
-/** This much of the file decides its format. */
+/** The format is detected from this many characters at the start of the file. */
 const sampleLength = 4 * 1024 * 1024
-/** Go's JSON decoder, and so the API server, accepts 10,000 levels. The parser needs memory for each. */
+/** Limits JSON nesting, because each level needs memory. The API server's Go decoder accepts only 10,000 levels. */
 const maxDepth = 20_000
 
 export async function* readAuditBatches(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
@@ -52,11 +52,11 @@ async function* batchesFromLines(file: string, signal: AbortSignal): AsyncGenera
     })
     yield { events, leftOut }
   }
-  // The last line may have been skipped.
+  // A final empty batch updates the count, in case the last line was skipped.
   yield { events: [], leftOut }
 }
 
-/** A container log has the time and stream before the event, and a list item has a comma after it. */
+/** Ignores text around the braces, such as a container log's time prefix or the comma after a list item. */
 function eventsOfLine(line: string): readonly Json[] {
   const start = line.indexOf('{')
   return start === -1 ? [] : [...eventsIn(parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1)))]
@@ -98,7 +98,7 @@ async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGe
       parser.write(chunk)
     } catch (error) {
       if (error instanceof ScopeError) throw error
-      // The parser's message quotes the input, which may contain a secret.
+      // The parser's message is not used, because it quotes the input, which may contain a secret.
       throw invalid('stops being valid JSON')
     }
     yield { events, leftOut: 0 }

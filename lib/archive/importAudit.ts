@@ -24,7 +24,7 @@ export interface AuditImportResult {
   readonly stored: number
   readonly doubles: number
   readonly leftOut: number
-  /** If false, the collector attributes the changes later, when history has caught up. */
+  /** True if the requests were matched to changes. Otherwise, the collector does that once history has caught up. */
   readonly isJoined: boolean
 }
 
@@ -69,7 +69,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   return { ...result, isJoined }
 }
 
-/** Reads an export that names clusters once before anything is stored. Returns an empty name for other logs. */
+/** Picks the cluster to import from a cloud export, before anything is stored. Returns '' if the log names none. */
 async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions): Promise<string> {
   const found = new Set<string>()
   for await (const { events } of readAuditBatches(file, signal)) {

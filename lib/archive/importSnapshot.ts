@@ -19,7 +19,7 @@ import { type RestoredEtcd, startRestored } from './restoredEtcd'
 
 export interface ImportOptions {
   readonly file: string
-  /** The endpoints are replaced by that of the restored etcd. */
+  /** The cluster's settings. Their endpoints are replaced by the endpoint of the restored etcd. */
   readonly settings: ClusterSettings
   readonly writer: StoreWriter
   readonly reader: StoreReader
@@ -87,7 +87,7 @@ function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigi
   )
 }
 
-/** Checks that the snapshot contains the recorded history, unless it has compacted that revision. */
+/** Checks that the snapshot continues the recorded history. The check is skipped if revision `known` was compacted. */
 async function checkSameHistory(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
   const { reader, writer, clock } = options
   const cluster = await reader.cluster(settings.name)

@@ -19,7 +19,7 @@ export interface PlainSnapshot {
   readonly file: string
   /** `etcdctl snapshot save` appends a checksum. A copied database has none. */
   readonly hasChecksum: boolean
-  /** The file's modification time, as an upper bound for its writes. It is undefined if that time is implausible. */
+  /** The file's modification time. No write in the snapshot is later. It is undefined if that time is implausible. */
   readonly notAfterMs: number | undefined
 }
 
@@ -33,11 +33,11 @@ interface Options {
   readonly roomBytes?: number
 }
 
-/** Enough for a compressed snapshot in a compressed archive, plus one layer. It stops self-containing archives. */
+/** Stops an archive that contains itself. It allows a compressed snapshot in a .tar.gz, plus one more layer. */
 const maxLayers = 4
-/** The release of etcd 3.0. Reproducible archives date their files to 1970 or 1980. */
+/** File times before the release of etcd 3.0 are ignored. Reproducible archives date their files to 1970 or 1980. */
 const firstRelease = Date.UTC(2016, 5, 30)
-/** No real etcd database is larger. */
+/** The size limit for an unpacked file. No real etcd database is larger. */
 const maxDatabaseBytes = 64 * 1024 ** 3
 
 export async function openSnapshot(inputPath: string, options: Options): Promise<PlainSnapshot> {
@@ -113,7 +113,7 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
   }
 }
 
-/** bbolt writes whole pages, and a snapshot's SHA-256 follows them. */
+/** Detects the 32-byte SHA-256 that follows a snapshot's pages. bbolt writes only whole pages, so the size shows it. */
 async function detectChecksum(file: string, inputPath: string): Promise<boolean> {
   const trailingBytes = (await stat(file)).size % 512
   if (trailingBytes === 0 || trailingBytes === 32) return trailingBytes === 32
@@ -136,9 +136,7 @@ async function copyIfUnused(source: string, options: Options): Promise<string> {
   return copy
 }
 
-/**
- * A running etcd holds an exclusive lock. Only Linux lists locks. Elsewhere, only a write during the copy is detected.
- */
+/** Detects the exclusive lock of a running etcd. Only Linux lists locks, so this returns false on other systems. */
 async function isLocked(inode: bigint): Promise<boolean> {
   const locks = await readFile('/proc/locks', 'utf8').catch(() => '')
   return locks.split('\n').some((line) => / WRITE /.test(line) && line.includes(`:${inode} `))

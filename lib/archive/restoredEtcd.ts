@@ -91,7 +91,7 @@ function findEtcdServer(env: Options['env']): string {
   )
 }
 
-/** Restoring needs etcdutl since 3.6, and etcdctl before 3.5. A tool in etcd's directory has etcd's version. */
+/** etcd 3.6 and later need etcdutl, and etcd before 3.5 needs etcdctl. A tool next to etcd has the matching version. */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
     const siblingPath = join(dirname(etcd), tool)

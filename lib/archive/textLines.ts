@@ -21,14 +21,14 @@ export async function* textLines(
   { openEnd = (line) => [line], skip }: LineOptions = {},
 ): AsyncGenerator<readonly string[]> {
   let rest = ''
-  // Reading a character of `rest` would copy all of it, for every chunk.
+  // The first two characters of `rest`. They are kept separately, because indexing `rest` would copy it per chunk.
   let start = ''
   let isSkipping = false
   for await (const chunk of textChunks(file, signal)) {
     const [first = '', ...others] = chunk.split('\n')
     if (!isSkipping) rest += first
     if (start.length < 2) start = rest.slice(0, 2)
-    // A line of JSON can hold a whole series, or all of them.
+    // JSON gets a higher limit, because one line can hold a whole series or even all series.
     const limit = skip?.longerThan ?? (start === '{"' ? 256 : 1) * mebibyte
     if (rest.length > limit) {
       const message = `${file} has a line longer than ${limit / mebibyte} MiB. Check that the file is in a supported text format.`

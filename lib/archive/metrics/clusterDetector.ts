@@ -38,7 +38,7 @@ export class ClusterDetector {
 
   /** Call this for each sample of an etcd-specific metric. */
   note(series: ImportedSeries, atMs: number, value: number): void {
-    // Prometheus marks the end of a series with NaN.
+    // NaN samples are ignored, because Prometheus uses NaN to mark the end of a series.
     if (series.metric === serverIdMetric && !Number.isNaN(value)) this.#noteId(series, atMs)
     if (this.#seen.has(series)) return
     this.#seen.add(series)

@@ -17,9 +17,7 @@ export interface Sample<T> {
   readonly atMs: number
 }
 
-/**
- * Timestamps are seconds in OpenMetrics and milliseconds in Prometheus text. As seconds, this would be the year 5138.
- */
+/** Smaller timestamps are seconds (OpenMetrics), and larger ones milliseconds. As seconds, this is the year 5138. */
 const minMillisecondTimestamp = 100_000_000_000
 /** The maximum number of distinct series per file. All of them are kept in memory. */
 const seriesLimit = 500_000

@@ -2,9 +2,9 @@ import type { Scrape } from '../../collector/members/metrics/scrape'
 import type { MemberStateInterval } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
-/** Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term. */
+/** A lane is one member's timeline of states, such as leader or down. It has no Raft term, because no metric does. */
 
-/** Scrapes that are further apart start a new interval. */
+/** Two scrapes that are more than this far apart belong to separate intervals. */
 const maxScrapeGapMs = 300_000
 
 export class MemberLane {

@@ -1,10 +1,7 @@
 import { ScopeError } from '../../core/errors'
 import { type LastLineHandler, textLines } from '../textLines'
 
-/**
- * Reads a metrics file as lines of exposition text. The JSON of a Prometheus range query or a VictoriaMetrics export is
- * converted.
- */
+/** Yields a metrics file as Prometheus text lines. It converts range query JSON and VictoriaMetrics exports. */
 export async function* metricLines(
   file: string,
   signal: AbortSignal,
@@ -18,7 +15,7 @@ export async function* metricLines(
     else if (format === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))
     else responseLines.push(...lines)
   }
-  // Valid JSON cannot be truncated, so the end marker is added.
+  // The end marker is added, because JSON that parses is known to be complete.
   if (format === 'answer') yield [...rangeQueryLines(responseLines.join('\n'), file), '# EOF']
 }
 
@@ -40,9 +37,7 @@ interface JsonSeries {
   readonly timestamps?: readonly number[]
 }
 
-/**
- * Converts a line of VictoriaMetrics' /api/v1/export, which has parallel arrays of values and millisecond timestamps.
- */
+/** Converts a line of VictoriaMetrics' /api/v1/export. It has parallel arrays of values and millisecond times. */
 function seriesLines(line: string, file: string): string[] {
   const { metric = {}, values = [], timestamps = [] } = parsed(line, file) as JsonSeries
   const name = formatLabels(metric)

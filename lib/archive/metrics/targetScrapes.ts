@@ -3,8 +3,8 @@ import { processStartMetric } from '../../collector/members/metrics/wantedMetric
 import type { ImportedSeries } from './importedSeries'
 
 /**
- * Regroups the samples of one target into their original scrapes, which Prometheus gives one timestamp each. The result
- * has the same form as the collector's scrapes.
+ * Regroups the samples of one target into their original scrapes. Prometheus gives all samples of a scrape the same
+ * timestamp. The result has the same form as the collector's scrapes.
  */
 
 /** The times and values of one series. They are in file order until `sort` is called. */
@@ -23,7 +23,7 @@ export class Column {
     this.#values.push(value)
   }
 
-  /** If several values have the same time, the last one in the file is kept. */
+  /** Sorts by time. If several values have the same time, the last one in the file is kept. */
   sort(): void {
     if (this.#times.every((time, at) => at === 0 || time > (this.#times[at - 1] ?? 0))) return
     const values = new Map(this.#times.map((time, at) => [time, this.#values[at] ?? Number.NaN]))
