@@ -8,7 +8,7 @@ export function withAddressMasking<T extends Pick<AuditStore, 'append'>>(
   store: T,
 ): T {
   const rules = new Map(clusters.map(({ name, audit }) => [name, audit?.addresses ?? 'whole']))
-  // A renamed or removed cluster can still receive events.
+  // A renamed or removed cluster can still receive events. It gets the strictest rule of any cluster.
   const strictest = (['none', 'network'] as const).find((rule) => [...rules.values()].includes(rule)) ?? 'whole'
   return {
     ...store,

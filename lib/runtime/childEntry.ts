@@ -6,7 +6,7 @@ import type { ChildReport } from './messages'
 export interface ChildContext {
   readonly signal: AbortSignal
   readonly report: (report: ChildReport) => void
-  /** The next message from the parent, or null after the signal. */
+  /** Returns the next message from the parent, or null once `signal` has aborted. */
   readonly nextMessage: () => Promise<unknown>
 }
 
@@ -35,7 +35,7 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
   main({ signal: abort.signal, report, nextMessage }).then(
     () => process.exit(0),
     (error: unknown) => {
-      // A database that is down or full recovers without a restart of the whole instance.
+      // A database that is down or full is no permanent failure, because restarting only this child recovers from it.
       const permanent =
         error instanceof ScopeError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
       report({ type: 'failed', message: errorMessage(error), permanent })

@@ -14,16 +14,13 @@ import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
 import { startTracing } from './startTracing'
 
-/** If the collector shares a machine with etcd, etcd gets the CPU first. */
+/** The collector lowers its CPU priority, so that an etcd on the same machine gets the CPU first. */
 const niceness = 10
 
-/**
- * The entry point of the collector process, which keeps decoding, compression and writes off the web server's event
- * loop.
- */
+/** The collector process's entry point. It keeps decoding, compression and writes off the web server's event loop. */
 runChild(async (child) => {
   openLog('collector', logFormat(process.env))
-  // Only root may raise its priority, so a collector that was started at a lower one keeps that.
+  // A collector that was started at an even lower priority keeps it, because only root may raise a priority.
   setPriority(Math.max(niceness, getPriority()))
   const received = await receiveSettings(child)
   if (received === null) return
@@ -56,7 +53,7 @@ runChild(async (child) => {
   await endTracing()
 })
 
-/** With a different key, every Secret would appear changed when this collector takes over a cluster. */
+/** Rejects a key other than the database's. With it, every Secret would appear changed after a takeover. */
 async function checkFingerprintKey(writer: StoreWriter, key: Buffer): Promise<void> {
   const check = createHash('sha256').update('check').update(key).digest().readUIntBE(0, 6)
   if (await writer.matchesFingerprintKey(check)) return

@@ -27,12 +27,12 @@ export interface Configuration {
   onReload(listener: Listener): void
   /** Never rejects. Calls that overlap run one after the other. */
   reload(): Promise<void>
-  /** Reloads when the file, or a file that it names, changes. Resolves after the signal. */
+  /** Reloads when the configuration file, or a file that it names, changes. Resolves when `signal` aborts. */
   watch(signal: AbortSignal): Promise<void>
 }
 
 const pollMs = 1_000
-/** A large fleet has thousands of certificate files, which are checked less often. */
+/** Each watched file lengthens the poll interval by this much, because a fleet can have thousands of certificates. */
 const pollMsPerFile = 1
 const dnsRetryMs = 30_000
 
@@ -43,7 +43,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   let settings = await load(started, started.srvRecords)
   const file = readText(context.variables, 'ETCDSCOPE_CONFIG')
   let status: ConfigurationStatus = { file, loadedAt: timeOf(clock.nowMs()), error: null, needsRestart: [] }
-  /** The files of the last attempt. After a failure they include the missing file, whose creation is then noticed. */
+  /** The files that the last load tried to read. A missing file is included, so that creating it causes a reload. */
   let files: FileContents = started.files
   let retryAtMs = Number.POSITIVE_INFINITY
   let queue = Promise.resolve()
@@ -96,7 +96,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
     while (file !== null && !signal.aborted) {
       await clock.sleep(pollMs + files.size * pollMsPerFile, signal)
       const current = await versionsOf([...files.keys()])
-      // A file that is still being written differs from the previous poll.
+      // The reload waits until two polls agree, because a file may still be being written.
       const isSettled = current.id === previous?.id
       previous = current
       const isRetry = clock.nowMs() >= retryAtMs

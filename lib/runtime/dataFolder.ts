@@ -31,7 +31,7 @@ export function loadFingerprintKey({ dataDir, fingerprintKey }: Pick<Settings, '
   return fingerprintKey === null ? loadKey(dataDir, 'fingerprint.key') : Buffer.from(fingerprintKey)
 }
 
-/** For commands, which must not create a key. Without one, values are still masked, but fingerprints are not comparable. */
+/** Never creates a key file. If an optional key is missing, a random one masks values, but its fingerprints differ. */
 export function existingFingerprintKey(
   { dataDir, fingerprintKey }: Pick<Settings, 'dataDir' | 'fingerprintKey'>,
   { isRequired }: { readonly isRequired: boolean },

@@ -16,7 +16,7 @@ export async function versionsOf(paths: readonly string[]): Promise<FileVersions
     async match(contents) {
       for (const [index, path] of paths.entries()) {
         const [known = null, file = null] = [contents.get(path), stats[index]]
-        // A pipe can be read only once.
+        // A pipe counts as unchanged, because it can be read only once.
         if (known !== null && file?.isFile() === false) continue
         if (known === null && file === null) continue
         if (known === null || file?.size !== known.length) return false

@@ -154,9 +154,7 @@ async function runImport(
   }
 }
 
-/**
- * The restored etcd serves plain HTTP on loopback. If it has authentication, the first configured credentials are used.
- */
+/** The restored etcd serves plain HTTP on loopback. If it needs a login, the first configured credentials are used. */
 function archiveSettings(name: string, settings: Settings) {
   return {
     name,

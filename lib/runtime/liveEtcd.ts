@@ -19,7 +19,7 @@ import { keyFieldsOf } from '../query/common/keyBytes'
 import type { LiveEtcd } from '../query/common/scope'
 import type { StoreReader } from '../store'
 
-/** Leases beyond this limit are only counted. */
+/** At most this many leases are listed. The others are only counted. */
 const leasesLimit = 500
 const firstKeys = 3
 /** The deadline is short because a user is waiting. */
@@ -62,7 +62,7 @@ export function createLiveEtcd(
         return { found: await work(connection), problem: null }
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : 'INTERNAL'
-        // UNSUPPORTED means a learner or an old version, which is less informative than another member's error.
+        // UNSUPPORTED means a learner or an old etcd. It does not replace another member's more informative error.
         if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
         if (authErrorCodes.has(code)) break
       } finally {
@@ -142,7 +142,7 @@ function accessOf(found: Access | null): Pick<EtcdUsersResponse, 'enabled' | 'us
   }
 }
 
-/** A range from `etcdctl --prefix` ends at the key with its last byte incremented. A zero byte means no end. */
+/** Tests for a range from `etcdctl --prefix`: the end is the key with its last byte incremented, or 0 for all keys. */
 function isPrefix(key: Uint8Array, rangeEnd: Uint8Array): boolean {
   const isAll = rangeEnd.length === 1 && rangeEnd[0] === 0
   if (isAll) return key.length === 0 || (key.length === 1 && key[0] === 0)

@@ -4,7 +4,7 @@ import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
 import { openOperatorWriter, openReader, openWriter } from '../store'
 
-/** Runs the migrations. In a database without a real cluster, the configured clusters get the recommended retention. */
+/** Runs the migrations. If no real cluster is stored yet, the configured clusters get the recommended retention. */
 export async function prepareDatabase(settings: Settings, clock: Clock, log: Log): Promise<void> {
   const options = { databaseUrl: settings.databaseUrl, clock }
   const writer = await openWriter(options)

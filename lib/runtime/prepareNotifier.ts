@@ -20,7 +20,7 @@ export interface PreparedNotifier {
   configure(settings: Settings): void
 }
 
-/** Slightly less than the grace period before the process is killed. */
+/** How long a shutdown waits for deliveries. It is shorter than the grace period before the process is killed. */
 const stopWithinMs = 1_500
 
 export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliver {

@@ -80,9 +80,7 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceOption
   }
 }
 
-/**
- * Prints the message of an expected error, or the stack of a bug. Exiting also stops anything that has already started.
- */
+/** Prints an expected error's message, or a bug's stack. Exiting also stops anything that has already started. */
 function exitWithError(error: unknown): never {
   if (error instanceof ScopeError) logFailure(error.message)
   else console.error(error)

@@ -41,7 +41,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
           'Content-Type': types[extname(file)],
           'Content-Encoding': encoding,
           'Content-Length': bytes.length,
-          // File names contain a content hash.
+          // The file can be cached forever, because its name contains a content hash.
           'Cache-Control': 'public, max-age=31536000, immutable',
           Vary: 'Accept-Encoding',
         })

@@ -6,7 +6,7 @@ const sameKeystrokeMs = 700
 interface Handlers {
   readonly onStop: () => void
   readonly onForce: () => void
-  /** Without it, SIGHUP stops the process too. */
+  /** Called on SIGHUP. If it is not set, SIGHUP stops the process. */
   readonly onReload?: () => void
 }
 
@@ -23,7 +23,7 @@ export function onStopSignals(handlers: Handlers): void {
     }
   }
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, receive)
-  // Closing a terminal also sends SIGHUP. That must not leave the service running unseen.
+  // Closing a terminal also sends SIGHUP. That stops the service, so that it does not keep running unseen.
   const hadTerminal = isatty(1)
   process.on('SIGHUP', () => (hadTerminal && !isatty(1) ? receive() : (handlers.onReload ?? receive)()))
 }

@@ -9,7 +9,7 @@ export interface ChildOptions {
   readonly name: string
   readonly script: string
   readonly env: NodeJS.ProcessEnv
-  /** Sent after each start and by `configure`. */
+  /** Builds the message that the child receives after each start and on each `configure` call. */
   readonly message?: () => object
   readonly onReport: (report: ChildReport) => void
   readonly clock: Clock
@@ -42,10 +42,10 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
       child = startChild(options)
       const exitReason = await waitForExit(child)
       child = null
-      // A signal to the whole process group can end the child before this process has begun to stop it.
+      // A signal to the whole process group can end the child first, so this waits to see if the parent stops too.
       if (exitReason === 'exit code 0' || exitReason === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
-      // SIGHUP ends a child that is still loading its code and has no handler yet.
+      // SIGHUP ends a child that is still loading and has no handler yet. That is no crash, so it restarts at once.
       if (exitReason === 'SIGHUP') continue
       if (clock.nowMs() - startedMs > stableAfterMs) backoff.reset()
       const delayMs = backoff.next()

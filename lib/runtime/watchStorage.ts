@@ -18,7 +18,7 @@ interface Options {
 }
 
 const checkEveryMs = 10_000
-/** A database restart or failover is usually over by then. */
+/** The alert fires only after this long, because a database restart or failover is usually over by then. */
 const failingForMs = 20_000
 
 /** Notifies when etcdscope's own database fails or its disk is nearly full. Returns a function that stops it. */
@@ -29,7 +29,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   const instance = hostname()
   const alerts = new DirectAlerts({
     ...{ instance, externalUrl, log },
-    // Most processes never send one of these, so they do not load the senders.
+    // The senders are imported lazily, because most processes never send a storage alert.
     deliver: async (...message) =>
       (await import('./prepareNotifier')).deliverOf(configuration.settings, clock)(...message),
   })
@@ -40,7 +40,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
     const cause = await reader.writeError('locks').catch(errorMessage)
-    // Channels from the UI are remembered for the time when they cannot be read.
+    // The stored channels are cached, so that they can still be notified while the database cannot be read.
     if (cause === null) stored = await reader.channels().catch(() => stored)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)
     const firing: DirectAlert[] = []
