@@ -23,6 +23,12 @@ function execSql(url: string, sql: string): void {
   }
 }
 
+/** Blocks until the query returns a row. */
+function waitForSql(url: string, query: string): void {
+  const poll = 'PERFORM pg_sleep(0.02), pg_stat_clear_snapshot()'
+  execSql(url, `DO $$ BEGIN WHILE NOT EXISTS (${query}) LOOP ${poll}; END LOOP; END $$`)
+}
+
 const etcdFaults = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
 
 /** Injects the database faults in order, each before a write that the seed selects. */
@@ -63,9 +69,10 @@ it('records the exact history through lost connections, a database crash and a f
   for (const seed of byRun([1], [1, 2, 3])) await runWithFaults(shelf, seed, [cut, cut])
   for (const seed of byRun([4], [4, 5])) await runWithFaults(shelf, seed, [server.crash])
   const lag = () => {
-    execSql(standby.url, 'SELECT pg_sleep(0.5)')
+    waitForSql(server.url, 'SELECT FROM pg_stat_replication WHERE replay_lsn >= pg_current_wal_flush_lsn()')
     execSql(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")
-    execSql(standby.url, 'SELECT pg_reload_conf(), pg_sleep(0.2)')
+    execSql(standby.url, 'SELECT pg_reload_conf()')
+    waitForSql(standby.url, 'SELECT WHERE NOT EXISTS (SELECT FROM pg_stat_wal_receiver)')
   }
   const failOver = () => {
     void server.kill()

@@ -66,7 +66,7 @@ it.for([
       client.abort()
     }
     await rejected
-    await until('the query to end', async () => (await waiting()) === 0, 20_000)
+    await until('the query to end', async () => (await waiting()) === 0)
   })
   expect(await web.reader.leaderChanges(slow.cluster, 0, 1)).toEqual([])
 })

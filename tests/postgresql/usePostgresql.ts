@@ -8,9 +8,17 @@ export function usePostgresql(): void {
   beforeAll(async () => {
     const given = process.env.POSTGRESQL_UNDER_TEST
     // These tests do not simulate a power loss, and each creates a database with hundreds of files.
+    // Autovacuum would keep visiting the databases of finished tests.
     const server = given
       ? { url: given, dispose: async () => undefined }
-      : await startPostgres('fsync=off', 'full_page_writes=off')
+      : await startPostgres(
+          'fsync=off',
+          'full_page_writes=off',
+          'autovacuum_naptime=1d',
+          'wal_level=minimal',
+          'max_wal_senders=0',
+          'wal_init_zero=off',
+        )
     // Copying a template is faster than running the migrations for each test.
     const template = await createDatabase(server.url)
     await (await openWriter({ databaseUrl: template, clock: systemClock })).close()

@@ -6,5 +6,5 @@ import { usePostgresql } from './usePostgresql'
 usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
-describe('asKubernetesMeans', async () => void (await import('../unit/workloads/kubernetesSemantics.test')))
+describe('kubernetesSemantics', async () => void (await import('../unit/workloads/kubernetesSemantics.test')))
 describe('derivation', async () => void (await import('../unit/workloads/derivation.test')))
