@@ -1,7 +1,7 @@
 /**
- * Maps the storage paths of built-in kinds to API resources. A storage path follows the key prefix and usually has no
- * group. The tables list only what a key does not show: renamed paths, groups and whether a resource is namespaced.
- * They are taken from the storage registrations of Kubernetes 1.37.
+ * Maps the storage paths of built-in kinds to API resources. A storage path is the part of a key after the prefix, such
+ * as `pods` in `/registry/pods/default/web`. The tables add what a key does not show: the resource name, the group and
+ * whether the resource is namespaced. They are taken from the storage registrations of Kubernetes 1.37.
  */
 export interface BuiltInResource {
   readonly resource: string

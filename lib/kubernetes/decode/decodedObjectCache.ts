@@ -15,7 +15,7 @@ export interface DecodedValue {
   readonly object: JsonObject | null
   /** The reason why a value with a Kubernetes header could not be decoded. */
   readonly failure: string | null
-  /** The protobuf bytes that are not in the tables. */
+  /** The protobuf bytes that the schema in tables.ts cannot decode. They are kept to detect changes in them. */
   readonly undecoded?: string | undefined
 }
 

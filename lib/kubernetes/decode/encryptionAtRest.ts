@@ -49,7 +49,7 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
   if (version !== 'v2') return { provider, key: '', contentBytes: null }
   try {
     const { data, keyId, seed } = readKms(payload)
-    // With a seed, the data starts with 32 bytes from which the key of this value is derived.
+    // If the key source is a seed, the data starts with 32 extra bytes that are used to derive this value's key.
     const overheadBytes = 12 + 16 + (seed ? 32 : 0)
     return { provider, key: printable(keyId), contentBytes: [data - overheadBytes, data - overheadBytes] }
   } catch (error) {
@@ -110,7 +110,7 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   }
 }
 
-/** A key rotation is not a content change. If the content also changed, its length almost always differs. */
+/** Classifies a re-encryption as a key rotation unless the content length changed, as it does in almost every edit. */
 export function describeReencryption({ description: words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string

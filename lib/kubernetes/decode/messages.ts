@@ -18,7 +18,7 @@ interface FieldPlan {
   /** 0 is varint, 1 is fixed64 and 2 is length-delimited. */
   readonly wireType: number
   readonly read: Read
-  /** The value that Go's omitempty would omit. Undefined if every value is shown. */
+  /** The field is omitted if it has this value, as with Go's omitempty. Undefined if every value is shown. */
   readonly hidden: unknown
   /** Returns the value to show if the field is absent from the message. Undefined if an absent field is omitted. */
   readonly absent: (() => unknown) | undefined

@@ -23,8 +23,8 @@ const paths: readonly [path: string, group: string, namespaced: boolean, plural?
 ]
 
 /**
- * OpenShift's own API servers store their kinds without a group. Each resource gets its group here, because that is how
- * the audit log and the API server source name it.
+ * The keys that OpenShift's own API servers write have no group. This map adds the group to each resource name, so that
+ * the name matches the one in the audit log and in changes recorded through the API server.
  */
 export const openShiftResources: ReadonlyMap<string, BuiltInResource> = new Map(
   paths.map(([path, name, namespaced, plural = path]) => {

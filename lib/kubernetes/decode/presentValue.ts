@@ -1,4 +1,4 @@
-/** Decodes and prints a stored value for display. Neither function throws on any input. */
+/** A stored value, decoded for display. `presentValue` and `printValue` never throw, whatever the input. */
 
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { printJson } from '../../core/json/printJson'
@@ -16,7 +16,6 @@ export interface PresentedValue {
   readonly object?: unknown
   /** The exact stored text. Present if the encoding is `text` or `json`. */
   readonly text?: string
-  /** The stored bytes. */
   readonly bytes: Uint8Array
   /** Explains why the value is not fully decoded. */
   readonly note: string | null

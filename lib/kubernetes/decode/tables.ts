@@ -16,7 +16,7 @@ export interface FieldDescriptor {
 
 export type FieldDescriptors = Readonly<Record<string, FieldDescriptor>>
 
-/** A field without a rule keeps its name and is left out when empty. */
+/** How a field appears in the API server's JSON. A field without a rule keeps its name and is left out when empty. */
 export interface JsonRule {
   readonly kind?: string
   readonly json?: string

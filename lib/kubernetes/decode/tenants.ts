@@ -9,9 +9,9 @@ interface Named {
 const companionPrefix = /(kubernetes|openshift)\.io\/?$|\/calico\//
 
 /**
- * Separates tenants that share one configured cluster. Namespaces belong to the first tenant. Objects of other tenants
- * get no namespace and a name such as `green/default/web`, so they never match the first tenant's workloads, filters or
- * permissions.
+ * Separates tenants, which are control planes that share one etcd under different prefixes. Only objects of the first
+ * configured tenant keep their namespace. Other objects get no namespace and a name such as `green/default/web`, so
+ * they never match the first tenant's workloads, filters or permissions.
  */
 export function tenantNames(configured: readonly string[]): <T extends Named>(key: string, object: T) => T {
   const bare = (prefix: string) => prefix.replace(/^\/+|\/+$/g, '')

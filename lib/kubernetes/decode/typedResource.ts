@@ -57,7 +57,7 @@ export function matchesResource(typed: ResourceSelector, resource: string): bool
   return dot < 0 ? matches(typed, lowerName, '') : matches(typed, lowerName.slice(0, dot), lowerName.slice(dot + 1))
 }
 
-/** Returns the known resources that match the text, or the text itself if it matches exactly or not at all. */
+/** Returns the known resources that `text` matches. Returns `[text]` if it is itself known, or if nothing matches. */
 export function resolveTypedResource(text: string, known: readonly string[]): readonly string[] {
   const typed = known.includes(text) ? null : parseResource(text)
   const matching = typed === null ? [] : known.filter((resource) => matchesResource(typed, resource))

@@ -2,8 +2,8 @@ import { plainText } from './plainText'
 import { Cursor, WireError } from './wire'
 
 /**
- * Protobuf fields that the tables do not have. They are named by number, such as `#12`, so that they appear in values
- * and diffs. Without a schema, bytes are shown as text, as a nested message or as base64, whichever fits first.
+ * Reads protobuf fields that the schema in tables.ts lacks. They are named by number, such as `#12`, so that they
+ * appear in values and diffs. Their bytes are shown as text, as a nested message or as base64, whichever fits first.
  */
 
 type JsonObject = Record<string, unknown>

@@ -60,7 +60,7 @@ export function describeRedacted(
   }
 }
 
-/** Only the previous fingerprint is available. It includes the content length only for an encrypted value. */
+/** Compares with the previous fingerprint, because the previous value is gone. It has a length only if encrypted. */
 function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
   if (previousFingerprint === null) return null
   const before = readFingerprint(previousFingerprint)

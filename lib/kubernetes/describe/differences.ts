@@ -85,7 +85,7 @@ class DifferenceSearch {
   }
 
   #walkNamed(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): void {
-    // The order of init containers, environment variables and rules matters.
+    // A reordering is reported, because the order of init containers, environment variables and rules matters.
     const kept = (one: typeof before, other: typeof before) => [...one.keys()].filter((name) => other.has(name))
     const [old, fresh] = after.size > 1 ? [kept(before, after), kept(after, before)] : [[], []]
     if (old.some((name, index) => name !== fresh[index]))
@@ -102,7 +102,7 @@ class DifferenceSearch {
   }
 }
 
-/** Compares leaves. Two containers can be equal here only if the search stopped at the depth limit. */
+/** Compares leaves. Two objects or two lists get here only at the depth limit, and are compared as JSON. */
 function isSame(before: unknown, after: unknown): boolean {
   if (typeof before !== 'object' || typeof after !== 'object') return Object.is(before, after)
   return stringifyExactJson(before) === stringifyExactJson(after)

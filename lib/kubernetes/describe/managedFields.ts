@@ -69,8 +69,8 @@ export function writerOf(
 }
 
 /**
- * Finds the writer without the previous value. If several managers share the latest timestamp, returns the one that
- * owns `setPaths`, or null if that is ambiguous.
+ * Finds the writer without the previous value. `setPaths` are the fields that the write set. Among the managers with
+ * the latest timestamp, returns the one that owns those fields, or null if that is ambiguous.
  */
 export function latestManager(object: JsonObject, setPaths: readonly (readonly string[])[]): string | null {
   const latest = writerOf(null, object, [])

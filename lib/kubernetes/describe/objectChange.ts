@@ -10,7 +10,7 @@ export interface ObjectChange {
   readonly status: readonly Difference[]
 }
 
-/** The limit per group. It exceeds what a summary lists, and classification needs only one difference. */
+/** The most differences collected per group. A summary lists fewer, and classification needs only one. */
 const limit = 60
 
 /** The API server maintains these fields. They change only as a result of other changes. */

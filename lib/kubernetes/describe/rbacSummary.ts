@@ -11,7 +11,7 @@ const subjectsOf = (binding: JsonObject) =>
 
 const roleOf = ({ roleRef }: JsonObject) => (isJsonObject(roleRef) ? `${roleRef.kind} ${roleRef.name}` : null)
 
-/** Formats a list as `kubectl describe` does. Commas separate the parts of a summary, and resources contain slashes. */
+/** Formats a list as `[a b]`, like `kubectl describe`. Commas and slashes already have a meaning in a summary. */
 function list(value: unknown): string {
   const items = Array.isArray(value) ? value : []
   return items.length > 1 ? `[${items.map((item) => item || '""').join(' ')}]` : items.join()
@@ -23,7 +23,7 @@ const rulesOf = (role: JsonObject) =>
     return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
   })
 
-/** Lists the permissions granted and revoked between two RBAC versions. Null means that a version is absent. */
+/** Lists the permissions that a change to a role or binding grants and revokes. A null side does not exist. */
 export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
   const object = after ?? before
   if (object === null || !isRbac(object)) return []

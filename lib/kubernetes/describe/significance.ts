@@ -42,7 +42,7 @@ const filledResources = new Set([
   'pods',
   'serviceaccounts',
 ])
-/** Binding sets these fields, in some cases without updating managedFields. */
+/** The spec field that is set when an object is bound to a volume, claim or node. managedFields may not record it. */
 const boundFields: Readonly<Record<string, string>> = {
   persistentvolumeclaims: 'volumeName',
   persistentvolumes: 'claimRef',
@@ -75,7 +75,7 @@ function isControllerManaged(object: JsonObject, manager: string | null): boolea
   const [labels, annotations] = [metadata.labels, metadata.annotations].map((part) => (isJsonObject(part) ? part : {}))
   // Older components use Endpoints for leader election.
   if (annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined) return true
-  // Controllers use a domain name (`endpointslice-controller.k8s.io`), and users use a plain name (`cluster-admins`).
+  // Controllers set this label to a domain name (`endpointslice-controller.k8s.io`), and users to a plain name.
   const managedBy = String(labels?.['endpointslice.kubernetes.io/managed-by'] ?? '')
   const isBuiltIn = managedBy.endsWith('.k8s.io')
   if (managedBy.includes('.') && !isBuiltIn) return true
@@ -103,7 +103,7 @@ export function significanceOfCreateOrDelete(
 ): Significance {
   if (isHeartbeatVersion(resource, name, object, manager)) return 'heartbeat'
   if (bookkeepingResources.has(resource)) return 'status'
-  // A user can create a Job from a CronJob. Pods are not checked, because their controllers can have any name.
+  // A user can create a Job from a CronJob. A Pod is never taken as manual, because its controller can have any name.
   const isManual = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return isManual ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
@@ -131,7 +131,7 @@ export function significanceOfUpdate(
   return status.every(isNodeHeartbeat) ? 'heartbeat' : 'status'
 }
 
-/** Matches binding, and the scaling or deletion of generated objects, but not manual edits of them. */
+/** Whether the control plane bound, scaled, deleted or filled in the object, as opposed to a user editing it. */
 function isByControlPlane(
   resource: string,
   after: JsonObject,

@@ -8,7 +8,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export interface WriteTime {
   readonly ms: number
-  /** True if the API server set the time on this write, and not another component or an earlier write. */
+  /** True if the API server set the time on this write. False if another component or an earlier write may have. */
   readonly stamped: boolean
 }
 

@@ -38,7 +38,7 @@ function editedMs(object: JsonObject): number | null {
   return times.length === 0 ? null : Math.max(...times)
 }
 
-/** Explains why late runs cannot be detected in this time zone. Returns null if they can be, or if no run is due. */
+/** Warns that late runs cannot be detected because the schedule's time zone is unknown. Null if it is known. */
 export function timeZoneWarning(cron: CronFacts): string | null {
   const { schedule, timeZone, lastScheduledMs } = cron
   if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is not known: no run begins`

@@ -9,7 +9,7 @@ interface Fields {
   readonly day: ReadonlySet<number>
   readonly month: ReadonlySet<number>
   readonly weekday: ReadonlySet<number>
-  /** If both day and weekday are restricted, either one may match. Otherwise only the restricted one applies. */
+  /** True if the day field is `*` or `?`. If both day and weekday are restricted, a match of either is enough. */
   readonly anyDay: boolean
   readonly anyWeekday: boolean
 }
@@ -53,7 +53,7 @@ export function nextRunMs(schedule: string, timeZone: string | null, afterMs: nu
   return null
 }
 
-/** Whether a run was due in that minute. */
+/** Whether a run was due in the minute that contains `ms`. */
 export function isDueAt(schedule: string, timeZone: string | null, ms: number): boolean {
   const minute = Math.floor(ms / minuteMs) * minuteMs
   return nextRunMs(schedule, timeZone, minute - 1) === minute

@@ -13,7 +13,7 @@ export const endpointSlice: Kind = {
   facts: ({ object }) => ({ slice: sliceFactsOf(object) }),
 }
 
-/** An endpoint without a ready condition counts as ready, as it does for other consumers. */
+/** An endpoint without a ready condition counts as ready, as the Kubernetes API specifies. */
 export function sliceFactsOf(object: JsonObject): SliceFacts {
   return {
     service: labelsIn(metadataOf(object), 'labels')['kubernetes.io/service-name'] ?? '',

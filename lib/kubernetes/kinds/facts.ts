@@ -12,8 +12,8 @@ import { type ObjectStatus, statusOf } from './statusOf'
 import { restHashOf, templateHashOf } from './template'
 
 /**
- * The fields of one object version that workload derivation needs. They are small enough to keep in memory for an
- * entire cluster. Extracting them never throws.
+ * The fields of one object version that lib/workloads needs to derive workload state. They are small enough to keep in
+ * memory for an entire cluster. Extracting them never throws.
  */
 export interface ObjectFacts extends KindFacts {
   readonly kind: string
@@ -24,7 +24,7 @@ export interface ObjectFacts extends KindFacts {
   readonly status: ObjectStatus
   /** The health of the object itself. The health of the workload also depends on its Pods. */
   readonly health: HealthAssessment
-  /** The integers of a custom resource by path, for its scale subresource. Null for built-in kinds. */
+  /** A custom resource's integer fields by path, in which its replica counts are looked up. Null for built-in kinds. */
   readonly integers: Readonly<Record<string, number>> | null
   readonly generation: number | null
   readonly observedGeneration: number | null
@@ -33,7 +33,7 @@ export interface ObjectFacts extends KindFacts {
   readonly desired: Desired | null
 }
 
-/** The parts of the desired state that are tracked separately. `template` and `rest` are hashes. */
+/** The parts of the desired state that are tracked separately. `template` and `rest` are hashes from template.ts. */
 export interface Desired {
   readonly generation: number
   readonly template: number | null
@@ -126,7 +126,7 @@ function desiredOf(
   }
 }
 
-/** Custom resources with only configuration or bookkeeping are not listed, even while they are terminating. */
+/** Whether a custom resource has a health rule, a phase or a known health. Terminating alone does not count. */
 function isRecognized({ health, reason }: HealthAssessment, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

@@ -14,13 +14,13 @@ export interface Kind {
   readonly groups: readonly string[]
   /** When its objects are listed as workloads. `bare` means only if no other workload owns them. */
   readonly listing: 'always' | 'bare' | 'never'
-  /** A template change triggers a rolling replacement of its Pods. */
+  /** If set, a change of the pod template triggers a rolling replacement of the Pods. */
   readonly rollsOut?: true
-  /** Its changes are frequent enough to count as heartbeats, but workload derivation still needs them. */
+  /** If set, the kind's changes count as heartbeats, but lib/workloads still reads them. */
   readonly isNoisy?: true
   /** The kind-specific kstatus rule, applied after the generic rules. The default is the Ready condition. */
   readonly status?: StatusRule
-  /** Absent for kinds that are never listed. */
+  /** Reads the Pod counts of an object. Absent for kinds that are never listed as workloads. */
   readonly replicaCounts?: (parts: ObjectParts) => PodCounts
   /** Extracts the kind-specific facts for workload derivation. */
   readonly facts?: (parts: ObjectParts) => Partial<KindFacts>

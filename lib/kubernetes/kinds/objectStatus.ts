@@ -1,6 +1,6 @@
 import type { WorkloadStatus } from '../../contract/kubernetes/workload'
 
-/** The kstatus result. `reason` comes from the condition that kstatus sets, and is null for a Current object. */
+/** A status as kstatus computes it (see statusOf.ts). `reason` is from its condition, and null for a Current object. */
 export interface ObjectStatus {
   readonly status: WorkloadStatus
   readonly reason: string | null

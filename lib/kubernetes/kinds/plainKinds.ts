@@ -15,7 +15,7 @@ const plain = (kind: string, resource: string, group: string, status: NonNullabl
 export const plainKinds: readonly Kind[] = [
   plain('Secret', 'secrets', '', alwaysReady),
   plain('ConfigMap', 'configmaps', '', alwaysReady),
-  // The generic rule has already checked the observed generation that its controller reports.
+  // `statusOf` has already checked that the controller observed the latest generation, so nothing is left to check.
   plain('PodDisruptionBudget', 'poddisruptionbudgets', 'policy', () =>
     current('AllowedDisruptions has been computed.'),
   ),
@@ -25,7 +25,7 @@ export const plainKinds: readonly Kind[] = [
   },
 ]
 
-/** etcd stores definitions as v1beta1, which has the subresources in the spec if all versions share them. */
+/** Reads a CRD's scale paths. etcd stores CRDs as v1beta1, where subresources that all versions share are in `spec`. */
 function scaleOf(spec: JsonObject): KindFacts['scale'] {
   const stored = objectsAt(spec, 'versions').filter((version) => version.storage === true)
   for (const parent of [...stored, spec]) {

@@ -18,7 +18,7 @@ export const pod: Kind = {
   facts: ({ object, spec, conditions }) => ({ pod: podFactsOf(object, spec, conditions) }),
 }
 
-/** A Pod younger than this may still be scheduled. */
+/** An unschedulable Pod counts as failed only after it reaches this age. */
 const scheduleWindowMs = 15_000
 
 function podStatus(object: JsonObject, conditions: readonly Condition[], nowMs: number): ObjectStatus {

@@ -94,7 +94,7 @@ function mountsOf(container: JsonObject, volumes: ReadonlyMap<string, readonly S
   })
 }
 
-/** Returns the keys that back one file of a volume, or all files if `file` is null. Null means every key. */
+/** Returns the keys behind `file` in a volume, or behind all its files if `file` is null. A null result is all keys. */
 function keysOf(items: readonly JsonObject[], file: string | null): readonly string[] | null {
   if (items.length === 0) return file === null ? null : [file]
   const shown = items.filter(({ path }) => file === null || path === file || String(path).startsWith(`${file}/`))

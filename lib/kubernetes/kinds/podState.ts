@@ -22,11 +22,11 @@ export interface PodProblem {
   readonly fromMs: number | null
 }
 
-/** A Pod younger than this may still be scheduled. kstatus uses the same window. */
+/** An unschedulable Pod counts as a problem only after it reaches this age. kstatus uses the same window. */
 const scheduleWindowMs = 15_000
-/** Every Pod runs for a while before it becomes ready. */
+/** A running Pod may be not ready for this long before that is a problem, because every Pod takes time to get ready. */
 const readyWindowMs = 60_000
-/** Pulling a large image or attaching a volume can take minutes. */
+/** A Pod may be pending for this long, because pulling a large image or attaching a volume can take minutes. */
 const startWindowMs = 300_000
 const maxDetailLength = 160
 

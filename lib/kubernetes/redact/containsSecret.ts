@@ -23,7 +23,7 @@ export function containsSecret(value: Uint8Array, type: ObjectType | null): bool
   return mayHaveData.test(text) && textContainsSecret(text, 0)
 }
 
-/** A field with one of these names, also after an escaped line break. `metadata` does not match. */
+/** Finds the word `data` or `stringData`, even right after an escaped line break. `metadata` does not match. */
 const mayHaveData = /(?:^|[^a-z]|\\[nt])(?:data|stringData)\b/
 
 const yamlKind = /^[\s-]*["']?kind["']?\s*:\s*["']?Secret(?:List)?["']?\s*(?:#.*)?$/m
@@ -48,7 +48,7 @@ function isOrContainsSecret(root: unknown, depth = 0): boolean {
   return false
 }
 
-/** The items of a list do not repeat their kind. */
+/** Any non-empty SecretList counts, because its items have no `kind` by which to recognize them. */
 function isSecret({ kind, metadata, data, stringData, items }: JsonObject): boolean {
   if (kind === 'SecretList') return Array.isArray(items) && items.length > 0
   return kind === 'Secret' && [metadata, data, stringData].some(isJsonObject)

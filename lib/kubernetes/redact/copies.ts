@@ -11,7 +11,7 @@ const podTemplates: Readonly<Record<string, PathSegments>> = {
   replicationcontrollers: ['spec', 'template'],
 }
 
-/** Empty unless the path leads to a field inside a pod template. The owner of a copy is not checked. */
+/** Returns where a pod template field is copied to, or nothing for other paths. Copies of any owner are covered. */
 export function podTemplateCopies(path: PathSegments): { resource: string; path: PathSegments }[] {
   const at = path.findLastIndex((segment, i) => segment === 'template' && /^(spec|metadata)$/.test(path[i + 1] ?? ''))
   const rest = path.slice(at + 1)

@@ -5,7 +5,7 @@ import { hasPlaceholder } from './placeholder'
  * quote one. The value itself is stored unless a rule redacts it.
  */
 
-/** Names that are worth reporting to the user. */
+/** Names that suggest a credential strongly enough to report the value to the user. */
 const credentialName =
   /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|^authorization$|(api|access|private|encryption|signing|license|master)[-_.]?key/i
 /** Names that are often harmless, but too risky to quote. */
@@ -30,18 +30,18 @@ export function mayQuote(name: string, value: string): boolean {
   return !credentialValue.test(value) && !mentioned.test(value) && !isRandom(value) && !hasPlaceholder(value)
 }
 
-/** An argument without a flag of its own can be the value of the flag before it, such as `--password`. */
+/** Only flags may be quoted, because a bare argument can be the value of a preceding flag such as `--password`. */
 export function mayQuoteArgument(argument: string): boolean {
   const [, flag, value] = /^(--[\w.-]+|-\w(?==|$))(?:=(.*))?$/s.exec(argument) ?? []
   return flag !== undefined && (value === undefined || mayQuote(flag, value))
 }
 
-/** For free text that is worth quoting, such as the message of an Event. */
+/** Masks the values in `password=x` and the like, so that free text such as an Event's message can be quoted. */
 export function withoutAssignedCredentials(text: string): string {
   return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
 }
 
-/** Stricter than {@link mayQuote}, because the result is shown to the user. */
+/** Needs stronger evidence than {@link mayQuote} does, because each match is reported to the user. */
 export function isProbableCredential(name: string, value: string): boolean {
   if (credentialValue.test(value.replace(/-----BEGIN |@sha256:/g, '')) || assigned.test(value)) return true
   if (!isCredentialName(name) || hasPlaceholder(value)) return false

@@ -2,14 +2,14 @@ import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { Subject } from './subject'
 
-/** These defaults apply in addition to the profiles' rules. They are listed in docs/reference/security.md. */
+/** A redaction rule that is on by default. Profiles add more of them. See docs/reference/security.md for the list. */
 
 export interface DefaultRule {
-  /** The setting that disables the rule. Rules from user-defined profiles have no name. */
+  /** The name by which users disable the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
   /** If absent, the rule always applies. If `value` is null, this returns whether the rule could apply. */
   readonly applies?: (subject: Subject, value: Buffer | null) => boolean
-  /** Dotted paths of strings. `*` is any field or element, and `**` is any depth. */
+  /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]
   /** Like `fields`, but they match values of any type. */
   readonly paths?: readonly string[]
@@ -19,7 +19,7 @@ export interface DefaultRule {
 
 export const keyMatches = (pattern: RegExp) => (subject: Subject) => pattern.test(subject.text)
 
-/** OpenShift 3 stored its kinds without a group. */
+/** Builds the rule for an OpenShift kind. It also matches without a group, as OpenShift 3 stored its kinds. */
 function openShift(kind: string, fields: readonly string[]): DefaultRule {
   const resource = new RegExp(`^${kind.toLowerCase()}s(\\.\\w+\\.openshift\\.io)?$`)
   return {

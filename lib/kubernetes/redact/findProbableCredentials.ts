@@ -38,7 +38,7 @@ export function findProbableCredentials(key: string, value: Uint8Array): (string
   return [...found].map((path) => path || null)
 }
 
-/** A rule for the original covers these too. */
+/** These fields mirror other fields. They are skipped, because a rule for the original field also covers them. */
 const isCopy = (field: string) => field === 'managedFields' || field.endsWith('/last-applied-configuration')
 
 function isCreatedFromTemplate({ kind, metadata }: Record<string, unknown>): boolean {
@@ -47,7 +47,7 @@ function isCreatedFromTemplate({ kind, metadata }: Record<string, unknown>): boo
   return (kind === 'Pod' || kind === 'Job') && owners.some((owner) => templated.test(String(owner?.kind)))
 }
 
-/** An environment variable is selected by its name, so that the others stay readable. */
+/** Selects an environment variable by name, so that the suggested rule leaves the other variables readable. */
 function stepOf(element: unknown): PathStep {
   const isVariable = isJsonObject(element) && 'value' in element && /^[\w.-]+$/.test(String(element.name ?? ''))
   return isVariable ? { name: String(element.name) } : { every: true }

@@ -29,7 +29,7 @@ export function segmentsOfName(name: string): PathSegments {
 /** Returns the replacement for a part, or null to keep it. */
 type Redact = (part: unknown) => string | null
 
-/** A path can lead through a field that could not be decoded. */
+/** Thrown if a path cannot be followed, because the value is nested too deeply or has an undecoded field on the way. */
 export class PathNotEvaluated extends Error {}
 
 /** Replaces matching parts in place, including JSON or compressed copies in annotations, and counts them. */

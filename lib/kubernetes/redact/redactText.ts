@@ -19,7 +19,7 @@ const unescaped = (text: string) =>
   )
 
 const boundary = (word: string) => `-----${word} [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----`
-/** The body can be split into a JSON list of lines. A key without its last line is redacted too. */
+/** Matches a PEM private key, even if it is split into a JSON list of lines or lacks its END line. */
 const pem = new RegExp(
   String.raw`${boundary('BEGIN')}((?:[A-Za-z0-9+/=\s:,.()#>]+|-(?!--)|\\+(?:[nrt/]|u00[0-9a-fA-F]{2})|\\*",\s*\\*"(?=[\w+/=-]*(?:\\|",|"\s*\])|-----END)){0,4000})(?:${boundary('END')})?`,
   'g',
@@ -47,13 +47,13 @@ function redactPem(text: string, key: Uint8Array): string {
 function redactPlainPem(text: string, key: Uint8Array): string {
   return text.replace(pem, (match, body: string) => {
     const content = unescaped(body).replace(/[\s\\",]/g, '')
-    // Documentation often mentions the first line of a key.
+    // A match without key data is kept, because documentation often mentions the BEGIN line.
     if (!/[A-Za-z0-9+/]{40}/.test(unescaped(body))) return match
     return inlinePlaceholder(content, key)
   })
 }
 
-/** A kubeconfig has its key in base64, and can itself be stored in base64. */
+/** Checks whether base64 text hides a private key. It decodes twice, because a kubeconfig can be in base64 itself. */
 function encodesPem(encoded: string, depth = 1): boolean {
   const compact = unescaped(encoded).replace(/\s/g, '')
   // A run can begin with a few unrelated characters, which shifts the encoding.
@@ -72,7 +72,7 @@ const isBase64Byte = Uint8Array.from({ length: 256 }, (_, byte) =>
 /** The shortest usual line length of wrapped base64. */
 const base64Line = 60
 
-/** Scans each run from its end, which skips most bytes. Requiring a capital letter excludes SHA-256 digests. */
+/** Looks for a line of base64. Scanning backward skips most bytes, and requiring a capital excludes SHA-256 digests. */
 function hasBase64Line(bytes: Buffer): boolean {
   for (let start = 0; start + base64Line <= bytes.length; ) {
     let [at, hasCapital] = [start + base64Line - 1, false]
@@ -102,7 +102,7 @@ const notAPassword =
   /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[.*|\*+|pass|passwd|password|pwd)$/
 const escapes = String.raw`\\+u00[0-9a-f]{2}`
 const slash = String.raw`\\*/`
-/** A password can contain `@`, or `/` if it does not look like a port that is followed by a path. */
+/** Matches the password in `://user:password@`. It can contain `@`, and also `/` unless it looks like `port/path`. */
 const userInfo = new RegExp(
   String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|${slash}|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
   'g',

@@ -26,9 +26,9 @@ export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false 
 
 /** The parts of a value to redact. */
 export interface RedactionPlan {
-  /** From the user's rules. */
+  /** Paths whose values are redacted regardless of their type. Most come from the user's rules. */
   readonly paths: readonly PathSegments[]
-  /** From the defaults. They match only strings. */
+  /** Paths from the default rules whose values are redacted only if they are strings. */
   readonly fields: readonly PathSegments[]
   readonly patterns: readonly TextPattern[]
 }

@@ -30,13 +30,13 @@ export interface RedactorOptions {
 }
 
 /**
- * Null means that the value is unchanged, and bytes are the value with placeholders. `secret` keeps only a fingerprint
- * and the Secret's metadata. `whole` keeps only a fingerprint.
+ * What to store. Null means the unchanged value. Bytes are the value with placeholders for its redacted parts. `secret`
+ * means only a fingerprint and the Secret's metadata, and `whole` means only a fingerprint.
  */
 export type Redacted = Uint8Array | 'secret' | 'whole' | null
 
 export interface KeySubject extends Subject {
-  /** Empty unless the key is printable. */
+  /** The key as text, or an empty string if it is not printable. */
   readonly printable: string
   readonly parsed: ParsedKey | null
   readonly isSecret: boolean
@@ -89,13 +89,13 @@ function redactParts(plan: RedactionPlan, value: Buffer, key: Uint8Array): Redac
   return (patterns.length === 0 ? null : redactPatterns(patterns, byPath ?? value, key)) ?? byPath
 }
 
-/** APISIX can refer to a secret instead of containing it. */
+/** Empty strings and APISIX references such as `$secret://…` are not credentials, so they stay readable. */
 const isCredential = (part: unknown) => typeof part === 'string' && !/^$|^\$(secret|env):\/\//i.test(part)
 
 function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') {
-    // A value that is encrypted at rest has no field that a default could protect.
+    // Default rules leave a value that is encrypted at rest alone. Any other unparsed value is redacted entirely.
     return paths.length === 0 && recognised.encoding === 'encrypted' ? null : 'whole'
   }
   const redact = (part: unknown) => (isPlaceholder(part) ? null : placeholderOf(part, key))
@@ -104,7 +104,7 @@ function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8
       replaceAll(recognised.object, paths, redact) +
       replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
     if (found > 0) return Buffer.from(stringifyExactJson(recognised.object))
-    // A duplicate field name hides the earlier field from the path. Different quote counts reveal such duplicates.
+    // Parsing drops the earlier of two fields with one name, so no path reaches it. The quote count reveals that.
     const mayHide = paths.length > 0 && recognised.encoding === 'json'
     return mayHide && quotesIn(value.toString()) !== quotesIn(stringifyExactJson(recognised.object)) ? 'whole' : null
   } catch (error) {
@@ -141,7 +141,7 @@ function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uin
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes') return undefined
   const json = stringifyExactJson(recognised.object)
-  // Fields of type bytes are base64 in JSON.
+  // Fields of type bytes are base64 in JSON, so they are decoded and checked separately.
   const redacted = apply(json).replace(/(?<=[:,[]")(?:base64:)?([A-Za-z0-9+/]{12,}={0,2})(?=")/g, (field, encoded) => {
     const bytes = Buffer.from(encoded, 'base64').toString('latin1')
     return apply(bytes) === bytes ? field : placeholderOf(encoded, key)

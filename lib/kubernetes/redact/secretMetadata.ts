@@ -39,12 +39,12 @@ export interface SecretMetadata {
   readonly immutable?: true
 }
 
-/** `secret` is null for versions that were recorded before format 6. */
+/** `secret` is null if the fingerprint has no metadata, as in changes recorded before database format 6. */
 export function readSecretMetadata(stored: Uint8Array): { secret: SecretMetadata | null; rest: Uint8Array } {
   if (stored[0] !== formatVersion) return { secret: null, rest: stored }
   const end = 3 + (stored[1] ?? 0) + ((stored[2] ?? 0) << 8)
   try {
-    // writeSecretMetadata wrote it, and the hash chain covers it.
+    // The cast is safe, because writeSecretMetadata wrote this JSON and the hash chain covers it.
     return {
       secret: JSON.parse(Buffer.from(stored.subarray(3, end)).toString()) as SecretMetadata,
       rest: stored.subarray(end),

@@ -142,7 +142,7 @@ const unconverted: ReadonlyMap<string, string> = new Map([
   ),
 ])
 
-/** `live` is the current object, or null if it was deleted. New objects are validated more strictly. */
+/** `live` is the current object, or null if it was deleted. The API server is stricter on create than on update. */
 export function asServed(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)

@@ -84,8 +84,8 @@ function withEphemeralContainers(pod: JsonObject, live: JsonObject): JsonObject 
 }
 
 /**
- * If a volume's claim has a different UID, the volume is released and its reclaim policy runs, which can delete the
- * disk. A bound volume therefore keeps its current claim. Any other volume waits for a claim with the recorded name.
+ * If the UID in `claimRef` is not that of the current claim, the volume is released and its reclaim policy can delete
+ * the disk. A bound volume therefore keeps its current `claimRef`. Any other volume keeps the claim's name but no UID.
  */
 function withSafeClaimRef(volume: JsonObject, live: JsonObject | null) {
   const claim = isJsonObject(volume.spec) ? volume.spec.claimRef : undefined

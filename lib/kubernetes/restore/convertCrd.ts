@@ -50,9 +50,9 @@ function convertConversionSettings({ conversionReviewVersions, webhookClientConf
 }
 
 /**
- * Makes a v1 definition preserve unknown fields in a way that the API server accepts. If the live definition uses
- * `preserveUnknownFields`, it can continue to. Otherwise the schema must declare it, or unknown fields are pruned,
- * including from existing objects.
+ * Makes a v1 definition preserve unknown fields in a way that the API server accepts. `preserveUnknownFields` is
+ * allowed only if the live definition already sets it. Otherwise the schema gets
+ * `x-kubernetes-preserve-unknown-fields`, without which unknown fields are pruned, even from existing objects.
  */
 export function preservingUnknownFields(
   definition: JsonObject,
@@ -106,7 +106,7 @@ const fixedViolations = /Required value: must (not be empty|be specified)|preser
 const reservedFields = new Set(['apiVersion', 'kind', 'metadata'])
 const scalars = new Set<unknown>(['boolean', 'integer', 'number', 'string'])
 
-/** Preservation stops at each declared property, so every nested object must enable it again. */
+/** Makes a schema preserve unknown fields. Declared properties do not inherit that, so it is set at every level. */
 function openSchema(schema: JsonObject, isResource = schema['x-kubernetes-embedded-resource'] === true): JsonObject {
   if (scalars.has(schema.type) || schema[intOrString] === true) return schema
   if (schema.type === undefined && isIntOrString(schema.anyOf))

@@ -88,14 +88,14 @@ function userMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/** Every cluster creates the objects that only these managers write, such as CA bundles and system accounts. */
+/** An object that only these managers wrote, such as a CA bundle, is left out, because every cluster creates it. */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 
 function whyLeftOut(recorded: JsonObject): string | null {
   const metadata = metadataOf(recorded)
   const owner = ownersOf(metadata).find(({ controller }) => controller === true)
-  // A claim that a StatefulSet re-creates would get a new, empty disk.
+  // A claim is restored even if a StatefulSet owns it, because a re-created claim would get a new, empty disk.
   if (recorded.kind === 'PersistentVolumeClaim' && owner?.kind !== 'Pod') return null
   if (owner !== undefined) return `${oneLine(owner.kind)} ${oneLine(owner.name)} re-creates it`
   const managers = managersOf(recorded)

@@ -5,7 +5,7 @@ import { withoutField } from './boundFields'
 /** Leaves out the addresses and ports that the API server assigned, because another Service may have them by now. */
 export function restorableService(service: JsonObject, live: JsonObject | null): { spec: unknown; remarks: string[] } {
   if (!isJsonObject(service.spec)) return { spec: service.spec, remarks: [] }
-  // An assigned field has no field manager.
+  // A field that the API server assigned has no field manager, unlike a field that a user chose.
   const fieldSets = managersOf(service).map(({ fields }) => fields)
   const isChosen = (field: string) => fieldSets.some((fields) => fields.includes(`"f:${field}"`))
   let spec = service.spec
@@ -30,7 +30,7 @@ export function restorableService(service: JsonObject, live: JsonObject | null):
     )
     spec = { ...spec, ports }
   }
-  // A Service that still exists keeps its current ports.
+  // Only a deleted Service needs the remark, because one that still exists keeps its current ports.
   const remarks =
     assigned.length > 0 && live === null ? [`gets new node ports; the old ones were ${assigned.join(', ')}`] : []
   return { spec, remarks }

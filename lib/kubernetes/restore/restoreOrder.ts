@@ -1,6 +1,6 @@
 import { parseKey } from '../decode/parseKey'
 
-/** Dependencies come first, and admission controls that could reject objects come last. Ties keep key order. */
+/** Dependencies are restored first, and admission controls that could reject objects last. Ties keep key order. */
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],

@@ -24,7 +24,7 @@ export function assessment(
   }
 }
 
-/** Pod insights that do not resolve by themselves. The first one that applies becomes the reason. */
+/** The kinds of Pod problem that do not resolve by themselves. The first that applies becomes the health reason. */
 export const degradingInsights: readonly InsightKind[] = [
   'PodsRefused',
   'NodeNotReady',

@@ -15,13 +15,13 @@ export interface StatusCondition {
   readonly observedGeneration: number | null
 }
 
-/** Argo Rollouts writes a generation as text. */
+/** Reads a generation from a number or from text, which is how Argo Rollouts writes it. */
 export function generationOf(value: unknown): number | null {
   if (typeof value === 'string') return /^\d{1,8}$/.test(value) ? Number(value) : null
   return Number.isSafeInteger(value) ? Number(value) : null
 }
 
-/** These describe earlier operations, which can have failed without harm. */
+/** Status fields with these names are skipped. They describe earlier operations, which can have failed without harm. */
 const pastFields = /^(last|previous|desired|operationState)|history/i
 
 /** Includes the conditions of list entries in the status, such as a route's parents. */
@@ -43,7 +43,7 @@ export function statusConditions(status: JsonObject): StatusCondition[] {
 
 /** These conditions summarise the object. Most others describe one component or step. */
 const summaryTypes = /^(Ready|Available|Healthy|Succeeded)$/i
-/** False means that the operator rejected the spec or cannot apply it. */
+/** If one of these conditions is False, the operator rejected the spec or cannot apply it. */
 const requiredTypes = /^(Accepted|Programmed|Admitted|Synced|Synchronized|Reconciled|Established|Valid|Validated)$/i
 const transitionalReasons = /Not(Ready|Running|Available|Complete|Yet)|DoesNotExist|Unavailable$/
 
@@ -106,7 +106,7 @@ function nestedPhases(parent: JsonObject, depth = 2): HealthAssessment[] {
   return children.flatMap((child) => (hasPhase(child) ? phasesOf(child) : nestedPhases(child, depth - 1)))
 }
 
-/** More replicas than desired are normal with shards or during a blue-green release. */
+/** Assesses replica counts. Surplus replicas are healthy, because shards and blue-green releases cause them. */
 export function countHealth({ desired, current, updated, ready, available }: PodCounts): HealthAssessment | null {
   const serving = available ?? ready
   if (desired === null) return null
@@ -144,7 +144,7 @@ export function conventionalHealth(
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
-    // An operator also reports not ready while it reconciles. Only a failure reason counts as degraded then.
+    // An operator also reports not ready while it is paused or reconciling. Then only a failure reason means Degraded.
     const hasFailed = healthFromKeywords(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []

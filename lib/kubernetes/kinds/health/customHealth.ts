@@ -38,7 +38,7 @@ export function customReplicaCounts(object: JsonObject, rules: readonly HealthRu
 export function customHealth(object: JsonObject, rules: readonly HealthRule[]): HealthAssessment {
   const [metadata, spec, status] = [metadataOf(object), objectAt(object, 'spec'), objectAt(object, 'status')]
   if (metadata.deletionTimestamp) return assessment('Progressing', ['Terminating'], 'The object is being deleted.')
-  // A suspended controller does not observe new generations.
+  // Suspension is checked before the generation, because a suspended controller does not observe new generations.
   const pause = ['suspend', 'suspended', 'paused'].find((name) => spec[name] === true)
   if (pause !== undefined) return assessment('Suspended', ['Suspended'], `spec.${pause} is true.`)
 
@@ -66,7 +66,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const counts = customReplicaCounts(object, rules)
   const found =
     checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...counts, updated: null } : counts)
-  // Some controllers do not update observedGeneration while they are failing.
+  // Some controllers do not update observedGeneration while they are failing, so their last error is included.
   if (lag !== null)
     return found?.health === 'Degraded' && found.message
       ? { ...lag, message: `${lag.message} It reported: ${found.message}` }
