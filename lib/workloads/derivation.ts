@@ -81,7 +81,7 @@ export class Derivation {
       const resource = this.#model.entries.get(known.keyId)?.resource
       const track = this.#createTrack(known, resource === undefined || hasRollouts(resource), known)
       const relevantGaps = gaps.filter((gap) => gapAffects(gap, resource ?? ''))
-      // A one-revision gap leaves no step of its own, so earlier steps are excluded by revision.
+      // A step is a stored state (see steps.ts). A one-revision gap stores none, so earlier steps are cut by revision.
       const continuousFrom = relevantGaps.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
       track.insights = track.last?.insights ?? noInsights
@@ -139,7 +139,7 @@ export class Derivation {
     this.#evaluate(touched, at)
   }
 
-  /** Emits the time-based insights that are due by `toMs`. No other change may precede that time. */
+  /** Emits the time-based insights that are due by `toMs`. Every change before that time must already be applied. */
   advance(toMs: number): void {
     if (toMs < this.#nextDueMs) return
     const due = [...this.#dueMs].filter(([, dueMs]) => dueMs <= toMs).map(([keyId]) => keyId)
@@ -155,7 +155,7 @@ export class Derivation {
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
   beginGap(at: RevisionTime): void {
-    // This also retracts later insights that were written before a rewind.
+    // Advancing also retracts any insights for later times that were stored before the derivation was rewound.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)

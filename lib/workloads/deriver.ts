@@ -50,7 +50,7 @@ const rowsPerBatch = 150
 const batchesPerWrite = 20
 /** Changes that arrive during this delay share one transaction. */
 const debounceMs = 200
-/** A rewind reloads every object, so rewinds are rate-limited while changes keep arriving late. */
+/** A rewind derives again from an earlier revision. It reloads every object, so rewinds are at least this far apart. */
 const minRewindIntervalMs = 5_000
 /** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
@@ -66,7 +66,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** Late changes are included up to this sequence number of the hash chain. */
+  /** Changes that were stored late, behind the cursor, are included up to this sequence number of the hash chain. */
   chainSeq: number
 }
 
@@ -115,7 +115,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     }
   }
 
-  /** Rewinds to before the late changes, or to before their gap, because derivation restarts after each gap. */
+  /** Rewinds to before the late changes. If they are in a gap, it rewinds to before the gap, which is handled whole. */
   async function rewind({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
     const enclosingGap = gaps.find(
       (gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision,

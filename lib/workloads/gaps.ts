@@ -28,7 +28,7 @@ export class PartialGaps {
       .reduce((next, edge) => (edge > after && edge < next ? edge : next), end)
   }
 
-  /** Returns the gaps that end at the revision, without resources that another gap covers, and the open gaps. */
+  /** Returns the gaps that end at the revision and those still open. `ended` omits the resources of open gaps. */
   edgesAt(revision: bigint) {
     const open = this.#gaps.filter(({ gap }) => gap.fromRevision - 1n <= revision && revision < gap.toRevision)
     const hidden = new Set(open.flatMap(({ resources }) => resources))

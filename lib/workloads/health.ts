@@ -5,7 +5,7 @@ import type { PodCounts } from '../kubernetes/kinds/kind'
 import type { StoredInsight } from '../store'
 import { type Entry, podsUnder, type WorkloadModel } from './model'
 
-/** Combines what an object reports with its Pods and its CustomResourceDefinition. */
+/** Assesses a workload's health from its own status, its Pods and, for a custom resource, its definition. */
 
 /** Fills in the counts that the scale subresource of a custom resource points to. */
 export function effectiveReplicaCounts(

@@ -7,15 +7,15 @@ import type { StoredInsight } from '../store'
 import type { Entry, WorkloadModel } from './model'
 
 /**
- * Computes the insights of one workload at a point in time. Time-based problems, such as a late run or a Pod that stays
- * unready, are omitted until they are due. `nextMs` is the time to evaluate again.
+ * Computes the insights of one workload at a point in time. An insight is a detected problem, such as crashing Pods.
+ * Time-based ones, such as a late run, are omitted until they are due. `nextMs` is the time to evaluate again.
  */
 
 /** The time allowed for provisioning a load balancer or a volume. */
 const provisionWindowMs = 60_000
 /** A run counts as missed if it has not started this long after its schedule. */
 export const missedAfterMs = 60_000
-/** A run is long above both `longFactor` times the median and one minute. The median needs `minRuns` runs. */
+/** A run is long if it exceeds both `longFactor` times the median and one minute. The median needs `minRuns` runs. */
 const longFactor = 3
 const minRuns = 3
 const minLongRunMs = 60_000
@@ -189,8 +189,8 @@ const maxZoneOffsetMs = 12 * 3_600_000
 
 /**
  * Returns when the controller should start the next run. A run that was due while the CronJob was suspended or blocked
- * starts when it is unblocked, unless its deadline has passed. Without a time zone, the schedule uses the controller
- * manager's, which is unknown. It is usually UTC, but any zone is allowed for before the first run.
+ * starts when it is unblocked, unless its deadline has passed. A schedule without a time zone uses that of the
+ * controller manager. That is usually UTC, but the first run gets extra time in case it is not.
  */
 function expectedStartMs(cron: CronFacts, createdMs: number | null, unblockedMs: number): number | null {
   const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron

@@ -31,7 +31,7 @@ export type EntryIdentity = Pick<Entry, 'keyId' | 'resource' | 'namespace' | 'na
 
 export class WorkloadModel {
   readonly entries = new Map<number, Entry>()
-  /** Entries whose owner was added after them. The reader clears this set. */
+  /** Entries whose owner was added after them. `Derivation` updates their owner links and then clears this set. */
   readonly adopted = new Set<Entry>()
   /** Resources that are currently not recorded, so their entries may be stale. */
   readonly unrecorded = new Set<string>()
@@ -139,7 +139,7 @@ export class WorkloadModel {
     )
   }
 
-  /** Returns null if EndpointSlices are not being recorded. Every cluster has at least the API server's slice. */
+  /** Counts a Service's endpoints. Null if EndpointSlices are not recorded, which is assumed if the model has none. */
   endpointsOf(service: Entry): { ready: number; notReady: number } | null {
     if (this.#slices.isEmpty || this.unrecorded.has('endpointslices')) return null
     // A Pod can appear in several slices if ports differ between Pods.
@@ -175,7 +175,7 @@ export class WorkloadModel {
     return [...found]
   }
 
-  /** A definition's name is the resource that it defines. */
+  /** Returns a custom resource's scale paths. Its CustomResourceDefinition has the same name as the resource. */
   scaleOf(resource: string): ObjectFacts['scale'] {
     return this.#named.get(nameKey('customresourcedefinitions', '', resource))?.facts.scale ?? null
   }

@@ -14,7 +14,7 @@ export function readFacts(
   before: ObjectFacts | null,
   rules: readonly HealthRule[],
 ): ObjectFacts | null {
-  // The objects of another tenant have a path as their name.
+  // Objects of other tenants are skipped. Their names contain a slash (see `tenantNames`).
   if (row.name?.includes('/')) return null
   const decoded = row.value === null ? null : decodeValue(row.value)
   if (decoded?.object == null) {
