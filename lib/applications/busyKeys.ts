@@ -1,7 +1,7 @@
 import { createBoundedCache } from '../core/boundedCache'
 
 const windowMs = 60_000
-/** Backfilled changes have no times, so they share one larger allowance. */
+/** A group of keys is busy after this many changes in a window. Backfilled changes have no times, so have no window. */
 const allowed = { live: 20, backfilled: 200 } as const
 
 interface Count {
@@ -10,7 +10,7 @@ interface Count {
   wasBusy: boolean
 }
 
-/** `starts` is the last change that is still listed. */
+/** `starts` is the change that reaches the limit. It is still listed, but the `busy` ones after it are heartbeats. */
 export type Activity = 'calm' | 'starts' | 'busy'
 
 /** Detects locks and other leased keys that change so often that listing each change would hide everything else. */
@@ -18,8 +18,8 @@ export class BusyKeys {
   readonly #counts = createBoundedCache<string, Count>(4 * 1024 * 1024)
 
   /**
-   * `group` is a prefix that ends in a slash. A new group counts against its parent, so that one lock for each order is
-   * recognized as well as one busy lock.
+   * Counts a change. `group` is a key prefix that ends in a slash. A new group also counts against its parent prefix,
+   * so that many short-lived locks, such as one per order, are detected just like one busy lock.
    */
   record(group: string, observedMs: number | null): Activity {
     const isNew = this.#counts.get(group) === undefined

@@ -35,7 +35,7 @@ export class PlainDescriber {
     this.#profiles = profiles
   }
 
-  /** `redacted` is the description of a value that must not be read. */
+  /** If the value is redacted and must not be read, `redacted` is its description. Otherwise it is null. */
   describe(change: ChangeToDescribe, key: string, redacted: Described | null): Described {
     const op = opOf(change)
     const leaseId = op === 'delete' ? (change.previousLeaseId ?? 0n) : change.leaseId
@@ -128,7 +128,7 @@ function ruleSummary(found: Recognized | null, value: Uint8Array): string | null
   return summary && truncateSummary(summary)
 }
 
-/** Also describes the net difference between two versions. */
+/** Describes an update of a plain key. `before` and `after` can also be several writes apart. */
 export function describeUpdate(
   key: string,
   before: Uint8Array | null,

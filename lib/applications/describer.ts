@@ -49,7 +49,7 @@ export function createDescriber(options: DescriberOptions): Describer {
     return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
-  /** The previous version can be older than a rule. It must be compared in the same form, and never quoted in clear text. */
+  /** Redacts the previous value, which can predate a rule, so that it is compared in the same form and never quoted. */
   function redactedPrevious(
     subject: KeySubject,
     { previous }: ChangeToDescribe,

@@ -1,5 +1,5 @@
 export interface PatternMatch {
-  /** The key's prefix up to a slash, possibly empty. For a whole-key pattern, it is the first fixed segment. */
+  /** The part of the key before the match. If the pattern starts with a slash, this is its first fixed segment. */
   readonly root: string
   readonly parts: readonly string[]
 }
@@ -25,7 +25,7 @@ export function compilePattern(pattern: string): KeyPattern {
   const isWholeKey = pattern.startsWith('/')
   const expression = new RegExp(`${isWholeKey ? '^' : '(?<=^|/)'}${source}$`)
   const fixedRoot = /^\/([^/{]+\/)?/.exec(pattern)?.[0] ?? ''
-  // Most keys fail this much cheaper test.
+  // Searching for this text first rules out most keys, and is much cheaper than the regular expression.
   const literal = literalOf(pattern)
   const needsLease = placeholders.some((placeholder) => Object.hasOwn(leaseRadix, placeholder))
   return (key, leaseId) => {

@@ -1,15 +1,15 @@
 import type { ApplicationCheck, HolderChange, KeyRuleInput, ProfileInput } from '../contract'
 import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 
-/** What built-in profiles can express in addition to what users can write. */
+/** Recognizes and describes one kind of key of an application. Only built-in profiles can set the fields below. */
 
 export interface KeyRule extends KeyRuleInput {
-  /** If `value` or `root` is set, at least one of them must match. */
+  /** Patterns for the value and for the key's root. If either is set, the rule applies only if one of them matches. */
   readonly value?: RegExp
   readonly root?: RegExp
   /** Status fields whose changes count as events. */
   readonly notable?: readonly string[]
-  /** The holder is identified by its lease, because the value does not name it. */
+  /** If set, the holder is named after its lease, because the value does not name it. */
   readonly isNamedByLease?: true
   /** Replaces the title of the profile. */
   readonly title?: string
@@ -23,7 +23,7 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
   readonly keys: readonly KeyRule[]
   /** Recognizes secrets more broadly than `keys` do, because a missed secret is worse than a missed name. */
   readonly redaction?: readonly DefaultRule[]
-  /** The key below the root that names the leader, if another profile's rule recognizes it. */
+  /** The application's leader key, relative to its root. Set it if a rule of another profile recognizes that key. */
   readonly leaderKey?: string
   explain?(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation>
   /** Finds leadership interruptions after `fromRevision` that did not change the leader key. */
@@ -32,7 +32,7 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
 }
 
 export interface Check extends ApplicationCheck {
-  /** The result can change with every heartbeat, so the time since which it has been unmet is unknown. */
+  /** If set, the result can change with every heartbeat, so it is unknown how long the check has been unmet. */
   readonly isVolatile?: true
 }
 

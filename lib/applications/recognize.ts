@@ -35,7 +35,7 @@ interface Candidate {
   readonly pattern: KeyPattern
 }
 
-/** Most keys contain the fixed text of no pattern. One search then rules out all but the general rules. */
+/** Speeds up matching. A key that contains no pattern's fixed text is tested only against the `general` rules. */
 interface RuleIndex {
   readonly anyLiteral: RegExp
   readonly all: readonly Candidate[]
@@ -100,7 +100,7 @@ export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | n
 
 const usualNameFields = ['holderIdentity', 'holder', 'leader', 'name', 'Name', 'id', 'ID', 'address', 'addr', 'host']
 
-/** The name under which History lists the key. */
+/** The name under which the History page lists the key. */
 export function objectName({ rule, root, parts }: Recognized, value: Uint8Array | null): string {
   const application = applicationName(root)
   const inValue = rule.role === undefined ? nameInValue(rule, value) : null

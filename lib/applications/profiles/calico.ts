@@ -4,7 +4,7 @@ const path = 'calico/resources/v3/projectcalico.org'
 const desired = `bgpconfigurations bgpfilters bgppeers felixconfigurations globalnetworkpolicies globalnetworksets
   hostendpoints ippools ipreservations networkpolicies networksets nodes tiers`.split(/\s+/)
 
-/** Calico with the etcd datastore. Its agents write everything that is not listed as desired. */
+/** Calico with the etcd datastore. Users write the resources in `desired`, and Calico's agents write the rest. */
 export const calico: Profile = {
   name: 'calico',
   title: 'Calico',

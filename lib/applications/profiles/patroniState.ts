@@ -15,7 +15,7 @@ const hasPrimaryRole = (member: Version | null) =>
 const isPrimary = (member: Version) => isRunning(member) && hasPrimaryRole(member)
 const nameOf = ({ key }: Version) => key.slice('members/'.length)
 
-/** Patroni clears a request in `failover` only after the new leader has the key, so the request is still there. */
+/** Classifies a leader change. A request in `failover` is still readable then, because Patroni clears it afterwards. */
 export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation> {
   const { from, to, revision, released } = takeover
   const [request, previous, config, versions, histories] = await Promise.all([
@@ -35,7 +35,7 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   const promotion = Array.isArray(row) && (row[4] ?? to) === to ? row : null
   const atMs = Date.parse(String(promotion?.[3])) || undefined
 
-  // Both keys share one lease, so its expiry deletes them in one revision.
+  // The leader key and the member key share one lease, so its expiry deletes them in one revision.
   const hasExpired = previous?.isDeleted === true && previous.revision === released?.revision
   const isDue = !scheduled || Date.parse(String(scheduled)) <= (atMs ?? takeover.atMs) + maxClockSkewMs
   const isRequested = Boolean(leader || member) && isDue && (leader || from) === from && (member || to) === to
@@ -63,8 +63,8 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
 }
 
 /**
- * A primary that cannot reach etcd demotes itself. etcd extends all leases when it returns, so the leader key can
- * survive that. Only the member's role shows it.
+ * Finds primaries that were demoted and promoted again, which shows only in the member's role. A primary that cannot
+ * reach etcd demotes itself, but its leader key can survive, because etcd extends all leases when it returns.
  */
 export async function findRepromotions(
   keys: ApplicationKeys,

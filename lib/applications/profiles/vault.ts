@@ -3,7 +3,7 @@ import type { KeyRule, Profile } from '../profile'
 
 const status = (area: string): KeyRule => ({ key: `/vault/${area}/{name...}`, resource: 'internal', type: 'status' })
 
-/** Vault with the etcd backend. Its values are ciphertext, and keeping them would keep destroyed secrets. */
+/** Vault with the etcd backend. Its values are redacted, because their ciphertext would preserve destroyed secrets. */
 export const vault: Profile = {
   name: 'vault',
   title: 'Vault',
