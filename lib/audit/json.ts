@@ -25,7 +25,7 @@ export const listIn = (value: Json, name: string): readonly unknown[] => {
 export const textsIn = (value: Json, name: string): string[] =>
   listIn(value, name).filter((one): one is string => typeof one === 'string')
 
-/** Parsing needs about 70 bytes for each value. Real events have one value for every 10 to 30 bytes of text. */
+/** Limits memory: parsing needs about 70 bytes per JSON value. Real events have one value per 10 to 30 bytes. */
 export const maxValues = 2_000_000
 /** The API server limits a request to 3 MiB, but a response can be larger. */
 export const maxEventLength = 64 * 1024 * 1024

@@ -1,7 +1,7 @@
 import { clusterSnapshot } from '../contract'
 import type { ClusterRow } from '../store'
 
-/** Writes within this time may not have been stored yet. */
+/** A write that is more recent than this may not be stored yet, even if recording is live. */
 const settleMs = 2_000
 
 /** Returns the time up to which the history is complete, or null if nothing is recorded. */

@@ -59,7 +59,7 @@ function managerOf(uri: string, userAgent: string): string {
   return new URLSearchParams(uri.split('?')[1]).get('fieldManager') || client.slice(0, 128)
 }
 
-/** A deletion or an eviction can have its options in the body instead of the URL, as kubectl sends them. */
+/** Checks the body for a dry run. kubectl sends the options of a deletion or an eviction there, not in the URL. */
 function hasDryRunOption(event: Json): boolean {
   const body = objectIn(event, 'requestObject')
   const options = textIn(event, 'verb').startsWith('delete') ? body : objectIn(body, 'deleteOptions')
@@ -81,7 +81,7 @@ function claimOf(event: Json, object: Json, response: Json): string {
   const [verb, kind] = [textIn(event, 'verb'), textIn(response, 'kind')]
   // A deletion that has to wait for finalizers or a grace period returns the object instead of a Status with its UID.
   const isRemoved = verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== ''
-  // Without the request body, a dry run looks the same.
+  // The audit level must include the request body, because a dry run cannot be told from a real deletion without it.
   if (isRemoved && textIn(event, 'level').startsWith('Request')) return removedClaim
   if (verb === 'deletecollection' && kind.endsWith('List'))
     return deletedClaim(listIn(response, 'items').filter(isJson).map(versionOf))

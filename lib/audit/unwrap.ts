@@ -2,7 +2,7 @@ import { azureEvent } from './azureEvent'
 import { googleEvent } from './googleEvent'
 import { isJson, type Json, listIn, objectIn, parsedOrNull, textIn } from './json'
 
-/** The properties in which the API server and the clouds list events. */
+/** The JSON properties that hold the list of events in an API server's EventList and in cloud log exports. */
 export const eventLists: readonly string[] = ['items', 'events', 'logEvents', 'records', 'entries', 'results']
 
 /** Real exports have at most six levels. The limit protects the stack. */

@@ -1,4 +1,4 @@
-/** For each item, the slots that it takes in some best alignment. Empty if some best alignment leaves it out. */
+/** `slotsOf` lists each item's slots in all best alignments. It is empty if any best alignment omits the item. */
 export interface Alignment {
   readonly score: number
   readonly slotsOf: readonly (readonly number[])[]

@@ -9,7 +9,7 @@ import { succeeded, userOf, type Write, writesOf } from './writes'
 
 /** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
 
-/** A longer list of candidates does not help to identify the author. */
+/** A change with more candidate users than this gets none, because so long a list does not identify the author. */
 const maxCandidates = 10
 
 /** Returns one attribution for every version. The result does not depend on the order of `requests`. */
@@ -72,7 +72,7 @@ async function decide(
   let possible = firstPass
   let prompt = candidatesOf(steps, writes, recorded)
   let evidence: Evidence[] = []
-  // Most sequences are explained completely without reading a value.
+  // Most sequences are explained by times and order alone. Stored values are read only for the others.
   const isSettled =
     prompt.score === possible.score &&
     steps.every((step, index) => isUnambiguous(step, possible.matching[index], prompt.remaining[index]))
@@ -106,7 +106,7 @@ async function decide(
     const only = onlyOf(remaining[index])
     const isTimeConfirmed =
       only !== undefined && (evidence[index]?.stamp !== undefined || overlaps(only.during, window))
-    // A re-listed value can contain several writes.
+    // A value found by the re-list after a gap can combine several writes, so its author is never exact.
     const isExact = isTimeConfirmed && origin !== 'resync' && isCertain(only, index, revision, possible)
     return {
       revision,
@@ -116,7 +116,7 @@ async function decide(
   })
 }
 
-/** A change that no request matches in time was recorded late, as were the other changes in its backlog. */
+/** Flags the changes that were recorded late: those that match only with a delay, and others within `backlogMs`. */
 function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
     prompt.remaining[index]?.length === 0 && possible.remaining[index]?.length ? version.change.atMs : [],
@@ -142,8 +142,8 @@ function isUnambiguous({ version }: Step, fitting: readonly Write[] = [], remain
 }
 
 /**
- * If a request is missing from the log, alignment by order can shift every author by one version. A write and a version
- * that match only each other by recorded time therefore stay candidates, and any other use of that write is dropped.
+ * If a request is missing from the log, alignment by order can shift every author by one version. If a write and a
+ * version match only each other by recorded time, the write therefore stays its candidate and is used nowhere else.
  */
 function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
   const pinned = prompt.matching.map((fitting, index) => {

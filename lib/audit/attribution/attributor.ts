@@ -20,7 +20,7 @@ export interface AttributorOptions {
 }
 
 export interface Attributor {
-  /** Evaluates open pages, newest first, until none is left or `budgetMs` is used up. Resolves to true if none is left. */
+  /** Evaluates open pages of requests, newest first, for about `budgetMs`. Resolves to false if time ran out first. */
   run(budgetMs?: number): Promise<boolean>
 }
 
@@ -57,7 +57,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
   }
 
   async function evaluate(epoch: number, span: Interval, gaps: readonly GapRow[]): Promise<void> {
-    // The neighbours of a change help to attribute it. They are not saved, because their own neighbours are missing.
+    // Changes just outside the span help to attribute those in it. Their own results lack context and are not saved.
     const context = widen(span, toleranceMs)
     const changes = (await changesAround(epoch, context)).map((change) => markRelisted(gaps, change))
     const versions = versionsOf(changes).filter(({ possible }) => overlaps(possible, context))
@@ -81,7 +81,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
       const row = open.length === 0 ? null : await reader.cluster(cluster.name)
       const recordedMs = row === null ? null : recordedThrough(row)
       if (row === null || recordedMs === null) return true
-      // The newest pages stay open. Evaluating at least two batches lets an older backlog advance too.
+      // The newest pages stay open and fill the first batch of every run. A second batch lets older pages advance too.
       for (let batches = 0; open.length > 0 && !signal.aborted; ) {
         if (batches >= 2 && performance.now() - startedMs > budgetMs) return false
         const batch = leadingBatch(open)

@@ -6,7 +6,7 @@ import { succeeded, type Write } from './writes'
 /** The writes that could have produced each version of one object. */
 
 export interface Candidates {
-  /** How much of the history the writes explain. */
+  /** The total weight of the best alignment. A higher score means that the writes explain more of the versions. */
   readonly score: number
   /** For each step, every write that matches it. */
   readonly matching: readonly (readonly Write[])[]
@@ -49,7 +49,7 @@ export function candidatesOf(
   return { score, matching: weighted.map((weights) => [...weights.keys()]), remaining: eliminate(aligned) }
 }
 
-/** A request that names a version shows that this version was current at some time during the request. */
+/** Narrows the windows. If an update's claim names a version, that version was current at some time in the request. */
 function tightenWindows(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
   const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))
   const bounds = [...windows]

@@ -10,7 +10,7 @@ export interface Step {
   readonly wasTerminating: boolean | undefined
 }
 
-/** With these weights, two matches outweigh one confirmed match. */
+/** A match that the manager or a claim confirms gets the bonus. Two plain matches outweigh one confirmed match. */
 const matchWeight = 10
 const confirmationBonus = 3
 
@@ -18,7 +18,7 @@ const confirmationBonus = 3
 export function weightOf(step: Step, write: Write): number {
   if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
-  // The other writes of a deletion are optional, so any update request explains an update better.
+  // A delete request only sometimes updates the object first, so an update request explains an update better.
   if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.startsDeletion)
     return matchWeight - confirmationBonus
   const agrees = managersAgree(step.version, write)
@@ -67,16 +67,16 @@ function matchesClaim({ version: { change }, previous, next }: Step, { claim, ef
   }
 }
 
-/** Null if either manager is unknown or only a guess. */
+/** Whether the change and the request have the same field manager. Null if either is unknown or only a guess. */
 function managersAgree({ change }: Version, { request, effect }: Write): boolean | null {
   const setsManager =
     (effect === 'create' || effect === 'update') && ['', 'status', 'scale'].includes(request.subresource)
   if (change.manager === null || !setsManager) return null
   if (request.manager === '') {
-    // Requests from older versions and from Google's format lack the manager. `kubectl` writes as `kubectl-edit`.
+    // Google Cloud and older etcdscope versions give no manager. The agent `kubectl` also matches `kubectl-edit`.
     const [client = ''] = request.agent.split('/')
     return (client !== '' && change.manager.startsWith(client)) || null
   }
-  // The manager of a redacted update is derived without the previous value.
+  // A mismatch proves nothing for a redacted update, whose manager was guessed without the previous value.
   return request.manager === change.manager || (change.op === 'update' && change.fingerprint !== null ? null : false)
 }

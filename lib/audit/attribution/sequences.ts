@@ -9,7 +9,7 @@ export interface Sequence {
   readonly writes: readonly Write[]
 }
 
-/** Alignment needs time and memory for every pair of a version and a write. */
+/** Longer sequences are split, because alignment needs time and memory for every pair of a version and a write. */
 const maxSteps = 100
 
 /**

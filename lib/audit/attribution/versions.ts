@@ -22,7 +22,7 @@ export type RecordedChange = Pick<
 /** A change to a Kubernetes object, with the intervals in which it could have been written. */
 export interface Version<Change extends RecordedChange = RecordedChange> {
   readonly change: Change
-  /** The change set the object's deletionTimestamp. */
+  /** True if the change set the object's deletionTimestamp. */
   readonly startsDeletion: boolean
   /** The write happened within this interval, however late it was recorded. */
   readonly possible: Interval
@@ -32,14 +32,14 @@ export interface Version<Change extends RecordedChange = RecordedChange> {
 
 /** The limit for clock skew between etcdscope and the API server, and for a constant recording lag. */
 export const toleranceMs = 40_000
-/** A backlog that built up during a pause is read within this time. */
+/** After a pause in recording, the collector is assumed to catch up within this time. */
 export const backlogMs = 5_000
 export const maxPauseMs = 3_600_000
 const promptMs = { before: 500, after: 100 }
 /** Inferred times come from timestamps in whole seconds. */
 const inferredMs = 1_000
 
-/** `changes` must be consecutive and ascending, and include every resource: a pause shows as a time without any change. */
+/** `changes` must be consecutive, ascending and of all resources, because a time without changes counts as a pause. */
 export function versionsOf<Change extends RecordedChange>(changes: readonly Change[]): Version<Change>[] {
   const versions: Version<Change>[] = []
   const terminating = new Set<string>()
@@ -48,11 +48,11 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     const { atMs, revision } = change
     while ((changes[earlier + 1]?.atMs ?? atMs) <= atMs - backlogMs) earlier++
     while ((changes[later]?.atMs ?? Number.POSITIVE_INFINITY) <= atMs) later++
-    // An author is stored per revision. The API server writes one object per revision, but a re-list can share one.
+    // Authors are stored per revision, so changes that share one are skipped. Only a re-list causes that.
     const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
     if (change.name === null || isApplicationResource(change.resource) || isShared) continue
 
-    // The summary of a redacted value repeats the phrase for as long as the object is terminating.
+    // Only the first `deletionRequested` summary starts a deletion. Redacted values repeat it in every later write.
     const object = objectOf(change)
     const hasPhrase = change.summary?.includes(deletionRequested) === true
     const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)

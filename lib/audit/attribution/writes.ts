@@ -16,9 +16,9 @@ export interface Write {
   readonly during: Interval
 }
 
-/** Allows for the clocks of several API servers. */
+/** A request's interval is widened by this much, because the clocks of several API servers can differ. */
 const serverSkewMs = 5
-/** Google's format has only one timestamp, which could be the start or the end. */
+/** Widens a request with no duration. Google Cloud Audit Logs give only one time, which can be its start or end. */
 const withoutDurationMs = 1_000
 /** These requests look like writes but store nothing. */
 const unstored =
