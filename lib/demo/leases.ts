@@ -10,7 +10,7 @@ export interface LeaseCalls {
 }
 
 export interface RenewedLease {
-  /** Undefined until the first one is granted. */
+  /** The ID of the newest lease, or undefined until the first lease is granted. */
   current(): string | undefined
 }
 

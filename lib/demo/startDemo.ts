@@ -46,7 +46,7 @@ export async function runningDemo(folder: string): Promise<{ pid: number; endpoi
   const content = readClusterFile(clusterFilePath(folder))
   const owner = content?.owner ?? null
   if (content === null || owner === null || owner.pid === process.pid || !isAlive(owner.pid)) return null
-  // Command lines are not available on Windows, so the ports are checked to rule out PID reuse.
+  // Windows provides no command lines. There the owner counts as running if its ports are still in use.
   const isOwner =
     owner.commandLine === ''
       ? !(await areFree(content.members.map(({ clientPort }) => clientPort)))

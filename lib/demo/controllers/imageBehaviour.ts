@@ -1,7 +1,6 @@
 /** Image tag suffixes that the scenarios use for broken releases. */
 export const badTags = { missing: '-rcl', crashing: '-debug' } as const
 
-/** Returns how a container with this image behaves. */
 export function imageBehaviour(image: string): 'fine' | 'missing' | 'crashing' {
   if (image.endsWith(badTags.missing)) return 'missing'
   if (image.endsWith(badTags.crashing)) return 'crashing'

@@ -6,7 +6,7 @@ import type { Random } from '../random'
 
 /** The schedule of leader changes and member outages. */
 export interface ClusterSchedule {
-  /** When to kill the leader first, early enough for a new user to see it. If absent, this step is skipped. */
+  /** The delay before the leader is first killed, short enough for a new user to see it. If absent, it is skipped. */
   readonly firstLeaderLossMs?: number
   readonly firstLeaderMoveMs: number
   readonly firstMemberStopMs: number

@@ -10,7 +10,7 @@ export interface Director {
   step(): void
 }
 
-/** During seeding, delays of seconds shrink to milliseconds. */
+/** Timer delays are multiplied by this during seeding, so that seconds shrink to milliseconds. */
 const seedingPace = 0.02
 const seedingTimeoutMs = 6_000
 
