@@ -16,9 +16,9 @@ const [responded, commits] = [0, 1]
 /** Bounds the wait for an unresponsive server or network. Our own statements are much shorter. */
 const statementSeconds = 60
 /**
- * The store's queries read few rows and spell out their access path, as SQLite requires. These settings make the
- * planner follow it. With stale statistics, it would scan entire tables and JIT-compile queries that are faster
- * without.
+ * The store's queries read few rows and are written for a fixed join order and index, as SQLite requires. These
+ * settings make PostgreSQL's planner follow that. With stale statistics, it would scan entire tables and spend more
+ * time on JIT compilation than it saves.
  */
 const plannerSettings = {
   enable_seqscan: 'off',
@@ -49,7 +49,7 @@ function failureOf(error: unknown): Failure {
   return { message, code }
 }
 
-/** `IF NOT EXISTS` alone needs the permission to create schemas, also if the schema exists. */
+/** Checks first, because `IF NOT EXISTS` needs the permission to create schemas even if the schema exists. */
 async function createSchema(on: ReservedSql, quoted: string): Promise<void> {
   const [row] = await on.unsafe('SELECT to_regnamespace($1)::text', [quoted]).values()
   if (row?.[0] === null) await on.unsafe(`CREATE SCHEMA IF NOT EXISTS ${quoted}`)
@@ -80,7 +80,8 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
 export function serveConnection(options: Settings): void {
   const { url, schema, readOnly, lockTimeoutMs, counters, responses, notifications } = options
   const counts = new Int32Array(counters)
-  // For `read-write`, the driver checks only the session default. It would accept a standby and fail for a reader.
+  // `read-write` is replaced by `primary`. The driver's own check would accept a standby and reject a read-only
+  // session.
   const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
@@ -108,7 +109,7 @@ export function serveConnection(options: Settings): void {
     connection: { application_name: 'etcdscope' },
     types: {
       whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: parseInteger },
-      // Both sums and averages of integers have this type.
+      // PostgreSQL returns both sums and averages of integers as `numeric`, so the text decides how it is parsed.
       numeric: {
         to: 1700,
         from: [1700],
@@ -187,14 +188,14 @@ export function serveConnection(options: Settings): void {
       if (!isPooled || isCovered) return await work(reserved)
       const script = (statements: string) => reserved.unsafe(statements).simple().execute()
       const start = begins ? work(reserved) : script('BEGIN')
-      // A pooler can move to another server without closing this connection.
+      // The server is identified again, because a pooler can switch servers without closing this connection.
       const setup = [script(setTransaction), serverIdentity === null ? null : identify(reserved)]
       const main = begins ? start : work(reserved)
       const [result] = await Promise.all([main, start, ...setup, begins ? null : script('COMMIT')])
       return result as T
     } catch (error) {
       const failed = failureOf(error)
-      // A five-character SQLSTATE comes from the server, so the connection is intact, except for these classes.
+      // The connection is lost if the code is not an SQLSTATE, or is one for a shutdown or a terminated session.
       if (!/^[0-9A-Z]{5}$/.test(failed.code) || /^(57P|08|25P03)/.test(failed.code)) {
         // A concurrent request may already have opened the next connection.
         if (reservation === on) reservation = null
