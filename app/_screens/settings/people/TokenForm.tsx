@@ -67,6 +67,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
             draft={grant}
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
             wrong={wrong}
+            maySend
           />
           <FormField label="Expires" hint="such as 90d, a date, or never" error={wrong('expiresAt')}>
             <input
