@@ -48,7 +48,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
     }
   })
 
-  it('finds keys by search terms or by the resource that a term stands for', async () => {
+  it('finds keys by search terms or by a list of resources', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const live = new Set(model.liveAt(model.last).map(({ key }) => text(key)))
     const all = new Map(model.changes.map((one) => [text(one.key), one]))
@@ -62,7 +62,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
       const expected = [...all.values()].filter(({ key, resource }) =>
         words.every((word) => text(key).toLowerCase().includes(word) || resources.some((one) => one === resource)),
       )
-      // A common term returns only the best 50 matches of each batch of keys.
+      // A search returns at most 50 keys.
       expect(found).toHaveLength(Math.min(50, expected.length))
       const names = new Set(expected.map(({ key }) => text(key)))
       expect(found.filter(({ key }) => !names.has(text(key)))).toEqual([])
