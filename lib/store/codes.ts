@@ -25,10 +25,10 @@ export const dimensionCodes = [
 /**
  * The kinds of hash chain links:
  * - `append`, `resync` and `adopted` (stored before the chain existed) cover changes in revision order.
- * - `late` covers changes that a resync stored below the cursor.
- * - `epoch`, `named`, `gap`, `horizon` (what will be pruned) and `retention` (what was pruned) record actions.
+ * - `late` covers changes that a resync stored at revisions that the history had already passed.
+ * - `epoch`, `named` (etcd's cluster ID), `gap`, `horizon` (what will be pruned) and `retention` record actions.
  * - `thinned` replaces links whose changes retention has pruned.
- * - `purge` states the digests of earlier links whose changes were redacted afterwards.
+ * - `purge` holds the new digests of earlier links whose changes were redacted afterwards.
  */
 export const linkCodes = [
   'epoch',
@@ -105,7 +105,7 @@ export const insightCodes = [
   'PodsGated',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
-/** Ordered from least to most important. */
+/** The retention classes, from least to most important. */
 export const classCodes = [
   'heartbeats',
   'events',

@@ -92,7 +92,7 @@ export interface LeaderChangeInput {
   readonly toName: string
   readonly leaderlessMs: number
   readonly planned: boolean
-  /** Absent in changes stored by earlier versions. */
+  /** How the leadership passed on. Absent in leader changes that older releases stored. */
   readonly transition?: LeaderTransition
   readonly elections: number
   readonly revision: bigint | null
@@ -106,7 +106,7 @@ export interface SnapshotInput {
   readonly state: CollectorState
   readonly document: unknown
   readonly atMs: number
-  /** False if only numbers changed, so that readers do not have to be notified. */
+  /** Set it to false if only numbers changed, so that readers are not notified. */
   readonly shouldNotify?: boolean
 }
 
@@ -130,12 +130,13 @@ export interface StoreWriter
     nowMs: number,
     isGone?: (owner: string) => boolean,
   ): Promise<Ownership | null>
-  /** Extends the lease without waiting for the cluster's history. False if another collector has taken over. */
+  /** Extends the lease without waiting for history writes. Returns false if another collector has taken over. */
   renew(cluster: ClusterRef, ownership: Ownership, ttlMs: number, nowMs: number): Promise<boolean>
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
-   * Whether this process uses the database's fingerprint key. `check` is derived from the key, and the first one is
-   * stored. Always true on SQLite, where the key file is stored with the database.
+   * Whether this process has the same fingerprint key as the others on this database. `check` is derived from the key,
+   * and is compared with the first one ever stored. Always true on SQLite, where the key file is kept with the
+   * database.
    */
   matchesFingerprintKey(check: number): Promise<boolean>
   /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
@@ -151,7 +152,7 @@ export interface StoreWriter
     epoch: { etcdClusterId: string; reason: string; atMs: number },
   ): Promise<Cursor>
 
-  /** An epoch has one scope, so this starts the next epoch unless the current one is still empty. */
+  /** Sets which keys are recorded. An epoch has one scope, so a new epoch starts unless the current one is empty. */
   changeScope(
     cluster: ClusterRef,
     ownership: Ownership,
@@ -162,10 +163,10 @@ export interface StoreWriter
   append(batch: AppendBatch): Promise<AppendResult>
 
   /**
-   * Stores one page of a resync without moving the cursor. Keys as of the pinned revision are stored at their own
-   * mod_revision, and deletes of vanished keys at the pinned revision. Existing rows are skipped, so an interrupted
-   * resync can run again. `atMs` is the object's own timestamp, or 0 if it has none. `finishResync` makes the times
-   * consistent.
+   * Stores one page of a resync, which reads all keys again at one revision. The cursor does not move. Each key is
+   * stored at its own mod_revision, and a vanished key as a delete at the revision that was read. Existing rows are
+   * skipped, so an interrupted resync can run again. `atMs` is the object's own timestamp, or 0 if it has none.
+   * `finishResync` puts those times in order.
    */
   appendResync(batch: Omit<AppendBatch, 'through'>): Promise<{ appended: number }>
   /** Ends a resync. Computes its times, then records the gap and moves the cursor to `through` in one transaction. */
@@ -176,7 +177,7 @@ export interface StoreWriter
     end: { through: bigint; gap: GapInput | null },
   ): Promise<void>
 
-  /** The live keys in [fromKey, toKey), in key order, for the resync's merge. An empty `toKey` means no upper bound. */
+  /** The live keys in [fromKey, toKey) in key order, for a resync to compare. An empty `toKey` means no upper bound. */
   liveKeys(
     cluster: ClusterRef,
     epoch: number,
@@ -191,7 +192,7 @@ export interface StoreWriter
   /** The newest stored versions of these keys, for describing their next change. Omits missing and deleted keys. */
   newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[]): Promise<KeyVersion[]>
 
-  /** Extends each member's interval to `atMs`. Starts a new one if its state or term changed, or if polling paused. */
+  /** Records a poll by extending each member's state interval. A new state or term, or a pause, starts a new one. */
   observeMembers(
     cluster: ClusterRef,
     members: readonly MemberStateInput[],
@@ -214,7 +215,7 @@ export interface StoreWriter
   writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>
   /** Rolls up raw samples and deletes expired ones. It is cheap enough to call every minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Adds search filters to summary pages that older versions wrote. Does nothing once all pages have one. */
+  /** Adds search filters to summary pages that older releases wrote. Does nothing once all pages have one. */
   maintainSummaries(): Promise<void>
   close(): Promise<void>
 }
@@ -289,7 +290,7 @@ export interface StoreReader
     page: { limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 
-  /** Change counts or value bytes per bucket for the `top` labels. All other labels are summed under the label null. */
+  /** Changes or bytes per step for the `top` values of `by`, called labels. The rest are summed under label null. */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
@@ -311,8 +312,8 @@ export interface StoreReader
   ): Promise<FoundKey[]>
 
   /**
-   * Keys of these resources that have a name, up to `limit` of each resource. With `liveAt`, only
-   * those that exist then, out of the newest 20,000 of each resource.
+   * Up to `limit` named keys of each of these resources. With `liveAt`, it returns only keys that exist at that
+   * revision, and checks only the newest 20,000 keys of each resource.
    */
   namedKeys(
     cluster: ClusterRef,
@@ -320,7 +321,7 @@ export interface StoreReader
     options: { limit: number; liveAt?: RevisionAt },
   ): Promise<{ key: Uint8Array; resource: string | null }[]>
 
-  /** The number and size of live keys at two revisions of an epoch, for each label that has keys at either. */
+  /** The number and size of live keys at two revisions, for each resource or namespace that has keys at either. */
   growth(
     cluster: ClusterRef,
     between: { by: 'resource' | 'namespace'; epoch: number; from: bigint; to: bigint },
@@ -334,9 +335,9 @@ export interface StoreReader
       metric: string
       /** Only series that have all of these labels. */
       labels?: Readonly<Record<string, string>>
-      /** Each of these labels must have one of its values. */
+      /** Only series in which each of these labels has one of the listed values. */
       matches?: readonly { readonly name: string; readonly values: readonly string[] }[]
-      /** One series per member. A counter is 0 wherever the metric was scraped and no series matches. */
+      /** Sums each member's series into one. A counter is 0 where the member was scraped but no series matches. */
       byMember?: boolean
       fromMs: number
       toMs: number
@@ -387,5 +388,5 @@ export interface StoreReader
   close(): Promise<void>
 }
 
-/** The reader for code that does not follow commits. */
+/** The reader without its synchronous members and `nextCommit`, for code that does not wait for commits. */
 export type AsyncReader = Omit<StoreReader, 'engine' | 'version' | 'nextCommit'>

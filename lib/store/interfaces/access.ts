@@ -50,7 +50,7 @@ export interface AccessStore {
 
   sessions(): Promise<SessionRow[]>
   sessionOf(id: string): Promise<{ session: SessionRow; user: UserRow } | null>
-  /** Also deletes expired sessions. */
+  /** Stores the session, and deletes all expired ones. */
   startSession(session: SessionRow): Promise<void>
   touchSession(id: string, nowMs: number): Promise<void>
   /** Returns false if the session does not exist. */
@@ -65,7 +65,6 @@ export interface AccessStore {
   close(): Promise<void>
 }
 
-/** Changes to users, sign-in links and API tokens. */
 export interface AccessOperator {
   /**
    * Creates or replaces a user. Changing the password, role or scope ends the user's sessions. Rejects with BAD_REQUEST

@@ -2,13 +2,13 @@ import type { Severity } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Alert rules, alerts and their state transitions. There are three writers:
+ * Alert rules, alerts and their transitions between phases. There are three writers:
  * - The engine that holds the lease writes alerts and their transitions in one transaction.
  * - Users change rules and acknowledge alerts through OperatorWriter.
  * - The notifier commits its outbox together with the last `seq` that it read, so it processes each transition once.
  *
  * An alert's ID is derived from its fingerprint and start time, so repeating an evaluation writes the same row. `seq`
- * increases with every transition and is never reused.
+ * numbers the transitions in increasing order, and a number is never reused.
  */
 
 /** `cancelled` means that the condition ended while the alert was pending, so no notification was sent. */
@@ -55,7 +55,7 @@ export interface Acknowledged {
 
 export interface AcknowledgeableAlert extends AlertRow {
   readonly acknowledged: Acknowledged | null
-  /** The last change that the alert counted. The alert's texts can quote its summary. */
+  /** The newest change that counted towards the alert. The alert's texts can quote that change's summary. */
   readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
 }
 
@@ -150,20 +150,20 @@ export interface EvaluationReport {
 
 export interface AlertShare {
   readonly leases: readonly AlertLease[]
-  /** The clusters for which any running process is configured. */
+  /** The IDs of the clusters that the configuration of at least one running process lists. */
   readonly configured: readonly number[]
   /** The reports of the other processes that hold leases. */
   readonly others: readonly EvaluationReport[]
 }
 
-/** A write with an ownership rejects with NOT_OWNER after another process has taken over. */
+/** A method that takes an `ownership` rejects with NOT_OWNER once another process has taken over that lease. */
 export interface AlertWriter {
-  /** Takes or renews the coordinator's lease. Null while another process holds it. */
+  /** Takes or renews the lease of the coordinator, the one process that notifies. Null while another holds it. */
   acquireAlerts(owner: string, ttlMs: number, isGone?: (owner: string) => boolean): Promise<Ownership | null>
   releaseAlerts(ownership: Ownership): Promise<void>
   /**
-   * Offers to evaluate these clusters for `ttlMs`, and returns this process's share of them. Each cluster goes to one of the
-   * processes that offer it. An empty list gives all leases back.
+   * Offers to evaluate these clusters for `ttlMs`, and returns the leases that this process gets. Each cluster goes to
+   * one of the processes that offer it. An empty list gives up all leases.
    */
   shareAlerts(
     owner: string,
@@ -179,7 +179,7 @@ export interface AlertWriter {
     outcome: {
       alerts: readonly AlertInput[]
       steps: readonly AlertTransitionInput[]
-      /** Replaces the rule errors of the lease's cluster, or all of them for the coordinator. Null keeps them. */
+      /** Replaces the rule errors of the leased cluster, or of all clusters for the coordinator. Null keeps them. */
       faults: readonly RuleError[] | null
     },
   ): Promise<void>
@@ -194,7 +194,6 @@ export interface AlertWriter {
   dropAlerts(ownership: Ownership, before: { resolvedMs: number; cancelledMs: number }): Promise<number>
 }
 
-/** Changes that users make to rules and alerts. */
 export interface AlertOperator {
   /** Creates or replaces a rule. Rejects with BAD_REQUEST if another rule of that source has the name. */
   saveAlertRule(rule: { id: string; name: string; source: 'builtin' | 'database'; document: unknown }): Promise<void>

@@ -18,7 +18,7 @@ export interface AuditRequest {
   readonly groups: readonly string[]
   /** The impersonated user (`kubectl --as`). Empty without impersonation. */
   readonly actingAs: string
-  /** The source IP addresses. Those claimed in forwarding headers come first. */
+  /** The source IP addresses. Addresses that are only claimed in forwarding headers come first. */
   readonly from: readonly string[]
   readonly agent: string
   /** The resource name used in changes. Empty for a non-resource URL. */
@@ -32,13 +32,13 @@ export interface AuditRequest {
   readonly reason: string
   /** The path of a non-resource request, or the command that was executed in a container. */
   readonly detail: string
-  /** What the audit event states about the revision (see lib/audit/claim.ts). Empty if it states nothing. */
+  /** What the audit event reveals about the written revision (see lib/audit/claim.ts). Empty if nothing. */
   readonly claim: string
   /** The field manager that the API server records for this write. Empty if unknown. */
   readonly manager: string
 }
 
-/** docs/guides/auditing.md defines these levels. */
+/** How certain it is that a request caused a change. docs/guides/auditing.md defines the levels. */
 export type AuditCertainty = 'exact' | 'likely' | 'oneOf'
 
 export interface StoredRequest {
@@ -55,7 +55,7 @@ export interface Attribution {
   readonly candidates: readonly StoredRequest[]
 }
 
-/** Requests that were stored together, and whose changes still have to be attributed. */
+/** A page is a batch of requests that were stored together. It is open until their changes have been attributed. */
 export interface OpenPage {
   readonly id: number
   /** The end times of the page's first and last request. */
@@ -77,13 +77,13 @@ export interface AuditStore {
   /** Newest first. */
   openPages(cluster: ClusterRef, query: { before: OpenPage | null; limit: number }): Promise<OpenPage[]>
   closePages(pages: readonly OpenPage[]): Promise<void>
-  /** Read requests are left out. */
+  /** The requests in these pages, except get, list and watch requests. */
   requestsOf(pages: readonly OpenPage[]): Promise<StoredRequest[]>
-  /** The requests that were running at some time in the interval. Read requests are left out. */
+  /** The requests that were running at some time in the interval, except get, list and watch requests. */
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Deletes pages with no request after `beforeMs` and returns their number. The rest stay verifiable. */
+  /** Empties the pages that end before `beforeMs` and returns their number. The other pages stay verifiable. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
 }
@@ -93,7 +93,7 @@ export interface ChangeAuthor {
   readonly revision: bigint
   readonly certainty: AuditCertainty
   readonly request: AuditRequest
-  /** The requests of the other candidates. */
+  /** The requests of other users who may have made the change instead. */
   readonly alternatives: readonly AuditRequest[]
 }
 

@@ -4,7 +4,7 @@ export interface ClusterRef {
   readonly name: string
 }
 
-/** A lease on collecting a cluster or on evaluating alerts. Every write checks the fencing token. */
+/** A lease on collecting a cluster or evaluating alerts. Each write checks `token`, which changes with the owner. */
 export interface Ownership {
   readonly owner: string
   readonly token: bigint

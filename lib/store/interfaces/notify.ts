@@ -2,8 +2,8 @@ import type { LabelMatcher } from '../../contract'
 import type { Ownership } from './identity'
 
 /**
- * Silences, channels and the outbox. Users change silences and channels through OperatorWriter. The alerts process
- * writes the transition cursor, the state of each group, the outbox and channel health through NotifyWriter.
+ * Silences, channels and the outbox. Users change silences and channels through OperatorWriter. The alerts process uses
+ * NotifyWriter for the outbox, channel health, alert groups and the cursor (the last alert transition that it read).
  *
  * The cursor, groups and outbox commit together, so each alert transition is processed exactly once. A notification
  * stays in the outbox until it is sent or abandoned. No column contains a secret in plain text.
@@ -85,15 +85,15 @@ export interface NotifyReader {
   notifiedOf(
     alertIds: readonly string[],
   ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
-  /** The cursor in the alert transitions, and a revision that increases whenever a silence or channel changes. */
+  /** `cursor` is the last processed alert transition. `revision` increases when a silence or channel changes. */
   notifyState(): Promise<{ cursor: number; revision: number }>
 }
 
-/** The output of one planner run. It is written atomically. */
+/** The notifications and group updates that result from a batch of alert transitions. They are written atomically. */
 export interface NotifyPlan {
-  /** The evaluation lease. The plan is rejected with NOT_OWNER if another process has taken it. */
+  /** The coordinator's lease. The plan is rejected with NOT_OWNER if another process has taken it. */
   readonly ownership: Ownership
-  /** The plan is also rejected with NOT_OWNER if the stored cursor differs from this one. */
+  /** The cursor when planning began. The plan is rejected with NOT_OWNER if the stored cursor has moved since. */
   readonly fromCursor: number
   readonly cursor: number
   readonly groups: readonly NotifyGroupRow[]
@@ -126,9 +126,8 @@ export interface NotifyWriter {
   close(): Promise<void>
 }
 
-/** Changes that users make to silences and channels. */
 export interface NotifyOperator {
-  /** Creates or replaces. */
+  /** Creates or replaces a silence. */
   saveSilence(silence: SilenceRow): Promise<void>
   /** Returns false if the silence does not exist. */
   deleteSilence(id: string): Promise<boolean>

@@ -24,7 +24,7 @@ export interface OperatorLogRow {
   readonly name: string
   /** Describes what `before` and `after` do not show, such as a password change. */
   readonly note: string | null
-  /** The object without secrets. Null if it did not exist. */
+  /** The changed object before and after the change, without secrets. Each is null if it did not exist then. */
   readonly before: unknown
   readonly after: unknown
 }

@@ -9,7 +9,7 @@ export type Replacement = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>
 export type StoredChange = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & Replacement
 
 export interface PurgeOptions {
-  /** Called for each change in order. Null keeps the change as it is. */
+  /** Returns the new fields of a change, or null to keep it as it is. It is called for each change in order. */
   readonly replace: (change: StoredChange) => Promise<Replacement | null>
   /** If false, this is a dry run. */
   readonly apply: boolean
@@ -19,11 +19,11 @@ export interface PurgeOptions {
 }
 
 export interface Purger {
-  /** Replaces changes in short transactions, also while a collector writes. Rejects if the history fails verification. */
+  /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
-  /** Replaces a text that an alert quotes, also in its history and its notifications. */
+  /** Replaces the text `before` with `after` in an alert, its transitions and its notifications. */
   replaceInAlert(alertId: string, before: string, after: string): Promise<void>
-  /** Deletes unused values. On SQLite it also rewrites the file. False if the write-ahead log could not be emptied. */
+  /** Deletes unused values and, on SQLite, rewrites the file. False if the write-ahead log could not be emptied. */
   erase(signal: AbortSignal): Promise<boolean>
   close(): Promise<void>
 }

@@ -2,7 +2,7 @@ import type { RetentionClass, RetentionPolicy } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Retention prunes old changes and records what it pruned. Its invariants are:
+ * Retention prunes each class of changes up to a revision, called the horizon of the class. Its invariants are:
  * - The newest change of a live key is never removed. The state of each class stays exact from its horizon on.
  * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
  * - Changes that fail verification against the chain are never removed, because they are evidence.
@@ -36,7 +36,7 @@ export interface HorizonRow {
 
 /** The size of the database and the part of it that is in use. */
 export interface StoreUsage {
-  /** False if freed space still counts as used. Pruning then cannot reach a size limit. */
+  /** False if `usedBytes` still includes freed space. Pruning then cannot bring it below a size limit. */
   readonly tellsFreed?: boolean
   readonly databaseBytes: number
   readonly usedBytes: number
@@ -48,7 +48,7 @@ export interface RetentionWriter {
   /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
-  /** Every cluster, with the policy that was set in Settings. Both other fields are null without one. */
+  /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** The time of each class's oldest change after its horizon. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
@@ -81,7 +81,7 @@ export interface RetentionReader {
   usage(): Promise<StoreUsage>
   /** The policy that was set in the UI, not validated. */
   uiPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
-  /** The document that the collector wrote, not validated. */
+  /** The document from `writeRetentionState`, not validated. */
   retentionState(cluster: ClusterRef): Promise<unknown>
 }
 
@@ -118,8 +118,8 @@ export function cutoffsOf(policy: RetentionPolicy, nowMs: number): Cutoffs {
 }
 
 /**
- * Whether a policy in the configuration file has replaced the one from Settings. The replaced policy must not come back
- * when the cluster is renamed, retired or recorded by another instance. `snapshot` is the collector's last document.
+ * Whether a policy in the configuration file has replaced the one set in the UI at `setMs`. That one must not come back
+ * when the cluster is renamed, retired or recorded by another instance. `snapshot` is the cluster's status document.
  */
 export function isReplacedByFile(setMs: number | null, snapshot: unknown): boolean {
   const { hasFileRetention, since } = Object(snapshot) as { hasFileRetention?: unknown; since?: unknown }

@@ -64,7 +64,7 @@ export interface GapRow extends GapInput {
 export interface ClusterRow extends ClusterRef {
   readonly source: 'etcd' | 'apiserver'
   readonly demo: boolean
-  /** When it was removed from a configuration or archived by an admin. */
+  /** When the cluster was archived, either by an admin or by its removal from a configuration. */
   readonly archivedMs?: number | null
   /** After a rename, the name that the configuration still uses. */
   readonly renamedFrom?: string | null
@@ -88,12 +88,12 @@ export interface ChangeFilter {
   readonly resources?: readonly string[]
   /** Resources to exclude, even if the other conditions match. */
   readonly notResources?: readonly string[]
-  /** In addition to `resources`, also matches updates of Kubernetes objects that have no field manager. */
+  /** If true, updates of Kubernetes objects that have no field manager match even outside `resources`. */
   readonly orUnnamedWriter?: boolean
   readonly namespaces?: readonly string[]
   readonly name?: string
   readonly managers?: readonly string[]
-  /** A substring of the user that the change is attributed to. */
+  /** Matches changes that are attributed to a user whose name, user agent or address contains this text. */
   readonly user?: string
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
@@ -133,7 +133,7 @@ export interface KeyPage {
 export interface ValueRow extends ChangeRow {
   /** The decoded value, checked against its hash. Null if it is redacted. */
   readonly value: Uint8Array | null
-  /** The database still has the value in clear text, and a newer rule hides it. */
+  /** Set if a newer redaction rule hides the value on reading, although the database still has it in clear text. */
   readonly isMasked?: true
 }
 

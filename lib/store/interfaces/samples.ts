@@ -1,6 +1,6 @@
 import type { ClusterRef } from './identity'
 
-/** Metric samples as they are scraped and stored. Rules read these exact samples, while charts read buckets. */
+/** Metric samples as they are scraped and stored. Alert rules read single samples, while charts read time buckets. */
 
 /** The value of one series in one scrape. Counters and histograms contain their increase over `spanMs`. */
 export interface SampleInput {
@@ -22,7 +22,7 @@ export interface SampleInput {
 }
 
 export interface StoredSample {
-  /** The time of the scrape. For a rollup, the end of its bucket. */
+  /** The time of the scrape. For a rollup, which aggregates the samples of a time bucket, the end of that bucket. */
   readonly atMs: number
   /** Gauge: its (last) value. Counter: the increase. Histogram: increase of the count. */
   readonly value: number

@@ -10,17 +10,17 @@ import type {
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * State that is derived from changes: workload transitions (steps), rollouts and ownership. `derivedThrough` is the
- * progress. The changes are the source of truth, so these rows can be derived again.
+ * Derivation computes workload transitions (steps), rollouts and object ownership from the stored changes, and has got
+ * as far as the revision `derivedThrough`. The changes are the source of truth, so these rows can be derived again.
  */
 
-/** Why an object's state is tracked: it is listed as a workload, or its state over time is queried. */
+/** Why an object is tracked. Workloads are listed, while Services and Nodes are tracked for their state over time. */
 export type TrackedRole = 'workload' | 'service' | 'node'
 
 /** `gone` means deleted. `unrecorded` means that a gap in the history starts here. */
 export type StepStatus = WorkloadStatus | 'gone' | 'unrecorded'
 
-/** An insight stored as codes and key IDs, without its message. It applies during [fromMs, untilMs). */
+/** An insight (a finding in the UI), as codes and key IDs without its message. It applies during [fromMs, untilMs). */
 export interface StoredInsight {
   readonly kind: InsightKind
   readonly fromMs: number | null
@@ -43,7 +43,7 @@ export interface StepReplicaCounts {
 export interface StepHealth {
   readonly health: WorkloadHealth
   readonly healthReason: string | null
-  /** A change between Progressing and Degraded does not reset it. */
+  /** When the object entered this health. A change between Progressing and Degraded does not reset the time. */
   readonly healthSinceMs: number
 }
 
@@ -98,7 +98,7 @@ export interface RolloutRow {
   readonly outcome: RolloutOutcome
   readonly endedRevision: bigint | null
   readonly endedMs: number | null
-  /** Also null if the rollout spans a gap. */
+  /** How long the rollout took to converge. Null if it has not converged, or if it spans a gap. */
   readonly convergedMs: number | null
   /** The revisions at which Pods that existed at the start were deleted, in ascending order. */
   readonly replacedAt: readonly bigint[]
@@ -146,14 +146,14 @@ export interface ObjectRow extends KeyName {
   readonly value: Uint8Array | null
 }
 
-/** Selects the changes that derivation reads. Other changes cost it nothing. */
+/** Selects the changes that derivation reads. The query skips all others, so their values are never decoded. */
 export interface ObjectFilter {
   readonly resources: ReadonlySet<string>
   /** Whether to include custom resources, which have a dot in their name. */
   readonly custom: boolean
   /** The resources whose heartbeats are read too. */
   readonly withHeartbeats: ReadonlySet<string>
-  /** Identifies the health rules. An epoch that was derived with others is derived again. */
+  /** Identifies the health rules. An epoch that was derived with different rules is derived again. */
   readonly rules: string
 }
 
@@ -174,31 +174,31 @@ export interface DerivationEpoch {
   readonly derivedThrough: bigint | null
   /** In ascending order. Overlapping gaps are merged. */
   readonly gaps: readonly DerivationGap[]
-  /** The lowest revision at which a late change or a gap was added since the last derivation, or null. */
+  /** The lowest revision where a resync added a past ("late") change or a gap since the last derivation, or null. */
   readonly lateFrom: bigint | null
-  /** The epoch was derived with other health rules, and `lateFrom` is its oldest revision that can be derived again. */
+  /** True if the epoch was derived with other health rules. `lateFrom` is then where derivation must restart. */
   readonly isOutdated: boolean
-  /** The cluster's newest chain link. It separates the late changes reported here from those that arrive afterwards. */
+  /** The number of the cluster's newest hash chain link. `lateFrom` accounts for the late changes up to that link. */
   readonly chainSeq: number
 }
 
 /** The state from which the derivation of a live object resumes. */
 export interface TrackedResumeState extends TrackedInput {
-  /** Its transitions within the requested time, and at least the newest, oldest first. Empty after a deletion. */
+  /** The object's transitions within `recentMs`, oldest first. Has at least the newest, unless it was deleted. */
   readonly recent: readonly WorkloadStepRow[]
   /** The revision of its newest insight row, or null if it has none. */
   readonly insightRevision: bigint | null
   /** The rollout that is in progress. */
   readonly open: RolloutRow | null
   readonly templates: readonly number[]
-  /** The durations of its latest runs, oldest first. */
+  /** The durations of the latest runs of a Job or CronJob, oldest first. */
   readonly runs: readonly number[]
 }
 
 /** The state from which an interrupted derivation resumes, in addition to the objects themselves. */
 export interface DerivationResumeState {
   readonly tracked: readonly TrackedResumeState[]
-  /** The ownerships that have not ended. */
+  /** The links from owners to owned objects that have not ended. */
   readonly owned: readonly OwnedRow[]
 }
 
@@ -207,7 +207,7 @@ export interface DerivedBatch {
   readonly epoch: number
   readonly ownership: Ownership
   readonly through: bigint
-  /** Late changes up to this link are either reflected in these rows or above `through`. */
+  /** A hash chain link number. Late changes up to that link are either reflected in these rows or above `through`. */
   readonly chainSeq: number
   readonly rules: string
   readonly tracked: readonly TrackedInput[]
@@ -224,13 +224,13 @@ export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership'
 export interface WorkloadWriter {
   /** The clusters that have stored changes that are not derived yet. */
   underived(): Promise<ClusterRef[]>
-  /** `taken` is the link up to which the caller has handled late changes, if that is ahead of the stored progress. */
+  /** The progress of each epoch. `taken` is the last chain link that the caller has handled but not yet stored. */
   derivation(
     cluster: ClusterRef,
     filter: ObjectFilter,
     taken: { readonly epoch: number; readonly chainSeq: number } | null,
   ): Promise<DerivationEpoch[]>
-  /** `recentMs` is how far before the newest derived change to return transitions. */
+  /** Loads the state to resume from. Transitions go back `recentMs` from the newest derived change. */
   derivationResumeState(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationResumeState>
   /** The objects that exist at the revision, in pages. */
   objectsAt(
@@ -239,7 +239,7 @@ export interface WorkloadWriter {
     revision: bigint,
     filter: ObjectFilter,
   ): AsyncIterable<readonly ObjectRow[]>
-  /** About `limit` versions in (after, through], as complete revisions. The returned `through` is the progress. */
+  /** About `limit` versions in (after, through], as complete revisions. Also returns the last revision covered. */
   objectChanges(
     cluster: ClusterRef,
     epoch: number,
@@ -248,7 +248,7 @@ export interface WorkloadWriter {
     limit: number,
   ): Promise<{ rows: ObjectRow[]; through: bigint }>
   writeDerived(batch: DerivedBatch): Promise<void>
-  /** Deletes the state derived from later revisions, so that it is derived again with the late changes. */
+  /** Deletes the state derived from revisions after `to.through`, so that it is derived again with late changes. */
   rewindDerived(to: DerivedRewind): Promise<void>
 }
 
@@ -266,7 +266,7 @@ export interface StatusLane {
   readonly namespace: string | null
   readonly name: string
   readonly steps: readonly StatusStepRow[]
-  /** A row for each change of these counts. They are null if the object does not state them. */
+  /** A row for each change of the replica counts. A count is null if the object does not report it. */
   readonly replicas: readonly {
     readonly atMs: number
     readonly desired: number | null
@@ -313,7 +313,7 @@ export interface WorkloadReader {
   rolloutsWithin(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<RolloutRow[]>
   /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
   rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
-  /** The ownerships that overlap the range, sorted by start. Keeps the newest `limit`. */
+  /** The objects that these owners had during the range, sorted by when ownership began. Keeps the newest `limit`. */
   ownedBy(
     cluster: ClusterRef,
     epoch: number,
@@ -321,8 +321,8 @@ export interface WorkloadReader {
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<OwnedRow[]>
   /**
-   * The last version, ignoring deletes, of each key that changed between two revisions, newest first. This is for
-   * Events, which expire quickly.
+   * The last version of each key that changed between two revisions, newest first. Deletes are ignored, because this is
+   * used for Kubernetes Events, which expire quickly.
    */
   lastVersions(
     cluster: ClusterRef,
@@ -330,7 +330,7 @@ export interface WorkloadReader {
     keys: { from: Uint8Array; to: Uint8Array },
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<ObjectRow[]>
-  /** All transitions up to the revision, sorted by key and revision. */
+  /** The transitions of these Pods up to the revision, sorted by key and revision. */
   podSteps(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<PodStepRow[]>
   keyNames(keyIds: readonly number[]): Promise<Map<number, KeyName>>
 }
