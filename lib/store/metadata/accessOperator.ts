@@ -63,7 +63,7 @@ export function createAccessOperator({ read, change }: LoggedChanges): AccessOpe
       const user = owner === null ? newUser : { ...owner, password }
       if (user === null) throw new ScopeError('BAD_REQUEST', 'name is missing.', { subject: 'name' })
       return change(userSubject(user.id, 'a new password, by link'), async (db) => {
-        // Two requests can use the link at the same time.
+        // Two requests can use the link at the same time. Only the one that deletes it may set the password.
         if ((await db.signInLink.deleteMany({ where })).count === 0) return null
         await saveUser(db, user)
         return user

@@ -23,10 +23,10 @@ export async function findUser(db: Models, where: { id: string } | { subject: st
   return row && withGrant(row)
 }
 
-/** Folds ASCII only, as the unique index on user names does. */
+/** Lowercases only ASCII letters, as the unique index on user names does. */
 export const foldCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
 
-/** Prisma has no case-insensitive filter for SQLite. */
+/** Compares the names in JavaScript, because Prisma has no case-insensitive filter for SQLite. */
 export async function findLocalUser(db: Models, name: string): Promise<UserRow | null> {
   const users = await db.user.findMany({ where: { subject: null } })
   const row = users.find((user) => foldCase(user.name) === foldCase(name))

@@ -9,7 +9,7 @@ const touchWaitMs = 500
 export async function openAccessStore(options: { databaseUrl: string }): Promise<AccessStore> {
   const { read, write, close } = createMetadataClient(options.databaseUrl)
 
-  /** A busy or full database must neither delay nor fail a request. A later request stores the time of last use. */
+  /** Stores a time of last use without delaying or failing the request. If that fails, a later request stores it. */
   async function touch(work: (db: Models) => Promise<unknown>): Promise<void> {
     await Promise.race([write(work).catch(() => undefined), sleep(touchWaitMs, undefined, { ref: false })])
   }

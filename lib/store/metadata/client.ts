@@ -9,7 +9,7 @@ import { transactionPreamble } from '../sql/engine/postgresql/locks'
 import { PostgresError } from '../sql/engine/postgresql/postgresError'
 import { connectSqlite } from './sqliteAdapter'
 
-/** Both clients are generated from one schema, so their models have the same types. */
+/** The Prisma clients for SQLite and PostgreSQL come from one schema, so this type fits both. */
 export type Models = Prisma.TransactionClient
 
 /** Prisma, for the small tables that users edit (ADR 0026). */
@@ -30,7 +30,7 @@ interface Connection {
   readonly preamble: string | null
 }
 
-/** Prisma is loaded with the first query. It takes 30 MB, which a collector never needs. */
+/** Prisma is loaded only with the first query, because it takes 30 MB and a collector never uses it. */
 export function createMetadataClient(databaseUrl: string): MetadataClient {
   const path = databasePath(databaseUrl)
   const engine = engineOf(path)
@@ -70,7 +70,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
   }
 }
 
-/** Prisma replaces the adapter's error with its own and keeps only the message and the code. */
+/** Rebuilds the adapter's PostgresError. Prisma replaces it with an error that keeps only the message and code. */
 function unwrapped(error: unknown): unknown {
   if (!(error instanceof Error) || error.name !== 'PrismaClientKnownRequestError') return error
   const { code } = error as Prisma.PrismaClientKnownRequestError
@@ -95,11 +95,11 @@ async function postgresClient(url: string): Promise<Connection> {
 
 const optionsOf = (adapter: SqlDriverAdapter) => ({
   adapter: { provider: adapter.provider, adapterName: adapter.adapterName, connect: async () => adapter },
-  // The other formats quote source code.
+  // The other error formats quote source code in their messages.
   errorFormat: 'minimal' as const,
 })
 
-/** Prisma returns 64-bit columns as bigint. Times fit in a number. */
+/** Prisma returns 64-bit columns as bigint. This converts the `…Ms` fields, because times fit in a number. */
 type WithTimes<Row> = {
   [Name in keyof Row]: Name extends `${string}Ms` ? Exclude<Row[Name], bigint> | number : Row[Name]
 }

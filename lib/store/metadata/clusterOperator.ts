@@ -6,7 +6,7 @@ import { type Models, nameTaken } from './client'
 import { grantsNaming, renameReferences } from './clusterReferences'
 import type { Announce, LoggedChanges, Subject } from './loggedChanges'
 
-/** Verification reads `id` and `name` from these entries, to learn the former names of a cluster. */
+/** Verification reads `id` and `name` from these operator log entries to learn the former names of a cluster. */
 const clusterSubject = (id: number, note?: string): Subject => ({
   kind: 'cluster',
   note,
@@ -24,7 +24,7 @@ async function checkExists(db: Models, { id, name }: ClusterRef) {
   throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
 }
 
-/** Every collecting instance registers its configured clusters in `alert_lease`, even while it is on standby. */
+/** Throws if an instance uses the cluster. Even a standby registers its configured clusters in `alert_lease`. */
 async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Promise<void> {
   await checkExists(db, cluster)
   const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }
@@ -45,7 +45,7 @@ async function invalidate(db: Models, announce: Announce): Promise<void> {
   announce('alerts')
 }
 
-/** The next write of the collector that holds the lease fails. */
+/** Changes the lease's token, so that the next write of the collector that held it fails. */
 const revokeLease = (db: Models, clusterId: number) =>
   db.lease.updateMany({ where: { clusterId }, data: { owner: '', expiresMs: 0, token: { increment: 1 } } })
 
@@ -95,7 +95,7 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
         await revokeLease(db, id)
         await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
         await invalidate(db, announce)
-        // The name stays in rules and grants. An empty list would mean all clusters in a rule, and is invalid in a grant.
+        // The name stays in rules and grants. Removing it could make a rule match all clusters, or a grant invalid.
         const granted = await grantsNaming(db, [], name, null)
         if (granted.length === 0) return []
         return [`Access to a future cluster named "${name}" is still granted to ${granted.join(', ')}.`]

@@ -14,7 +14,7 @@ export interface Logged {
 
 export interface Subject {
   readonly kind: OperatorKind
-  /** Called before and after the change. Null if the object does not exist. */
+  /** Returns the object for the log, or null if it does not exist. It is called before and after the change. */
   readonly describe: (db: Models) => Promise<Logged | null>
   readonly note?: string | undefined
 }
@@ -22,13 +22,13 @@ export interface Subject {
 /** Notifies open pages of the change. Without `clusterId`, the notification applies to all clusters. */
 export type Announce = (topic: StreamTopic, clusterId?: number) => void
 
-/** Operators have no other way to write, so every change is logged in the same transaction. */
+/** The only way for an OperatorWriter to write. `change` adds the operator log entry in the same transaction. */
 export interface LoggedChanges extends Pick<MetadataClient, 'read'> {
   readonly clock: Clock
   change<T>(subject: Subject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
 }
 
-/** `by` is null if sign-in is off. */
+/** `by` is the user name for the log entries, or null if sign-in is off. */
 export function loggedChanges(client: MetadataClient, clock: Clock, by: string | null): LoggedChanges {
   return {
     clock,
@@ -45,7 +45,7 @@ export function loggedChanges(client: MetadataClient, clock: Clock, by: string |
         const newest = await db.operatorLog.findFirst({ orderBy: { seq: 'desc' }, select: { seq: true, hash: true } })
         const entry = nextLogEntry(newest, { atMs: clock.nowMs(), by, kind, name, note, ...documents })
         await db.operatorLog.create({ data: entry })
-        // This comes last, because every collector waits for the lock until the commit.
+        // The lock is taken last, because it blocks every collector until this transaction commits.
         if (client.engine === 'postgresql') await db.$executeRawUnsafe(lockPart('pulses'))
         for (const sql of announcements) await db.$executeRawUnsafe(sql)
         return result

@@ -102,7 +102,7 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
-/** Null if another version stored matchers that this one cannot use. Without them, the silence would match everything. */
+/** Null if this release cannot parse the stored matchers, because a silence without them would match everything. */
 function silenceOf(row: Silence): SilenceRow | null {
   const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
   return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null

@@ -13,7 +13,7 @@ const silenceSubject = (id: string): Subject => ({
   },
 })
 
-/** A channel's document contains no secrets. */
+/** The whole document can be logged, because a channel's secrets are stored separately. */
 const channelSubject = (id: string, note?: string): Subject => ({
   kind: 'channel',
   note,
@@ -23,7 +23,7 @@ const channelSubject = (id: string, note?: string): Subject => ({
   },
 })
 
-/** Returns whether any row changed. */
+/** If any row changed (`count` is not 0), tells the notifier and open pages, and returns true. */
 async function changed(db: Models, announce: Announce, { count } = { count: 1 }): Promise<boolean> {
   if (count === 0) return false
   await db.notifyState.updateMany({ data: { revision: { increment: 1 } } })

@@ -16,7 +16,7 @@ const lockRetryMs = 10
 
 /**
  * Connects Prisma to our SQLite driver, for which no official adapter exists (ADR 0013). Each transaction has its own
- * connection, so reads neither see it nor wait for it.
+ * connection, so other reads neither see its uncommitted rows nor wait for it.
  */
 export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAdapter {
   const reader = openForReading(path)
@@ -32,7 +32,7 @@ export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAda
         db.close()
         throw error
       }
-      // Prisma sends COMMIT or ROLLBACK before it calls these.
+      // Prisma sends COMMIT or ROLLBACK itself, so `commit` and `rollback` only have to close the connection.
       const close = async () => (db.open ? db.close() : undefined)
       return { ...queryable(db), options: { usePhantomQuery: false }, commit: close, rollback: close }
     },
@@ -40,7 +40,7 @@ export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAda
   }
 }
 
-/** SQLite's own busy timeout would block the thread. */
+/** Returns false if the database is busy. The caller retries, because SQLite's busy timeout would block the thread. */
 function begin(db: Database, mayRetry: boolean): boolean {
   try {
     db.exec('PRAGMA synchronous = FULL; BEGIN IMMEDIATE')
