@@ -4,12 +4,12 @@ import type { AuditRequest } from '../interfaces/audit'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
- * Encodes audit requests in columns with a string dictionary and deflates them. The result is a quarter of the size of
- * the gzipped log.
+ * Encodes a page of audit requests in columns with a string dictionary, and deflates it. The result is a quarter of the
+ * size of the gzipped log.
  *
  * Format: deflate(varints of the request count, string count and each string's length ‖ strings ‖ varints of each
- * column). IDs do not compress and are stored separately in 17 bytes each. The last byte is 1 for the stage `started`.
- * Pages written before format 6 end before the `manager` column.
+ * column). IDs do not compress, so they are stored separately as 16 bytes and a byte that is 1 for the stage `started`.
+ * Pages that were written before version 6 of the database format have no `manager` column.
  */
 
 const maxPageBytes = 64 * 1024 * 1024
@@ -18,7 +18,7 @@ export const bytesPerId = 17
 const texts = ['verb', 'user', 'actingAs', 'agent', 'resource', 'subresource', 'namespace', 'name', 'reason'] as const
 const moreTexts = ['detail', 'claim'] as const
 const lists = ['groups', 'from'] as const
-/** Names, addresses and groups never contain this character. */
+/** Joins the items of a list. It is safe because names, addresses and groups never contain a newline. */
 const separator = '\n'
 
 export const endOf = ({ atMs, tookMs }: Pick<AuditRequest, 'atMs' | 'tookMs'>): number => atMs + tookMs

@@ -16,13 +16,13 @@ import { crc32 } from 'node:zlib'
  * store already computes. Checksums only locate an altered row. The hash is what detects tampering.
  */
 
-/** FIPS 180-4. On a CPU without SHA instructions, it takes 40% of the time of SHA-256. */
+/** SHA-512/256 is part of FIPS 180-4. On a CPU without SHA instructions, it takes 40% of the time of SHA-256. */
 const algorithm = 'sha512-256'
 export const linkFormat = 1
 export const genesisHash: Uint8Array = new Uint8Array(32)
 export const bytesPerChecksum = 4
 
-/** The hashed fields of a change. They include codes and strings, but never database IDs. */
+/** The hashed fields of a change. Enums are hashed as codes and names as text. Database IDs are never hashed. */
 export interface ChainedChange {
   readonly revision: bigint
   readonly ordinal: number

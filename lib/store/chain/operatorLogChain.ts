@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly after: string | null
 }
 
-/** No cluster's chain uses this kind, so a link cannot be mistaken for a log entry. */
+/** Log entries are hashed like chain links of this kind. No cluster's chain uses it, so the two cannot be confused. */
 const linkKind = 255
 const hasher = createLinkHasher()
 

@@ -38,7 +38,7 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
 /** `VACUUM INTO` omits unused pages. */
 function copyFile(path: string, to: string): void {
   if ((statSync(to, { throwIfNoEntry: false })?.size ?? 0) > 0) throw notEmptyError(to)
-  // The copy is as confidential as the clusters that it records.
+  // Only the owner may open a new folder, because the copy is as confidential as the clusters that it records.
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 })
   const db = openForReading(path)
   try {

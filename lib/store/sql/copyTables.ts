@@ -10,9 +10,9 @@ import type { Cell, Database, Row } from './engine/database'
 
 /** Copied first, because other tables refer to them. */
 const parentTables = ['cluster', 'epoch']
-/** The largest tables. A resumed copy keeps their rows, which only change in ways that {@link stampOf} detects. */
+/** The largest tables. A resumed copy keeps their rows, unless {@link stampOf} shows that history was modified. */
 const appendOnlyTables = ['value', 'change']
-/** Also bounds a page's size in bytes, because links and packed pages take several kilobytes each. */
+/** Kept small to bound memory, because a row with a chain link or packed data takes several kilobytes. */
 const rowsPerPage = 500
 /** A resumed copy compares row counts over ID ranges of this size. */
 const idsPerRange = 20_000
@@ -110,7 +110,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
   copyMissing()
   copyAfter([through])
 
-  /** PostgreSQL writers reserve IDs before they use them, so rows below the highest copied ID may be new. */
+  /** Recopies ID ranges whose row counts differ. PostgreSQL writers reserve IDs, so a new row can have a low ID. */
   function copyMissing(): void {
     const within = `FROM "${table}" WHERE ${key} > ? AND ${key} <= ?`
     const counts = [from, to].map((db) => db.prepare(`SELECT count(*) ${within}`))

@@ -117,7 +117,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   /** Converts a local time to the database server's clock, which leases use because host clocks differ. */
   const toServerTime = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
-  /** A rollback clears the caches, because they can contain its rows. For `scope`, see `Database.writeTransaction`. */
+  /** Runs a transaction (see `Database.writeTransaction`). A rollback clears the caches, which may hold its rows. */
   function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.writeTransaction(() => {
@@ -167,7 +167,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     nowMs: () => toServerTime(clock.nowMs()),
   })
 
-  /** A collector that holds an outdated reference must look the cluster up again. */
+  /** Throws if the cluster was renamed or deleted, so that the collector looks it up again. */
   function checkName({ id, name }: ClusterRef): void {
     if (statements.select(text('name')).from('cluster WHERE id = ?').get(id) === name) return
     throw new ScopeError('NOT_OWNER', `Cluster "${name}" was renamed or deleted.`)
@@ -186,7 +186,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     renew: (cluster, ownership, ttlMs, nowMs) =>
       writeStatus(() => owners.renew(cluster.id, ownership, toServerTime(nowMs) + ttlMs), cluster),
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
-      // A standby must not wait for the owner's transactions.
+      // Checks before starting a transaction, because a standby must not wait for the owner's transactions.
       if (!owners.isAvailable(cluster.id, owner, toServerTime(nowMs), isGone)) return null
       const taken = write(() => {
         checkName(cluster)
@@ -351,7 +351,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   }
 }
 
-/** A collector of an older version that shares the database allocates IDs without using the sequences. */
+/** Moves the sequences past existing IDs, because a collector of an older release allocates IDs without them. */
 function syncSequences(db: Database): void {
   if (db.engine === 'postgresql') db.writeTransaction(() => db.syncSequences())
 }

@@ -11,7 +11,7 @@ import { readVarint, varintsOf } from '../value/varint'
 export interface SummaryPage {
   /** Null if the page does not contain the ID. */
   textOf(id: number): string | null
-  /** The IDs of all texts that contain the needle, with possible false positives. See {@link needleOf}. */
+  /** The IDs of all texts that contain `needle`, a search text from {@link needleOf}. False positives are possible. */
   find(needle: string): number[]
   texts(): ReadonlyMap<number, string>
 }

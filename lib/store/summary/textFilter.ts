@@ -41,7 +41,7 @@ export interface FilterBit {
   readonly among: Uint8Array
 }
 
-/** The bits of a needle from `needleOf`, last n-gram first, because generated names differ at their end. */
+/** The bits to test for a text from `needleOf`. Its end comes first, because generated names differ most there. */
 export function filterBits(needle: string): FilterBit[] {
   const entries = new Set<number>()
   let last = 0

@@ -11,7 +11,7 @@ export const DELTA = 2
 export const PATCH = 3
 export const RAW = 4
 
-/** The earlier values that a value is encoded against. Each is null if it is not used. */
+/** The earlier values that a delta copies from: the base, and a second one called the aid. Null if unused. */
 export interface Sources<T> {
   readonly base: T | null
   readonly aid: T | null
@@ -25,7 +25,7 @@ export interface EncodedValue {
 }
 
 const noBytes = new Uint8Array(0)
-/** The size of deflate's window. Only this much of the end of a base served as the dictionary. */
+/** The size of deflate's window. The DELTA encoding used only this many of the base's last bytes as its dictionary. */
 const windowBytes = 32 * 1024
 /** For smaller values, the references to the sources cost more than they save. */
 const tinyBytes = 32
@@ -40,7 +40,7 @@ const [earlyCheckBytes, earlyCheckDistinct] = [128, 70]
 /** A splice up to this fraction of the value's size is accepted directly. A longer one is compared with deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
-/** Deflate wins unless it is this many times larger, because its output needs no source and starts a new chain. */
+/** A splice is chosen only if deflate is this many times larger, because deflated bytes need no source to decode. */
 const deflatePreference = 1.5
 
 /**
@@ -78,7 +78,7 @@ export function decodeValue(
 ): Uint8Array {
   if (encoding === RAW) return bytes
   if (encoding === SPLICE) return applySplice(bytes, base ?? noBytes, aid, length)
-  // Allows one extra byte, so that a wrong length is detected and cannot exhaust memory.
+  // Limits the output to one byte more than expected. That detects a wrong length without exhausting memory.
   const options = { chunkSize: Math.max(64, length + 1), maxOutputLength: length + 1 }
   if (encoding === DEFLATE) return inflateRawSync(bytes, options)
   if (base === null || (encoding !== PATCH && encoding !== DELTA)) {

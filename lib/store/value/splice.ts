@@ -30,7 +30,7 @@ const DISTANT = 2
 const minMatch = 4
 /** A copy with an explicit distance costs a few more bytes. */
 const minDistantMatch = 5
-/** An aligned match of this length is accepted without searching for a better one. */
+/** A match of this length at the previous copy's offset is accepted without searching for a better one. */
 const goodAlignedMatch = 16
 /** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
@@ -152,7 +152,7 @@ function sourceOf(bytes: Uint8Array, table: Int32Array): Source {
   return { bytes, view, table, bits: 0, shift: 0, end: 0 }
 }
 
-/** Whether the aligned match resumes after a few bytes, as after a counter or timestamp. A search cannot beat that. */
+/** Whether the base matches again after a few bytes, as after a counter or timestamp. No search is needed then. */
 function matchResumesSoon(value: Source, at: number, base: Source): boolean {
   const resumeAt = at + minDistantMatch
   const maxLength = Math.min(goodAlignedMatch, value.bytes.length - resumeAt)

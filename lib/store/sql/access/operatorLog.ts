@@ -2,7 +2,7 @@ import { type LogEntry, nextLogEntry } from '../../chain/operatorLogChain'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** For a purge, whose entry must commit with the history that it rewrites. All other entries are written through Prisma. */
+/** Writes a purge's log entry, which must commit with the rewritten history. All other entries go through Prisma. */
 export function appendToOperatorLog(statements: Statements, entry: LogEntry): void {
   const newest = statements.select({ seq: int, hash: blob }).from('operator_log ORDER BY seq DESC LIMIT 1').get()
   const { seq, atMs, by, kind, name, note, before, after, hash } = nextLogEntry(newest ?? null, entry)

@@ -4,7 +4,7 @@ import { operatorParts } from '../access/operatorParts'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createAlertWriter } from './alertWriter'
 
-/** Opens an existing, migrated database for evaluating rules. Transactions stay short for the collector's sake. */
+/** Opens an existing, migrated database for evaluating rules. Short transactions avoid delaying the collector. */
 export async function openAlertStore(options: { databaseUrl: string; clock: Clock }): Promise<AlertStore> {
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)

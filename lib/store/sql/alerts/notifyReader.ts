@@ -3,7 +3,6 @@ import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Reads the notification outbox. */
 export function createNotifyReader(statements: Statements): Omit<NotifyReader, keyof MetadataReader> {
   return {
     outboxCounts: async () =>

@@ -6,7 +6,7 @@ import { METADATA_SCOPE } from '../engine/database'
 
 /** Limits the rows deleted per transaction, so that other writers do not wait long. */
 const deleteBatchSize = 500
-/** The maximum number of due groups that one planner run processes. */
+/** The maximum number of alert groups that `dueGroups` returns at once. */
 const maxDueGroups = 500
 
 /** Writes the notification outbox for the alerts process. */
@@ -70,7 +70,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         if (notifications.length > 0) announce()
       }),
 
-    // The least attempted notification helps to determine whether a failure is due to the message or the channel.
+    // Trying the least attempted notification too shows whether one message is failing or the whole channel.
     waiting: async (channelId, limit) =>
       statements
         .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })
@@ -98,7 +98,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     recordSent: async ({ id, channelId, groupKey }, atMs) =>
       write(() => {
         finishNotification(id, 'sent', atMs, null)
-        // Older notifications must not be delivered after this one.
+        // Older notifications of the group are abandoned, because they must not be delivered after this one.
         statements
           .run(
             `UPDATE notification SET state = 'failed', ended_ms = ?

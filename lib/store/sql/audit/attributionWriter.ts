@@ -17,7 +17,7 @@ interface Parts {
   internString(text: string): number
 }
 
-/** The API server's default request timeout. Pages are indexed by the time at which their requests ended. */
+/** The API server's default request timeout. Pages are indexed by end time, so lookups extend this much further. */
 const maxWriteDurationMs = 60_000
 const rowsPerTransaction = 1_000
 
@@ -40,7 +40,7 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
       statements.run('DELETE FROM audit_match WHERE epoch_id = ? AND revision = ?').run(epochId, revision)
       return
     }
-    // A search for any of the candidates finds the change.
+    // The text names all candidates, so that a search for any of these users finds the change.
     const whoId = internString(candidates.map(({ request }) => authorText(request)).join('\t'))
     statements
       .upsert('audit_match', 'epoch_id, revision', 'page_id, place, certainty, who_id, alternatives')
@@ -90,7 +90,7 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
         const stored = new Map(
           rows.map((row) => [row.revision, [row.page, row.place, row.certainty, row.alternatives].join()]),
         )
-        // A change is evaluated many times while its requests arrive, usually with the same result.
+        // Unchanged results are not written. A change is attributed many times while its requests arrive.
         const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
         if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))
         await new Promise(setImmediate)

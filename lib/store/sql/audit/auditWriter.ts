@@ -115,7 +115,6 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
           if (fresh.length > 0) appendPage(cluster, fresh)
           return fresh.length
         })
-        // Yields, so that other work on this thread can run.
         if (from + requestsPerPage < sorted.length) await new Promise(setImmediate)
       }
       return { stored, doubles: requests.length - stored }
@@ -186,7 +185,7 @@ class KnownIds {
   }
 }
 
-/** A client can choose its audit ID, so the ID alone would let it hide a request behind an earlier one. */
+/** The key for detecting duplicates. Clients choose their audit IDs, so an ID alone could hide a new request. */
 function identityOf(request: AuditRequest): string {
   const { atMs, user, verb, subresource, namespace, name } = request
   return [idOf(request).toString('latin1'), atMs, user, verb, request.resource, subresource, namespace, name].join('\n')
@@ -196,7 +195,7 @@ const tunnels = new Set(['exec', 'attach', 'portforward'])
 const isLong = ({ verb, subresource, stage }: AuditRequest) =>
   verb === 'watch' || tunnels.has(subresource) || stage === 'started'
 
-/** The API server itself ends a watch only after several minutes. A duration of 0 means that the log has no timing. */
+/** The API server ends a watch only after minutes, so a shorter one broke. A duration of 0 means no timing data. */
 const isBrokenWatch = ({ verb, stage, tookMs }: AuditRequest) =>
   verb === 'watch' && stage === 'complete' && tookMs > 0 && tookMs < minuteMs
 

@@ -14,7 +14,7 @@ function readPage(statements: Statements, pageId: number): AuditRequest[] {
   return row?.ids && row.packed ? unpackRequests(row.ids, row.packed, row.firstMs) : []
 }
 
-/** Attribution reads the last few minutes repeatedly, and a list of changes refers to a few pages. */
+/** Decoded pages are cached, because attribution and lists of changes read the same few pages repeatedly. */
 const cacheBytes = 48 * 1024 * 1024
 const bytesPerRequest = 400
 
@@ -34,7 +34,7 @@ export function createPageReader(statements: Statements): PageReader {
 /** A row of `audit_match`, without its revision. */
 export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
-/** The previous hash of the first page. */
+/** Stands in for the previous page's hash when the first page is hashed. */
 export const auditGenesisHash: Uint8Array = new Uint8Array(32)
 
 /** Each page's hash covers the hash of the previous page. */
@@ -62,7 +62,7 @@ export function clientOf(text: string) {
   return { user, agent, verb, resource, everywhere: everywhere === '*' }
 }
 
-/** The user, agent and addresses of a request, for searching changes. Unlike `clientText`, it has no newline. */
+/** The text that the user filter searches. It has no newline, which tells it from a `clientText` in the same table. */
 export function authorText({ user, actingAs, agent, from }: AuditRequest): string {
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }

@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
-/** Action link bodies are built from the stored rows, so that verification can rebuild them from the same rows. */
+/** Action links record epochs, gaps and the like. Their bodies come from rows, so verification can rebuild them. */
 
 /** The field order is part of the hashed link body. */
 export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }
@@ -32,7 +32,7 @@ export const readGaps = (statements: Statements, epochId: number) =>
   statements.select(gapColumns).from('gap WHERE epoch_id = ? ORDER BY from_revision').all(epochId)
 
 export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof gapColumns>): Body {
-  // Omitting absent prefixes keeps the hashes of existing links valid.
+  // `keyPrefixes` is omitted if null, so that links written before the field existed keep their hashes.
   return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
 }
 
@@ -50,7 +50,7 @@ export function adoptHistory(statements: Statements, chain: ChainWriter, cluster
   }
 }
 
-/** Runs in the caller's transaction. */
+/** Writes `adopted` links over the epoch's stored changes up to `through`, in the caller's transaction. */
 function coverStored(chain: ChainWriter, clusterId: number, epoch: LinkEpoch, through: bigint): void {
   const builder = chain.buildLinks(clusterId, epoch, 'adopted', beforeAll, through)
   for (let step = builder.next(); ; step = builder.next()) {

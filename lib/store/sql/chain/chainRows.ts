@@ -11,15 +11,15 @@ import { createValueReader } from '../values/valueReader'
 
 /** Reads stored changes in the form and order in which the chain hashed them, one page at a time. */
 export interface ChainRows {
-  /** One page of an epoch's changes after `after` and up to `through`, excluding late changes. */
+  /** One page of an epoch's changes after `after` and up to `through`, excluding those that `late` returns. */
   inOrder(link: LinkOfRows, after: ChainPosition, through: ChainPosition): ChainRow[]
-  /** One page of the changes after `after` that a resync stored below the cursor in this link. */
+  /** One page of the link's late changes after `after`. A resync stored them at revisions already passed. */
   late(link: LinkOfRows, after: ChainPosition): ChainRow[]
   /** Throws if a cell has the wrong type or the value cannot be decoded. */
   read(row: ChainRow, clusterId: number): ChainedChange
 }
 
-/** Keys are read with the description that they had when link `seq` was written. */
+/** The link being read. A key's description (resource, namespace and name) is read as it was at link `seq`. */
 export interface LinkOfRows {
   readonly epochId: number
   readonly seq: number
@@ -43,7 +43,7 @@ export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Ui
 
 /** The key's description at the time of the link. */
 const asLinked = (column: string) => `CASE WHEN b.key_id IS NULL THEN k.${column} ELSE b.${column} END`
-/** Only the position is checked with the page. Any other corrupt cell fails `read` for its own row. */
+/** Loading a page checks only revisions and ordinals. Any other corrupt cell fails `read` for its row alone. */
 const columns = {
   ...ofTable('c', { revision: int64, ordinal: int, valueId: unchecked, summaryId: unchecked }),
   ...ofTable('k', { clusterId: unchecked, key: unchecked }),
@@ -71,7 +71,7 @@ export function createChainRows(statements: Statements): ChainRows {
     AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
   const described = `LEFT JOIN key AS k ON k.id = c.key_id
   ${dialect.leftLookupJoin('key_before', 'b', atLink)}`
-  // Each page is one statement, so a late row or a changed key description is seen together with its marker row.
+  // Each page is one statement, so it sees each change consistently with its `late_change` and `key_before` rows.
   const inOrder = statements.select(columns).from(`change AS c ${described}
      WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
        AND NOT EXISTS (SELECT 1 FROM late_change AS l
@@ -102,7 +102,7 @@ export function createChainRows(statements: Statements): ChainRows {
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)
       const { valueBytes, fingerprint } = fields
-      // A partly redacted value differs in length from the original. Such a value has a fingerprint.
+      // The length is not checked if there is a fingerprint, because partial redaction changes a value's length.
       if (stored !== null && fingerprint === null && stored.raw.byteLength !== valueBytes) {
         throw corruptError(`its value has ${stored.raw.byteLength} bytes instead of ${valueBytes}`)
       }
@@ -120,8 +120,8 @@ export function createChainRows(statements: Statements): ChainRows {
 }
 
 /**
- * Reads ahead across links, because in a quiet cluster each link has only one or two changes. The rows must not change
- * in the meantime.
+ * Wraps `inOrder` so that one query serves several links, because in a quiet cluster each link has only one or two
+ * changes. The stored rows must not change while the wrapper is in use.
  */
 export function withReadAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
   let read: { link: LinkOfRows; after: ChainPosition; rows: readonly ChainRow[] } | null = null

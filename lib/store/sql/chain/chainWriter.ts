@@ -6,8 +6,8 @@ import type { Query, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, endOfRevision, positionOf, rowsPerPage } from './chainRows'
 
 /**
- * Extends a cluster's hash chain (see lib/store/chain/README.md). Links are written in the transaction of the rows that
- * they cover. The head is read again in each transaction, so a rollback leaves no trace and any process can continue.
+ * Extends a cluster's hash chain (see lib/store/chain/README.md). Links commit with the rows that they cover. Each
+ * transaction reads the head (the newest link) again, so a rollback leaves no trace and any process can continue.
  */
 export interface ChainWriter {
   /** The query for the head that `open` needs, for callers that batch it with other queries. */
@@ -22,8 +22,8 @@ export interface ChainWriter {
   recordAction(clusterId: number, epoch: LinkEpoch, kind: ActionKind, body: Readonly<Record<string, unknown>>): number
   /**
    * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
-   * because large values are slow to hash. `timeAt` returns the time of the row at an index, for rows whose times are
-   * stored only when the links are written.
+   * because large values are slow to hash. `timeAt` overrides the time of the row at an index. A resync needs that,
+   * because it stores its final times only together with the links.
    */
   buildLinks(
     clusterId: number,
@@ -37,10 +37,10 @@ export interface ChainWriter {
   write(built: BuiltLinks): boolean
   /** Stores a link that was hashed elsewhere. */
   put(place: LinkIdentity, link: SealedLink): void
-  /** Marks a row below the cursor as part of the link that {@link coverLate} writes. */
+  /** Marks a change that a resync stored below the cursor, so that the link from {@link coverLate} covers it. */
   markLate(clusterId: number, epoch: LinkEpoch, place: ChainPosition): void
   coverLate(clusterId: number, epoch: LinkEpoch): void
-  /** Saves a key's description before it changes, because the existing links hashed the old one. */
+  /** Saves a key's resource, namespace and name before they change, because existing links hashed the old ones. */
   keepDescription(clusterId: number, keyId: number): void
   isEmpty(clusterId: number): boolean
   /** Discards the open link after a rollback. */
@@ -52,7 +52,7 @@ export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
 export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
-/** After this many changes, a link ends at the next revision boundary. This keeps findings narrow without checksums. */
+/** A link ends at the first revision boundary after this many changes, so a hash mismatch points to a small range. */
 const changesPerLink = 2_000
 
 /** Consecutive links. The first one follows link number `afterSeq`. */
@@ -224,7 +224,6 @@ function nextLink(hasher: LinkHasher, ended: OpenLink, hash: Buffer): OpenLink {
   return { ...ended, seq: ended.seq + 1, checksums: [], last: null }
 }
 
-/** A link is only split at a revision boundary. */
 function isFull({ checksums, last }: OpenLink, next: ChainedChange): boolean {
   return last !== null && checksums.length >= changesPerLink && next.revision > last.revision
 }

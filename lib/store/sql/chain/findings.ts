@@ -12,7 +12,7 @@ export interface Finding {
   readonly reason: string
 }
 
-/** What the links state about an epoch. It is collected during verification and compared with the tables at the end. */
+/** What the links verified so far say about an epoch. It is compared with the tables after the last link. */
 export interface EpochProgress {
   readonly facts: EpochFacts
   /** The last covered revision. If a link ends within a revision, the next link continues it. */

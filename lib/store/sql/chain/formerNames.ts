@@ -14,8 +14,8 @@ function clusterIn(document: string | null): ClusterRef | undefined {
 }
 
 /**
- * An epoch's link contains the name that the cluster had at the time. An earlier name counts only if renames in the
- * operator log, which has its own hash chain, lead from it to the current name.
+ * Returns the cluster's current and former names, because an `epoch` link contains the name at that time. A former name
+ * counts only if renames in the operator log, which has its own hash chain, lead from it to the current name.
  */
 export function namesOf(statements: Statements, cluster: ClusterRef): string[] {
   const entries = statements

@@ -21,7 +21,7 @@ export interface EpochFacts {
   readonly lastMs: number | null
   /** The link body of each gap, keyed by its first revision. */
   readonly gaps: ReadonlyMap<string, string>
-  /** The revision of a late change whose link is missing. */
+  /** The revision of a change that a resync stored below the cursor and whose link is missing. Null if none. */
   readonly strayLate: bigint | null
   /** The stored horizons and the checksum of the pruned ranges, in the form that retention links use. */
   readonly horizons: string
@@ -37,7 +37,7 @@ export function readNewestLink(statements: Statements, clusterId: number): Pick<
   return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
 }
 
-/** Runs in the caller's transaction. */
+/** Call it inside a transaction, so that all parts of the head are from the same instant. */
 export function readHistoryHead(statements: Statements, clusterId: number): HistoryHead {
   const { links, hash } = readNewestLink(statements, clusterId)
   const epochs = statements

@@ -75,7 +75,7 @@ async function checkRows(
   return null
 }
 
-/** Only the staged rows of a running resync may be above the cursor. */
+/** Finds a change above the cursor. Only the rows of an unfinished resync are allowed there. */
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
     .select({ revision: int64('c.revision'), cursor: int64('e.cursor_revision') })

@@ -25,7 +25,7 @@ import type { HistoryHead } from './historyHead'
 /** Verification yields to the event loop after this many links, and after each page of changes. */
 const linksPerPage = 64
 
-/** The other fields are decoded while the link is checked, so that a corrupt cell becomes a finding. */
+/** `fields` is decoded only when the link is checked, so that a corrupt cell becomes a finding. */
 const linkColumns = {
   seq: int,
   epochId: int,
@@ -38,7 +38,6 @@ export interface ChainWalk {
   readonly cluster: ClusterRef
   readonly head: HistoryHead
   readonly signal: AbortSignal | undefined
-  /** Called for each change that is read. */
   readonly onChange: (change: ChainedChange) => void
   readonly onLink: (hash: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
@@ -80,7 +79,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
   return null
 }
 
-/** Reading a cell of the wrong type throws. That is reported as a finding too. */
+/** Checks a link, and turns the error from a cell of the wrong type into a finding. */
 async function checked(walker: LinkWalker, link: StoredLink, progress: EpochProgress): Promise<Finding | null> {
   try {
     return await walker.check(link, progress)
@@ -128,7 +127,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
     const from = progress.through
     hasher.begin(previous)
     let changes = 0
-    /** The digest that a later link states, if retention or a purge has changed this link's rows. */
+    /** If retention or a purge changed this link's rows, a later link holds their digest, which is checked instead. */
     let statedDigest: string | null = null
     let lastPrunedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {

@@ -11,7 +11,7 @@ const versionsPerBatch = 500
 
 const versionColumns = { revision: int64, op: int, version: int64, createRevision: int64, origin: int }
 type Version = RowOf<typeof versionColumns>
-/** Checks that each key's version increases by one from its creation on, except across gaps and pruned ranges. */
+/** Checks that etcd's `version` counter of each key increases by one per change, except across gaps and pruning. */
 export async function verifyVersions(
   statements: Statements,
   cluster: ClusterRef,
@@ -72,7 +72,8 @@ function checkVersion(previous: Version | null, row: Version, range: PrunedRange
 }
 
 /**
- * A pruned range must lie between its neighbours. Unless the key was recreated, its count must match their versions.
+ * A pruned range must lie between the retained changes around it. Unless the key was recreated, the number of pruned
+ * changes must equal the number of versions that are missing between those two.
  */
 function checkPrunedRange(
   previous: Version | null,

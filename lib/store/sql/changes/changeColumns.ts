@@ -35,7 +35,7 @@ export type StoredChange = RowOf<typeof changeColumns>
 export const revisionOfKeyAt = (dialect: Dialect) => `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
   WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
 
-/** Joins that change as `c`. Binds: epoch ID, epoch ID, revision. */
+/** The condition that joins the newest change of the key `k` as `c`. Binds: epoch ID, epoch ID, highest revision. */
 export const changeOfKeyAt = (dialect: Dialect) =>
   `c.key_id = k.id AND c.epoch_id = ? AND c.revision = ${revisionOfKeyAt(dialect)}`
 

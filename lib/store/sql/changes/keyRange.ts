@@ -42,7 +42,7 @@ export const keysPerPage = 2_000
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    // Any later key can end a batch. Excluding the start ensures progress among keys that the index does not sort.
+    // The search excludes `start`. Otherwise it could stall on long keys, which PostgreSQL's index does not sort.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))

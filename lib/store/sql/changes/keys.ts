@@ -12,7 +12,7 @@ export interface KeyWriter {
   begin(): void
   /** Returns each item's key row. Equal keys share a row. Uncached keys are looked up in one statement. */
   find<T extends { readonly key: Uint8Array }>(clusterId: number, items: readonly T[]): Keyed<T>[]
-  /** Inserts the row if it has no ID. Updates its description if that changed, as after a new prefix is configured. */
+  /** Returns the key's ID, inserting the row if it is new. Updates its resource, namespace and name if they changed. */
   idOf(clusterId: number, row: KeyRow, change: KeyDescription): number
   /** Evicts a deleted key from the cache. */
   forget(clusterId: number, key: Uint8Array): void
@@ -44,7 +44,7 @@ const keyRows: Insert = {
   columns: ['id', 'cluster_id', 'key', 'resource_id', 'namespace_id', 'name_tail', 'name'],
 }
 
-/** `keepDescription` is called before a key's description changes, so that earlier links stay verifiable. */
+/** `keepDescription` is called before a key's resource, namespace or name changes, to keep old links verifiable. */
 export function createKeyWriter(
   statements: Statements,
   labels: LabelWriter,

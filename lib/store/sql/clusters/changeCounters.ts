@@ -7,7 +7,7 @@ export interface ChangeCounterWriter {
    * blocks other writers. `cursor` defaults to the counter's value.
    */
   bump(clusterId: number, topic: StreamTopic, cursor?: string): void
-  /** For rules, silences and channels, which belong to no cluster. */
+  /** Increments the topic's counter for every cluster, for rules, silences and channels, which belong to none. */
   bumpAll(topic: StreamTopic): void
 }
 
@@ -31,7 +31,7 @@ export function createChangeCounterWriter(statements: Statements): ChangeCounter
   )
   return {
     bump(clusterId, topic, cursor) {
-      // Readers track the highest number that they have seen, so numbers must commit in order.
+      // The lock makes the numbers commit in order. Readers rely on that, as they track only the highest one seen.
       statements.lock('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
     },

@@ -24,7 +24,7 @@ export function applyClusterList(
   const listed = all.filter(({ name }) => names.has(name))
   const awaitingName = all.filter(({ name, renamedFrom }) => !names.has(name) && names.has(renamedFrom ?? ''))
   const own = [...listed, ...awaitingName]
-  // An SQLite database belongs to one configuration. On PostgreSQL, the other clusters can be those of an instance that is down.
+  // SQLite has one configuration. On PostgreSQL, unlisted clusters may belong to another instance and must stay.
   const wasOwn = statements.isRemote ? earlierLists(own, list, previousId) : null
   const removed = all.filter((cluster) => !own.includes(cluster) && (wasOwn?.has(cluster.listId) ?? true))
 
@@ -41,7 +41,7 @@ export function applyClusterList(
   return own.length >= names.size
 }
 
-/** The lists that `list` replaces. At startup, these are the lists that last named one of its clusters. */
+/** The IDs of the cluster lists that `list` replaces. At startup, those that last named one of its clusters. */
 function earlierLists(own: readonly Stored[], list: ClusterList, previousId: string | null): Set<string | null> {
   if (previousId !== null) return new Set([previousId])
   const lists = new Set(own.map(({ listId }) => listId))

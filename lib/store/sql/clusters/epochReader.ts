@@ -10,7 +10,7 @@ export interface EpochBounds {
 }
 
 export interface EpochReader {
-  /** Ascending. */
+  /** The cluster's epochs, oldest first. */
   all(clusterId: number): EpochBounds[]
   find(clusterId: number, epoch: number): EpochBounds | null
   /**

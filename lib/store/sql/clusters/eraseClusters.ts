@@ -14,7 +14,7 @@ export interface OwnedTable {
 
 const by = (column: string, ...tables: string[]): OwnedTable[] => tables.map((table) => ({ table, by: column }))
 
-/** `pulse` is not here. Live updates count from its highest number, which must never go down. */
+/** The `pulse` table is left out, because live updates rely on its highest counter never going down. */
 export const clusterTables: readonly OwnedTable[] = [
   ...by('cluster_id', 'lease', 'alert_lease', 'alert_rule_fault', 'retention_policy', 'retention_state', 'snapshot'),
   {
@@ -93,7 +93,7 @@ function createEraser({ statements, tables, write }: Parts, cluster: { id: numbe
     }
   }
 
-  /** SQLite would give the highest key ID out again, although readers have it cached. So that row stays, emptied. */
+  /** Empties the key row with the highest ID instead of deleting it. SQLite would reuse the ID, which readers cache. */
   const keepHighestKeyId = (ids: string) =>
     statements
       .run(`UPDATE key SET cluster_id = -cluster_id, key = ?, resource_id = NULL, namespace_id = NULL, name_tail = NULL,

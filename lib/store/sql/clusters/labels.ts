@@ -27,7 +27,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
   const select = statements.select(int('id')).from('label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
   const among = statements.select({ id: int, text }).from(`label WHERE text ${statements.dialect.inTexts}`)
-  /** Another cluster's transaction may be inserting the same label. */
+  /** Locks and looks again, because on PostgreSQL another cluster's transaction may be inserting the same label. */
   function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined
     statements.lock('words')

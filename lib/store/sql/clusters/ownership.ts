@@ -16,7 +16,7 @@ export interface OwnershipTable {
   isAvailable(clusterId: number, owner: string, nowMs: number, isGone: (owner: string) => boolean): boolean
   renew(clusterId: number, ownership: Ownership, expiresMs: number): boolean
   release(clusterId: number, ownership: Ownership): void
-  /** Throws NOT_OWNER. Called inside the transaction that it guards. */
+  /** Throws NOT_OWNER unless `ownership` still holds the lease. Call it inside the transaction that it guards. */
   check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]): void
   /** The query that `check` runs, for callers that batch it with other queries. */
   query(clusterId: number): Query<Lease>
@@ -29,7 +29,7 @@ const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepSt
 type Lease = RowOf<typeof leaseColumns>
 const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
 
-/** Each check passes the sweep state to `onSweep`, which shows what other processes may have deleted. */
+/** Each successful `check` tells `onSweep` which unused values another process may have deleted (see sweepLease.ts). */
 export function createOwnershipTable(statements: Statements, onSweep: (sweep: SweepState) => void): OwnershipTable {
   const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')
   const upsert = statements.upsert('lease', 'cluster_id', 'owner, token, expires_ms')

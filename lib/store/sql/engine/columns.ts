@@ -9,7 +9,7 @@ import type { Cell, Row } from './database'
 
 /** Reads one value from one or more adjacent cells. */
 export interface Column<T> {
-  /** Null stands for the name of the field. */
+  /** The SQL expression of each cell. Null selects the column that is named after the field. */
   readonly expressions: readonly (string | null)[]
   /** Whether the statement must return integers as bigint, which is slower. */
   readonly isBig: boolean
@@ -41,7 +41,7 @@ export const blob = withNullable(bytesOf)
 /** NULL reads as false. */
 export const flag = columnType((cell) => cell !== null && numberOf(cell) === 1)
 export const json = columnType((cell): unknown => JSON.parse(textOf(cell)))
-/** For code that must tolerate a cell of the wrong type, such as verification. */
+/** Reads a cell without checking its type, for code that must tolerate corruption, such as verification. */
 export const unchecked = columnType((cell) => cell ?? null)
 /** An enumeration that is stored as an index into `values`. */
 export const code = <T extends string>(values: readonly T[]) => columnType((cell) => fromCode(values, numberOf(cell)))
@@ -53,7 +53,7 @@ const records = new WeakMap<Shape, Column<unknown>>()
 type Read = Column<unknown>['read']
 const readers = new Map<string, (reads: Read[]) => Read>()
 
-/** An object literal is several times faster than assigning fields by name. Field names come only from our source code. */
+/** Compiles a row reader, as an object literal is several times faster than assignments. Field names are our own. */
 function compiled(literal: string): (reads: Read[]) => Read {
   const reader =
     readers.get(literal) ?? (new Function('reads', `return (row, at) => ({ ${literal} })`) as (reads: Read[]) => Read)
@@ -83,7 +83,7 @@ export function columnOf(shape: Shape): Column<unknown> {
   return column
 }
 
-/** The select list. */
+/** The SQL between SELECT and FROM. */
 export function sqlOf(shape: Shape): string {
   const { expressions } = columnOf(shape)
   if (expressions.includes(null)) throw new TypeError('a column outside a record needs an SQL expression')

@@ -6,13 +6,13 @@ import type { StoreUsage } from '../../interfaces/retention'
 export type SharedLock = 'words' | 'pulses'
 
 /**
- * On PostgreSQL, write transactions with different scopes run at the same time. A cluster's ID is the scope of its history.
- * This one is for the heartbeats of processes.
+ * The scope for the heartbeats of processes. A scope names the rows that a write transaction may touch, and PostgreSQL
+ * runs transactions of different scopes at the same time. The scope of a cluster's history is the cluster's ID.
  */
 export const HEARTBEAT_SCOPE = 0
-/** Users, rules, alerts, notifications and the operator log. */
+/** The scope for users, rules, alerts, notifications and the operator log. */
 export const METADATA_SCOPE = -1
-/** A cluster's lease renewal, member states and samples, which must not wait for its history. */
+/** The scope for a cluster's lease renewal, member states and samples, which must not wait for its history. */
 export const statusScope = (clusterId: number): number => -1 - clusterId
 
 /** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */
@@ -31,7 +31,7 @@ export interface Statement {
   columns?(): readonly { readonly name: string; readonly type: string | null }[]
 }
 
-/** A bulk insert into a table that grows with every change. Such tables must not refer to each other. */
+/** Describes a bulk insert. Rows of different tables are flushed in any order, so they must not refer to each other. */
 export interface Insert {
   readonly table: string
   readonly columns: readonly string[]
@@ -73,7 +73,7 @@ export interface Database {
   }[]
   /** Advances the ID sequences past rows that were inserted with explicit IDs. Call it in a separate transaction. */
   syncSequences(): void
-  /** Differs whenever another connection has committed since the last call. */
+  /** A number that differs from the last call's whenever another connection has committed since. */
   version(): number
   /** Calls `listener` on every possible commit, until the returned function is called. Throws if it cannot listen. */
   onCommit(listener: () => void): () => void
@@ -89,7 +89,7 @@ export interface Database {
 }
 
 export interface OpenOptions {
-  /** If set, the file must exist. */
+  /** Opens the database for reading only. An SQLite file must then already exist. */
   readonly readOnly?: boolean
   /** How long to wait for another process's transaction. */
   readonly busyTimeoutMs: number

@@ -9,7 +9,7 @@ export type DatabaseErrorKind =
   | 'unavailable'
   | 'other'
 
-/** The driver reports primary result codes, without their extensions. */
+/** Only primary result codes are listed, because the driver does not report extended ones. */
 const sqliteKinds: Readonly<Record<string, DatabaseErrorKind>> = {
   SQLITE_BUSY: 'busy',
   SQLITE_CONSTRAINT: 'constraint',

@@ -26,9 +26,9 @@ export interface Dialect {
   readonly keyBelow: string
   /** Sorts by `key`. Do not combine it with a limit: PostgreSQL may read and sort the whole range first. */
   readonly keyOrder: string
-  /** The order of the index. On PostgreSQL, long keys that start alike are adjacent but not sorted. */
+  /** Sorts as the key index does. On PostgreSQL, long keys with the same start are adjacent but not sorted. */
   readonly keyIndexOrder: string
-  /** Ends a query, and selects at least the `count` lowest keys in {@link keyIndexOrder}. No key in between is left out. */
+  /** Ends a query so that it selects at least the `count` lowest keys, skipping none, in {@link keyIndexOrder}. */
   firstKeys(count: number | '?'): string
   /** Ends a query that looks up one `key` for each row of another table. */
   keyLookup(bytes: string): string
@@ -56,7 +56,7 @@ export const sqliteDialect: Dialect = {
   keyLookup: (bytes) => `key = ${bytes}`,
 }
 
-/** Without the offset, the planner may reverse the join, or run a subquery of the condition for every version of a key. */
+/** Without `OFFSET 0`, the planner may reverse the join, or run a subquery in `on` for every version of a key. */
 const lateral = (table: string, alias: string, on: string) =>
   `JOIN LATERAL (SELECT * FROM ${table} AS ${alias} WHERE ${on} OFFSET 0) AS ${alias} ON true`
 const escaped = (bytes: string) => `encode(${bytes}, 'escape')`
@@ -65,7 +65,7 @@ const likeLiteral = ['\\', '%', '_'].reduce(
   escaped("convert_to(?, 'UTF8')"),
 )
 
-/** The migrations create the functions that are not built in. */
+/** Functions that PostgreSQL lacks, such as `json_items` and `key_head`, are created by the migrations. */
 export const postgresDialect: Dialect = {
   indexedBy: () => '',
   // With an array, each item is looked up in the index, however few rows the planner expects.
@@ -87,7 +87,7 @@ export const postgresDialect: Dialect = {
   keyOrder: 'key_head(key), key',
   keyIndexOrder: 'key_head(key)',
   firstKeys: (count) => `ORDER BY key_head(key) FETCH FIRST (${count}) ROWS WITH TIES`,
-  // The order selects the index. Without it, a planner that knows the table as small reads all keys of the cluster.
+  // ORDER BY forces the index. Otherwise a planner that thinks the table is small reads all keys of the cluster.
   keyLookup: (bytes) => `key_head(key) BETWEEN key_head(${bytes}) AND key_head(${bytes})
     AND key_digest(key) = key_digest(${bytes}) ORDER BY key_head(key) LIMIT 1`,
 }

@@ -17,7 +17,7 @@ const readerCacheKib = 24 * 1024
 const checkpointPages = 4_000
 const walLimitBytes = 64 * 1024 * 1024
 
-/** `file:/abs/path.db`, `file:./relative.db` or a bare path, as an absolute path. */
+/** Converts `file:/abs.db`, `file:./relative.db` or a bare path to an absolute path. A PostgreSQL URL is unchanged. */
 export function databasePath(databaseUrl: string): string {
   if (isPostgres(databaseUrl)) return databaseUrl
   if (!databaseUrl.startsWith('file:')) {
@@ -79,7 +79,7 @@ export function openForReading(path: string): Database {
   })
 }
 
-/** Larger than a small transaction, and than the free space in partly used file system blocks. */
+/** The size of the probe file. It exceeds both a small transaction and the slack in partly used disk blocks. */
 const probeBytes = 64 * 1024
 
 /** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */

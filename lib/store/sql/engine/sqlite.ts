@@ -77,7 +77,6 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       dataVersion ??= new PreparedStatement(db, 'PRAGMA data_version', false)
       return Number(dataVersion.get()?.[0])
     },
-    // SQLite has no failover.
     onFailover: () => undefined,
     onCommit(listener) {
       const watcher = watch(`${path}-wal`, { persistent: false }, listener)
@@ -171,9 +170,9 @@ class PreparedStatement implements Statement {
   }
 
   /**
-   * Returns the driver's statement for these values, working around two driver behaviours. It binds a missing value as
-   * NULL, which would hide bugs, so that throws here. It truncates text at NUL, so such text is bound as bytes and
-   * cast.
+   * Returns the driver's statement for these values, and works around two problems of the driver. The driver binds a
+   * missing value as NULL, which would hide bugs, so this throws instead. The driver also truncates text at NUL, so
+   * text with a NUL is bound as bytes and cast back.
    */
   #statementFor(values: unknown[]): StatementSyncInstance {
     throwIfCancelled()

@@ -41,7 +41,7 @@ export interface Statements {
   batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
   /** For statements that return no rows. */
   run(sql: string): Statement
-  /** Inserts a row, or updates the row with the same key. Binds both comma-separated lists of columns, in order. */
+  /** Inserts a row, or updates the one with the same key. Both are comma-separated columns, bound with `key` first. */
   upsert(table: string, key: string, others: string): Statement
 }
 

@@ -19,12 +19,12 @@ import { positionAt } from '../retention/linkRuns'
 import { retentionEntryFor } from '../retention/verifyPruning'
 import { createPurgedDigests } from './purgeEntry'
 
-/** Walks a cluster's chain and works out how each link changes. It only reads. */
+/** How a purge will change one hash chain link. `planPurge` computes these without writing anything. */
 
 export interface LinkPlan {
   readonly seq: number
   readonly epoch: LinkEpoch
-  /** The body at planning time. Retention can replace the link before the plan is written. */
+  /** The link's body at planning time. Writing compares it, because retention can replace the link in between. */
   readonly body: string | null
   readonly replaced: readonly (ChainPosition & Replacement)[]
   readonly checksums: readonly number[]
@@ -109,7 +109,7 @@ export async function* planPurge(
             changes,
             body: null,
           }
-          // A purge must not make altered changes look authentic.
+          // The original changes are verified first, because a purge must not make tampered ones look authentic.
           if (original.end(end).toString('hex') !== expectedDigest(kind, body, hash)) throw new LinkMismatch(seq)
           yield { seq, epoch, body, replaced, checksums, digest: purged.end(end).toString('hex') }
         }

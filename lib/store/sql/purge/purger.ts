@@ -127,7 +127,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
         }
         break
       } catch (error) {
-        // Retention may have pruned the link in the meantime. If it fails again, it was altered.
+        // Plans again, because retention may have pruned the link. If the same link fails twice, it was altered.
         if (!(error instanceof LinkMismatch) || error.seq === failedAt) throw error
         failedAt = error.seq
       }
@@ -152,7 +152,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       })
     },
     async erase(signal) {
-      // The sweep never deletes the newest value.
+      // The sweep never deletes the newest value, so a dummy is stored to take that place.
       write(() => store(randomBytes(8), 0))
       const nowMs = () => db.serverMs() ?? clock.nowMs()
       const parts = { statements, values, write, nowMs }
@@ -179,9 +179,9 @@ async function* batchesOf(plans: AsyncIterable<LinkPlan>): AsyncGenerator<Batch>
   if (batch !== null) yield batch
 }
 
-/** Deleted rows remain in free pages, in the unused parts of other pages, and in the write-ahead log. */
+/** Rewrites the SQLite file, because deleted rows remain in free pages, in page slack and in the write-ahead log. */
 function rewriteFile(db: Database): boolean {
-  // The temporary copy is as large as the database.
+  // VACUUM's temporary copy is as large as the database, so it must not be kept in memory.
   db.exec('PRAGMA temp_store = FILE')
   db.exec('VACUUM')
   // Each try waits for readers until the busy timeout.

@@ -49,7 +49,7 @@ export function replaceSummaries(statements: Statements, epochId: number, change
     const id =
       statements.select(int.orNull('summary_id')).from(`change WHERE ${here}`).get(epochId, revision, ordinal) ?? 0
     if (summary === null) continue
-    // A change that a resync stored late has a text of its own.
+    // A negative ID marks a summary that a resync added later. No other change shares it, so it is updated in place.
     if (id < 0)
       statements.run('UPDATE summary_fresh SET text = ? WHERE epoch_id = ? AND id = ?').run(summary, epochId, id)
     else setId.run(revision > sealed ? addFresh(summary) : addToPage(revision, summary), epochId, revision, ordinal)

@@ -20,9 +20,9 @@ const columns = {
 type Candidate = RowOf<typeof columns>
 
 /**
- * A change can be pruned if it and the key's next change are both at or below its class's horizon. The state from the
- * horizon on therefore stays complete. A key's final delete is pruned once no other change of the key remains.
- * `horizons` is indexed by class code, and is null for a class that is not pruned.
+ * Chooses the changes to prune. A change qualifies if it and the key's next change are both at or below the horizon of
+ * its class, so the state from the horizon on stays complete. A key's final delete qualifies once no other change of
+ * the key remains. `horizons` has a revision for each class code, or null if the class is not pruned.
  */
 export function choosePrunable(
   statements: Statements,
@@ -33,7 +33,7 @@ export function choosePrunable(
   const rows = rowsOf(statements, run)
   const byKey = new Map<number, Candidate[]>(rows.map(({ keyId }) => [keyId, []]))
   for (const row of rows) byKey.get(row.keyId)?.push(row)
-  /** Null if the row must be retained regardless of later changes. */
+  /** The horizon of the row's class, or null if the row must be retained regardless of later changes. */
   const horizonOf = (row: Candidate) => {
     const horizon = horizons[classCodeOf(row.significance, row.resourceId === events)] ?? null
     return horizon !== null && row.revision <= horizon ? horizon : null
@@ -54,7 +54,7 @@ export function choosePrunable(
   return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
 }
 
-/** A key's kept changes after and before the run, repeated for each range removed since the run's first change. */
+/** A key's retained revisions just before and after the run, with one row per range pruned since the run's start. */
 type Around = Record<'next' | 'previous' | 'beforeRevision' | 'firstRevision', bigint | null>
 
 function removable(
@@ -70,7 +70,7 @@ function removable(
     const horizon = horizonOf(row)
     if (horizon === null) continue
     const kept = rows[at + 1]?.revision ?? next
-    // The change that directly followed it may already have been pruned.
+    // If the key's next change was already pruned, the start of that pruned range counts as the next change.
     const isPrunable =
       kept !== null
         ? (firstRemoved.get(kept) ?? kept) <= horizon

@@ -109,7 +109,7 @@ async function countChanges(
   }
 }
 
-/** Moves changes of Events out of the heartbeats, where their significance put them. Reads only the index. */
+/** Moves Kubernetes Events out of the heartbeats tally, where `countChanges` put them. Reads only the index. */
 async function countEvents(
   statements: Statements,
   cluster: ClusterRef,

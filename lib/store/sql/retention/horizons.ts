@@ -3,7 +3,7 @@ import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource }
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** The revision up to which a class of an epoch is pruned, and the links that retention has scanned for it. */
+/** The revision up to which a class of an epoch is pruned. The `…Seq` fields bound the links that retention scans. */
 export interface Horizon {
   readonly class: RetentionClass
   readonly revision: bigint

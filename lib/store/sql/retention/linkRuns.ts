@@ -6,8 +6,8 @@ import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/colum
 import type { Statements } from '../engine/statements'
 
 /**
- * Consecutive links over changes of one epoch, which retention processes as one batch. A run never includes an action
- * link, because those are retained, and never crosses a change of a key's description.
+ * Consecutive hash chain links over changes of one epoch, which retention prunes as one batch. A run ends before a link
+ * that records an action, which is retained, and wherever a key's resource, namespace or name changed.
  */
 export interface LinkRun {
   readonly epochId: number
@@ -133,7 +133,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     lastSeq(clusterId, epochId, limit) {
       let low = 0
       let high = newestSeq(statements, clusterId)
-      // A binary search works because epochs and revisions increase with the number of a covering link.
+      // A binary search works because links that cover changes are ordered by epoch and revision.
       while (low < high) {
         const middle = Math.ceil((low + high) / 2)
         const row = probe.get(clusterId, middle)

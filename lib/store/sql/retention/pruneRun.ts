@@ -85,7 +85,7 @@ export function pruneRun(
   return { keys }
 }
 
-/** `all` must be ascending within each key, and already deleted. */
+/** Groups the deleted changes by key. Call it after deleting them, with each key's revisions in ascending order. */
 function prunedKeys(statements: Statements, epochId: number, all: readonly PrunableChange[]): PrunedKey[] {
   const { dialect } = statements
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))

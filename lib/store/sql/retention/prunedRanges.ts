@@ -20,9 +20,9 @@ export type PrunedRangeRow = RowOf<typeof prunedRangeColumns>
 export interface PrunedKey {
   readonly keyId: number
   readonly key: Uint8Array
-  /** Ascending. */
+  /** The pruned revisions, in ascending order. */
   readonly removed: readonly bigint[]
-  /** The retained revisions between them and the first one after. Empty if the key was removed from the epoch. */
+  /** The retained revisions among the pruned ones, and the next one after. Empty if the key has no changes left. */
   readonly kept: readonly bigint[]
 }
 

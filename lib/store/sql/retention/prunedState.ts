@@ -13,8 +13,8 @@ export interface PrunedState {
   /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
   horizonOf(epochId: number): bigint
   /**
-   * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether it has a change at or below
-   * the revision. Read the horizon after that change, or pruning between the two reads would go unnoticed.
+   * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether the key has a change at or
+   * below the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
    */
   throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void
   /** Whether the revision lies in a pruned range of the key. */
@@ -48,7 +48,7 @@ export function createPrunedState(statements: Statements): PrunedState {
     return row !== undefined && row.first <= revision ? row : null
   }
 
-  /** For a key with no change at or below the revision, the revision up to which its earlier history may be pruned. */
+  /** The revision up to which a key's history may have been pruned, for a key with no change up to `revision`. */
   function lostBelow(
     keyId: number,
     resourceId: number | null,

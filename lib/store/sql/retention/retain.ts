@@ -54,7 +54,7 @@ export async function retain(
   return result(null)
 }
 
-/** Records the new horizons before anything is pruned. Horizons never move backwards. */
+/** Records each class's horizon (the revision to prune up to) before pruning. Horizons never move backwards. */
 function declareHorizons(
   { statements, chain, owners, counters, write }: RetainParts,
   cluster: ClusterRef,
@@ -160,7 +160,7 @@ function membership(removed: readonly PrunableChange[]): (position: ChainPositio
   return ({ revision, ordinal }) => positions.has(`${revision}.${ordinal}`)
 }
 
-/** Reads the checksum from the epoch's newest retention link, because the table could have been tampered with. */
+/** The checksum of the pruned ranges. It comes from the newest `retention` link, as the table may be tampered with. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
   const body = statements
     .select(unchecked('body'))

@@ -37,7 +37,7 @@ export function readRetentionEntry(body: Cell | undefined): RetentionEntry | nul
   }
 }
 
-/** The body of a `thinned` link: the first link that it replaces, and the `retention` link that declares it. */
+/** The body of a `thinned` link. `from` is the first link that it replaces, and `by` is its `retention` link. */
 export const prunedLinkShape = z.strictObject({
   from: z.number().int(),
   by: z.number().int(),

@@ -9,7 +9,7 @@ import type { Statements } from '../engine/statements'
 /** The number of revisions that are sampled in a range. */
 const sampleCount = 2_000n
 const samplesPerBatch = 500
-/** A change row with its index entries, measured on recorded Kubernetes histories like the value header below. */
+/** The size of a change row with its index entries. Both sizes were measured on recorded Kubernetes histories. */
 export const rowBytes = 78
 const valueHeaderBytes = 22
 
@@ -20,7 +20,7 @@ export async function* sampledSizes(
   within: { readonly from: bigint; readonly to: bigint },
 ): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
   const { dialect } = statements
-  // A separate query. In a join, PostgreSQL without statistics for the epoch would scan it for every sample.
+  // This is a separate query, because in a join PostgreSQL without statistics would scan the epoch for every sample.
   const following = statements
     .select(
       int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS BIGINT)

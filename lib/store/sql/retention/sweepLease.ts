@@ -13,7 +13,7 @@ export interface SweepLease {
   end(sweepId: number): void
 }
 
-/** What may have been deleted. */
+/** Tells a writer which of its cached rows a sweep or a purge may have deleted. */
 export interface SweepState {
   /** The sweep's number. It increases with each sweep. */
   readonly turn: number
@@ -29,7 +29,7 @@ const leaseTtlMs = 180_000
 
 const upkeepValue = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
 const counter = (name: string) => int(`coalesce(${upkeepValue(name)}, 0)`)
-/** Can be added to any query at the start of a transaction, which saves a round trip. */
+/** The columns of a SweepState. Adding them to a transaction's first query saves a round trip. */
 export const sweepState = { turn: counter(sweepIdName), through: counter(throughName), purges: counter(purgesName) }
 
 export function countPurge(statements: Statements): void {

@@ -7,10 +7,10 @@ import { type Bitset, createBitset } from './bitset'
 import { createSweepLease, SweepEnded } from './sweepLease'
 
 /**
- * Mark-and-sweep for values that no change refers to. A value that is encoded against an unused one is re-encoded
- * first. Writing continues meanwhile: this process marks the values that it uses, other processes use no older values,
- * and newer values are ignored. The newest value is kept so that no ID is reused. A source is always older than its
- * dependents.
+ * Mark-and-sweep for values that no change refers to. Values are stored as deltas against older values, their sources.
+ * A value with an unused source is re-encoded before that source is deleted. Writing continues during a sweep: this
+ * process marks the values that it uses, other processes avoid values from before the sweep, and newer values are
+ * ignored. The newest value is always kept, so that no ID is reused.
  */
 
 const changesPerPage = 4_000
@@ -21,7 +21,7 @@ const reencodeBatchSize = 40
 /** The lease renewal interval. Without renewal, another process can take over after a few minutes. */
 const renewIntervalMs = 60_000
 const readCacheBytes = 16 * 1024 * 1024
-/** Bounds the map from unused values to their substitutes. Beyond it, more values are re-encoded without a base. */
+/** Bounds the map from unused bases to the values that replace them. When it overflows, compression only gets worse. */
 const maxSubstitutes = 200_000
 
 export interface SweepParts {
@@ -42,7 +42,7 @@ interface Sweep extends SweepParts, SweepOptions {
   readonly used: Bitset
 }
 
-/** Waits for another process's sweep to end. Otherwise, size-based retention would conclude that nothing was freed. */
+/** Waits for another process's sweep instead of skipping, or size-based retention would think nothing was freed. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,
@@ -93,7 +93,7 @@ export async function sweepValues(
   }
 }
 
-/** Marks a value and all its sources, once. The sources of a newer value were marked when it was stored. */
+/** Marks a value and all its sources, once. Values newer than the sweep had their sources marked when stored. */
 function createRecursiveMarker({ statements, used, newest }: Sweep): (id: number) => void {
   const visited = createBitset(newest)
   const closure = statements
@@ -186,8 +186,8 @@ function basesOf(statements: Statements, ids: readonly number[]): Map<number, nu
 }
 
 /**
- * Re-encodes a value against the nearest base that stays, or against the substitute of an unused base. Of the values
- * that share an unused base, the oldest becomes its substitute.
+ * Re-encodes a value against the nearest base in its chain that is not being deleted. The oldest value with a given
+ * unused base becomes the substitute for that base, and later values are encoded against the substitute.
  */
 function reencode(
   sweep: Sweep,

@@ -6,8 +6,8 @@ import { emptyRangesSum, sumOf } from './prunedRanges'
 import { type RetentionEntry, readPrunedLink, readRetentionEntry } from './retentionEntry'
 
 /**
- * What the links state about retention. It is collected during verification and compared with the tables at the end. A
- * `thinned` link is verified through its `retention` link, which is hashed normally and so is covered by the head.
+ * What the links verified so far say about retention. It is compared with the tables after the last link. A `thinned`
+ * link is verified through its `retention` link, which is hashed like any other and so is protected by the chain.
  */
 export interface PruningProgress {
   /** The `retention` links seen so far, in order. */

@@ -9,7 +9,7 @@ import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
 import { readPrunedLink, readRetentionEntry } from './retentionEntry'
 
-/** The changes of a run that remain after pruning, as the `thinned` link that replaces the run covers them. */
+/** The hash and checksums of the changes that remain after pruning, for the `thinned` link that replaces the run. */
 export interface RunRemainder {
   readonly hash: Buffer
   readonly checksums: readonly number[]

@@ -53,8 +53,8 @@ export function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonl
 }
 
 /**
- * Adds the buckets of one series to those of others that were scraped at the same times. The longest span counts,
- * because a series that first appears within a step was 0 before.
+ * Adds the buckets of one series to `total`, the sum of other series from the same scrapes. Each bucket keeps the
+ * longest time span, because a series that first appears within a step was 0 until then.
  */
 export function addSeries(total: Map<number, Bucket>, buckets: ReadonlyMap<number, Bucket>): void {
   for (const [tMs, bucket] of buckets) {

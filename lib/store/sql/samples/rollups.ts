@@ -6,7 +6,7 @@ import { createSamplePages, pageSpanMs, unpackedRows } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
 
-/** Raw samples (level 0) and the two rollups, with their retention. A level is its bucket width in seconds. */
+/** The resolutions of stored metrics: raw samples (level 0) and two rollups, named by bucket width in seconds. */
 export const sampleLevels = [
   { level: 0, widthMs: 0, next: 60, keptMs: dayMs },
   { level: 60, widthMs: 60_000, next: 600, keptMs: 14 * dayMs },
@@ -20,7 +20,7 @@ const settleMs = 15_000
 const bucketsPerRun = 5
 /** Limits the series per transaction, because these transactions block all clusters. */
 const seriesPerBatch = { rolled: 300, packed: 8 } as const
-/** Every collector of a fleet runs maintenance once a minute, but only one of them has to delete. */
+/** Deletion is skipped if it ran this recently. Every collector runs maintenance each minute, and one is enough. */
 const dropEveryMs = 50_000
 
 const aggregateColumns = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
@@ -35,7 +35,7 @@ export interface SampleMaintenance {
   maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
   /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. */
   keepRaw(clusterId: number, throughMs: number): void
-  /** Recomputes one cluster's rollups for the range. Imported samples are older than what `maintain` processes. */
+  /** Recomputes one cluster's rollups for an imported range, which `maintain` has already passed. */
   rollUpCluster(clusterId: number, fromMs: number, toMs: number): void
 }
 
@@ -44,7 +44,7 @@ export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
 export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T): SampleMaintenance {
   const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
-  // A mark never moves backwards, because another collector may be further ahead.
+  // A mark is an `upkeep` row that records progress. This never lowers one, as another collector may be ahead.
   const moveMark = statements.run(
     'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )
@@ -121,7 +121,7 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
     if (rolledMs === null) return 0
     const [name, before] = [`dropped:${level}`, Math.min(nowMs - keptMs, rolledMs)]
     if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
-    // The mark is set first, so that readers switch to the next level. It can move back after a clock correction.
+    // The mark is set before deleting, so that readers switch to the next level. A clock correction can lower it.
     write(() => statements.upsert('upkeep', 'name', 'value').run(name, before))
     const dropped = await inBatches(seriesPerBatch.rolled, (ids, clusterId) =>
       pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),
@@ -129,7 +129,7 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
     return dropped ?? 0
   }
 
-  /** Packs the page intervals that are complete and already rolled up to the next level. */
+  /** Packs rows into one page per series and interval, once the interval is complete and rolled up. */
   async function pack({ level }: SampleLevel): Promise<void> {
     const [name, spanMs] = [`packed:${level}`, pageSpanMs(level)]
     const rolledMs = mark(`rolled:${level === 0 ? 60 : 600}`)

@@ -36,7 +36,7 @@ export type RawSample = RowOf<typeof rawColumns>
 export type SampleRow = RowOf<typeof rollupColumns>
 
 const hourMs = 3_600_000
-/** A page has a few thousand samples at most, and unpacks in less than a millisecond. */
+/** The time that one page covers. It holds a few thousand samples at most, and unpacks in under a millisecond. */
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
 
 /** The SQL for a level's unpacked rows. The caller appends a condition. */
@@ -64,7 +64,7 @@ export function createSamplePages(statements: Statements): SamplePages {
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
-    // Rows are read first, so that a page that absorbs them in the meantime is seen too.
+    // Rows are read before pages, so that rows that are packed in between are still found in their page.
     const [newer, stored] = statements.batchPair(ranges.map(loose), ranges.map(paged))
     return ranges.map(([, level, fromMs, toMs], at) => {
       const packed = (stored[at] ?? [])

@@ -23,7 +23,7 @@ const maxBlockMs = 8
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
 
-/** A time range and the level that it is read from. */
+/** A time range and the level (raw samples or one of the rollups) that it is read from. */
 interface Segment {
   readonly level: SampleLevel
   readonly fromMs: number
@@ -37,7 +37,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   const marked = statements.select({ name: text, value: int }).from(`upkeep WHERE name ${statements.dialect.inTexts}`)
   const ofMetric = statements.select(seriesColumns).from('series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
-  /** The range [from, to) that each level contains. Its start is aligned to a bucket of the next coarser level. */
+  /** The time range [from, to) that each level holds. Each starts at a bucket boundary of the next coarser level. */
   function rangesByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
     return sampleLevels.map(({ level }, at) => {
       const dropped = marks.get(`dropped:${level}`)
@@ -50,8 +50,8 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   }
 
   /**
-   * Splits a range into segments, oldest first. It prefers the coarsest level that divides the step. Finer levels cover
-   * what is not rolled up yet, and coarser levels cover what has expired.
+   * Splits a time range into segments, oldest first. Each uses the coarsest level whose bucket width divides `stepMs`.
+   * Where that level is not rolled up yet, a finer one is used. Where it has expired, a coarser one is used.
    */
   function segmentsOf(clusterId: number, fromMs: number, toMs: number, stepMs: number): Segment[] {
     const names = [
@@ -132,7 +132,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
-        // Such a series only shows that the member was scraped.
+        // With `byMember`, counters that do not match are added as 0, so that a scraped member shows 0 and not a gap.
         if (!isMatch(row)) for (const bucket of buckets.values()) bucket.sum = 0
         const { member, member_id } = knownLabels(row.labels)
         const [labels, bounds] = [byMember ? JSON.stringify({ member, member_id }) : row.labels, row.bounds]
@@ -140,7 +140,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         groups.set(labels + bounds, group)
         addSeries(group.buckets, buckets)
       }
-      // Groups with the same labels differ in their histogram bounds, which can change when a member is upgraded.
+      // Merges groups that differ only in their histogram bounds, which can change when a member is upgraded.
       const byLabels = new Map<string, Map<number, number>>()
       for (const { labels, kind, bounds, buckets } of groups.values()) {
         const points = byLabels.get(labels) ?? new Map<number, number>()
@@ -156,7 +156,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     },
 
     async samples(cluster, { metrics, afterMs, toMs, held }, signal) {
-      // A rollup is reported at the end of its bucket, so a bucket that starts before the range can end within it.
+      // Starts one bucket early, because a rollup that begins before `afterMs` is reported at the end of its bucket.
       const segments = segmentsOf(cluster.id, afterMs - widestMs, toMs + 1, 1)
       const found: StoredSeries[] = []
       const beyondMs = (id: number) => Math.max(afterMs, held?.get(id) ?? afterMs)

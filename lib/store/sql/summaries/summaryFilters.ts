@@ -6,8 +6,8 @@ import type { Statements } from '../engine/statements'
 import { pageStart, unpackSummaryPage } from './summaryReader'
 
 /**
- * Each summary page is written with a search filter. Pages from older versions get theirs later, in batches of this
- * size.
+ * Each summary page gets a Bloom filter for text search when it is written. Pages that older releases wrote get theirs
+ * later, in batches of this size.
  */
 
 const pagesPerBatch = 32

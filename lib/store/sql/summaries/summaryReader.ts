@@ -22,7 +22,7 @@ interface CachedPage {
   readonly page: SummaryPage
 }
 
-/** A page of changes needs a few summary pages, and a comparison needs many. Each takes tens of kilobytes. */
+/** A list of changes needs a few summary pages, and a comparison needs many. Each takes tens of kilobytes. */
 const maxCachedPages = 48
 
 /** The revision after which the summary page `p` starts, or -1 for the first page. */
@@ -59,13 +59,13 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     const missing: { revision: bigint; id: number }[] = []
     for (const { revision, id } of wanted) {
       if (id === null) continue
-      // A purge adds texts to a page that may be cached here.
+      // A text that the cached page lacks is read again, because a purge may have added it since.
       const text = (id > 0 ? cachedPageFor(epochId, revision) : null)?.page.textOf(id) ?? null
       if (text === null) missing.push({ revision, id })
       else texts.set(cacheKey(epochId, revision, id), text)
     }
     if (missing.length === 0) return texts
-    // Reads the fresh rows first. If they are sealed into a page in between, the second query sees that page.
+    // Reads `summary_fresh` first. If its rows are packed into a page in between, the second query finds that page.
     const [freshRows, pageRows] = statements.batch([
       [freshTexts, epochId, `[${missing.map(({ id }) => id).join()}]`],
       [coveringPages, epochId, `[${missing.map(({ revision }) => revision).join()}]`, epochId],

@@ -7,7 +7,7 @@ import { type FilteredChange, filteredColumns, putFilter } from './summaryFilter
 
 /**
  * Stores change summaries without duplicates. New summaries are rows in `summary_fresh`. Every few hundred changes,
- * they are sealed into one deflated page, which then is their only source. Only retention and a purge modify a page.
+ * those rows are sealed, which means that one deflated page replaces them. Only retention and a purge modify a page.
  * All methods run in the transaction that writes the changes.
  */
 export interface SummaryWriter {
@@ -16,7 +16,7 @@ export interface SummaryWriter {
    * of changes that will be added in order before `advance` is called.
    */
   begin(epochId: number, cursor: bigint, appended?: number): void
-  /** Returns the ID of the change's summary, and flags any page that already covers it. `key` is from `byteText`. */
+  /** Returns the summary's ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
   add(epochId: number, change: ChangeInput, keyId: number, key: string): number | null
   /** Counts changes that were appended up to `through`, and seals pages once there are enough. */
   advance(epochId: number, through: bigint, changes: number): void
@@ -40,7 +40,7 @@ interface EpochSummaries {
   readonly ids: Map<string, number>
   /** Cached so that sealing a page does not have to read the keys back. */
   readonly keys: Map<number, string>
-  /** The changes of a transaction that is large enough to fill pages by itself. It skips `summary_fresh`. */
+  /** The changes of a transaction that fills pages by itself. Their summaries bypass `summary_fresh`. */
   buffered: Unsealed[] | null
   nextId: number
   cursor: bigint
@@ -133,7 +133,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     for (const { summaryId } of changes) if (summaryId !== null) ids.add(summaryId)
     const epoch = stateOf(epochId)
     if (epoch.buffered !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
-    // IDs are sequential, so few IDs in this range belong to other changes.
+    // Reads the whole ID range and filters it. IDs are sequential, so few rows in it belong to other changes.
     const between = statements
       .select({ id: int, text })
       .from('summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id')

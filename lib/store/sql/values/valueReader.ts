@@ -9,7 +9,7 @@ export interface StoredValue {
   readonly id: number
   readonly raw: Uint8Array
   readonly hash: bigint
-  /** The length of the longest chain of sources below this value. 0 if it was encoded without any. */
+  /** How many deltas deep the value is. Its sources are the values that it is a delta against. 0 if it has none. */
   readonly depth: number
 }
 
@@ -22,7 +22,7 @@ export interface ValueReader {
 
 /** The maximum number of prefetched rows. */
 const fetchLimit = 10_000
-/** Larger rows are not prefetched. They justify their own round trip, and thousands would exhaust memory. */
+/** Larger rows are not prefetched. Each is worth its own round trip, and thousands would exhaust memory. */
 const fetchedBytes = 8 * 1024
 
 const valueColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
@@ -49,9 +49,7 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
   /** Prefetched rows that have not been decoded yet. */
   let fetched = new Map<number, ValueRecord>()
 
-  /**
-   * The rows of a value and of all its uncached sources, which can be thousands. Cached ones are added to `decoded`.
-   */
+  /** The rows of a value and of its uncached sources, which can be thousands. Cached sources go into `decoded`. */
   function recordsOf(id: number, decoded: Map<number, StoredValue>): ValueRecord[] {
     const records = new Map<number, ValueRecord>()
     const wanted = [id]

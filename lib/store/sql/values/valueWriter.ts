@@ -7,9 +7,9 @@ import type { SweepState } from '../retention/sweepLease'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
 /**
- * Stores values, reusing an equal stored value if there is one (see lib/store/README.md). Other values are
- * delta-encoded against up to two sources. The base is the key's previous version, or a sibling's first version for a
- * new key. The aid is the newest value with the same type of change, from the same family or else the same group.
+ * Stores each value as a delta against up to two earlier values, its sources, or reuses an equal one (see
+ * lib/store/README.md). The base is the key's previous value, or for a new key a sibling's first value. The second
+ * source, the aid, is the newest value with the same type of change in the same family, or else in the same group.
  */
 export interface ValueWriter {
   /** Call at the start of each transaction, because another process may have stored values since. */
@@ -28,11 +28,11 @@ export interface ValueWriter {
   forgetAll(): void
   /** If set, it is called for each value that a new change refers to or that a new value is encoded against. */
   onUse: ((id: number) => void) | null
-  /** The number of this process's last sweep. That sweep learns of used values through `onUse`. */
+  /** The number of this process's last sweep, which deletes unused values. It learns of uses through `onUse`. */
   ownSweepId: number | null
   /**
-   * Call at the start of each transaction. A sweep in another process cannot see which values are used here. The values
-   * that it examines are therefore not used while it runs, and the caches are cleared.
+   * Call at the start of each transaction. A sweep in another process cannot see which values this one uses. So when
+   * one starts, this clears the caches, and avoids all values that the sweep may delete until it ends.
    */
   applySweepState(sweep: SweepState): void
 }
@@ -45,7 +45,7 @@ export interface ValueContext {
   readonly family: string
   /** The type of change, in a word or two. Changes of the same type in a group tend to add the same content. */
   readonly changeType: string
-  /** False if the value never recurs, as with a heartbeat. It is then left out of the content index. */
+  /** False if the value never recurs, as with a heartbeat. It is then not indexed for deduplication. */
   readonly mayRepeat: boolean
   /** Returns the ID of the key's previous value, or null if there is none. Only called on a cache miss. */
   readonly previousId: () => number | null
@@ -58,8 +58,8 @@ const readCacheBytes = 8 * 1024 * 1024
 /** Larger values are not sources for other keys. They resemble no other value and would evict many from the cache. */
 const sharedLimitBytes = 128 * 1024
 /**
- * The maximum depth of a source. A key's own chain can be long, because its history is usually read in full. Shared
- * sources are shallower, because each version can use a different one. See docs/adr/0004-size-and-search.md.
+ * The longest allowed chains of deltas. A key's own chain can be long, because its history is usually read in full.
+ * Chains through other keys are shorter, because each version can use a different one. See ADR 0004.
  */
 const ownDepth = 96
 const changeTypeInFamilyDepth = 48
@@ -70,9 +70,7 @@ const largeBytes = 64 * 1024
 const largeDepth = 16
 /** Only the newest values with the same hash are compared. More collisions than this are deliberate. */
 const candidateLimit = 4
-/**
- * A smaller delta is stored again if it recurs. Its index entry would be as large, and would cost an extra page write.
- */
+/** Smaller deltas are not indexed for deduplication. The index entry would be as large, and cost a page write. */
 const indexedFromBytes = 32
 
 const valueRows: Insert = {

@@ -70,7 +70,7 @@ export function createDerivationReader(parts: {
     .select(stepColumns(labels))
     .from('workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? ORDER BY s.revision DESC LIMIT ?')
 
-  /** `first` contains the newest {@link initialLimit} transitions. */
+  /** The object's transitions since `sinceMs`, oldest first. `first` holds the newest {@link initialLimit} of them. */
   function recentSteps(
     keyId: number,
     epochId: number,
@@ -93,8 +93,8 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * The recorded gaps that affect the filter's resources. A gap of only some resources ends no later than the next
-   * stored change.
+   * The recorded gaps that affect the filter's resources. If a gap covers only some resources, its time is capped at
+   * the time of the next stored change.
    */
   function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): ResourceGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
@@ -167,7 +167,7 @@ export function createDerivationReader(parts: {
     AND (c.significance < ${FIRST_INSIGNIFICANT} OR c.op = ${OP_DELETE}
          OR k.resource_id ${dialect.inIntegers})`
 
-  /** State that was derived before a retention cutoff cannot be derived again. */
+  /** The revision up to which retention has pruned. State before it cannot be derived again. */
   const horizonOf = (epochId: number) =>
     statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?').get(epochId) ?? 0n
 
@@ -178,8 +178,8 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * The lowest revision at which links after `seq` added a late change or one of the gaps. The last change before a gap
-   * counts even if the filter excludes it, because its time is the start of the gap.
+   * The lowest revision at which a resync added a past change or one of `gaps`, in chain links after `seq`. The last
+   * change before a gap counts even if the filter excludes it, because its time is the start of the gap.
    */
   function lateFrom(
     cluster: ClusterRef,
@@ -373,5 +373,5 @@ function createResourceIds(statements: Statements) {
   }
 }
 
-/** Some namespace and manager labels match too. That is harmless, because no key has them as its resource. */
+/** Matches a custom resource's name. It also matches some other labels, but no key has those as its resource. */
 const customResource = /^[a-z0-9-]+(\.[a-z0-9-]+)+$/

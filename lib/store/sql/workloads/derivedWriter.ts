@@ -64,7 +64,7 @@ export function writeDerivedInTransaction(
     'DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?',
   )
   for (const { keyId, revision, insights } of batch.insights) {
-    // An empty list that follows an empty list needs no row. Delete any row from a derivation that was rewound.
+    // An empty list after an empty list needs no row. A row left from an earlier derivation is deleted.
     const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
     if (isIdle) deleteInsights.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))

@@ -19,7 +19,7 @@ export function rewindDerivedInTransaction(
   owners.check(cluster.id, ownership)
   const epochId = epochIdOf(statements, cluster.id, epoch)
   for (const table of ['workload_step', 'workload_insight', 'pod_step']) {
-    // Deletes by key, because the tables are ordered by key. Unchanged keys only have new rows after a gap.
+    // The key list lets the delete use the primary key. After a gap, Pods without a change can have new rows too.
     statements
       .run(
         `DELETE FROM ${table} WHERE epoch_id = @epochId AND revision > @through AND key_id IN (
@@ -46,7 +46,7 @@ export function rewindDerivedInTransaction(
 }
 
 function reopenRollouts(statements: Statements, epochId: number, through: bigint): void {
-  // A run gets its row when it ends, regardless of when it began.
+  // A Job run's row is written only when it ends, so it is deleted even if the run began before `through`.
   statements
     .run(
       'DELETE FROM rollout WHERE epoch_id = @epochId AND (from_revision > @through OR (cause = @run AND ended_revision > @through))',
@@ -75,7 +75,7 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
   }
 }
 
-/** Restores the workloads that existed at `through`. For a recreated key, its transitions show any earlier object. */
+/** Restores the workloads that existed at `through`. If a key was recreated later, its transitions give the old one. */
 function reviveWorkloads(statements: Statements, epochId: number, through: bigint): void {
   statements
     .run(

@@ -17,7 +17,7 @@ import { type Column, code, int, int64, mapped, ofTable, text } from '../engine/
 
 const none: readonly StoredInsight[] = []
 
-/** A key `k`. */
+/** The columns of a key `k`, decoded as a KeyName. */
 export const keyNameColumns = (labels: LabelReader) =>
   mapped(
     { keyId: int('k.id'), ...keyColumns },
@@ -27,7 +27,7 @@ export const keyNameColumns = (labels: LabelReader) =>
 export const insightsColumn = mapped(text.orNull, insightsOfText)
 const noInsights: Column<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }
 
-/** The insights that apply at a revision, which is bound last. */
+/** The insights that apply at a revision. Binds the revision after any placeholders in `keyId` and `epochId`. */
 export const insightsAt = (keyId: string, epochId: string) =>
   mapped(
     text.orNull(`(SELECT insights FROM workload_insight
@@ -35,9 +35,7 @@ export const insightsAt = (keyId: string, epochId: string) =>
     insightsOfText,
   )
 
-/**
- * Transitions before a retention cutoff cannot be derived again. If they have no health, it is mapped from the status.
- */
+/** Transitions before a retention cutoff cannot be derived again. If they lack a health, their status is used. */
 export const healthColumns = (labels: LabelReader) => ({
   health: code(healthCodes)(
     'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)',

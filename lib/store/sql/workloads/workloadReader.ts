@@ -29,7 +29,7 @@ import {
 
 /** The objects read per batch, before yielding to the event loop. */
 const batchSize = 2_000
-/** Lanes are read in smaller batches, because each can have thousands of transitions. */
+/** A lane is one object's status over time. Each can have thousands of transitions, so these batches are smaller. */
 const lanesPerBatch = 100
 
 export function createWorkloadReader(parts: {

@@ -16,9 +16,9 @@ import type { Statements } from '../../engine/statements'
 import { activityWidths, NO_LABEL } from '../write/activityWriter'
 
 /**
- * Reads write activity from the rollup if the step is a multiple of one of its widths, and otherwise from the changes.
- * Ranges are widened to whole steps, so that both sources agree. Resync rows are not counted, because they reconstruct
- * missed state and are not writes at that time.
+ * Reads write activity from the rollup (precomputed sums) if the step is a multiple of one of its bucket widths, and
+ * otherwise from the changes. Ranges are widened to whole steps, so that both sources agree. Resync rows are not
+ * counted, because they reconstruct missed state and are not writes at that time.
  */
 export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
 
@@ -120,7 +120,7 @@ export function createActivityReader(parts: {
           ? counted(cluster, by, range, bucketMs, label)
           : rolledUp(cluster, by, width, range, bucketMs)
 
-      // Reads the range twice. Buckets for every label, such as every key, would not fit in memory, so rank them first.
+      // The first pass ranks the labels and the second fills their buckets. Buckets for all would not fit in memory.
       const totals = new Map<number, number>()
       for await (const row of tallies(singleBucketMs)) addTo(totals, row.label, row[metric])
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
@@ -168,7 +168,7 @@ interface Range {
   readonly toMs: number
 }
 
-/** A label ID that is never used. It collects everything outside the top labels. */
+/** Collects everything outside the top labels. No real label has this ID. */
 const OTHER_LABEL = -1
 
 /** A bucket width that is larger than any range. */

@@ -31,8 +31,8 @@ const indexedSignificances: readonly string[] = ['spec', 'metadata']
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
 /**
- * Selects the keys of resources. A first path segment, such as `/apisix`, also selects the recognized keys below it.
- * Returns null if there are no keys below any of the resources, so that the plain condition can use its index.
+ * The condition for keys of these resources. A top-level path such as `/apisix` also selects the application keys below
+ * it. Returns null if no resource is a path with keys, so that the caller can use a simpler, indexed condition.
  */
 function withPaths(
   statements: Statements,

@@ -20,7 +20,7 @@ export interface ChangesReader {
   ): Promise<ChangeRow[]>
 }
 
-/** Up to this many keys, their histories are merged. With more, a scan fills a page sooner. */
+/** If a filter matches at most this many keys, their histories are merged. With more, scanning revisions is faster. */
 const maxMergedKeys = 200
 /** The rows read per history in one batch. A single history is read in batches of up to `maxHistoryBatch`. */
 const historyBatch = 32
@@ -71,7 +71,7 @@ export function createChangesReader(parts: {
 
   /** The IDs of the keys that match the filter, or null if there are too many or the filter allows all. */
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
-    // An index finds a single key, or the keys of a resource, directly.
+    // This filter also matches changes outside its resources, so it cannot be reduced to a set of keys.
     if (filter.orUnnamedWriter === true) return null
     const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
     if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })

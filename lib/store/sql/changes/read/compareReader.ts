@@ -174,7 +174,7 @@ export function createCompareReader(parts: {
     const [from, to] = [sideOf(cluster, fromAt), sideOf(cluster, toAt)]
     const rows: DifferenceRow[] = []
     if (from === null || to === null) return { rows, nextKey: null }
-    /** Fills the page, and returns the key of the first candidate that does not fit. */
+    /** Fills the page from these candidates, and returns the key of the first one that does not fit. */
     const takeAll = async (candidates: readonly Candidate[]): Promise<Uint8Array | null> => {
       for (let at = 0; at < candidates.length; ) {
         // Reads one extra candidate, which starts the next page.
@@ -204,7 +204,7 @@ export function createCompareReader(parts: {
 
 const yieldToEventLoop = () => new Promise(setImmediate)
 
-/** The part of a fingerprint that covers the entire value. Older rows lack the rest, so it is not compared. */
+/** Only the first bytes of a fingerprint are compared. They cover the whole value, and older rows have no more. */
 const wholeFingerprintBytes = 16
 const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

@@ -81,7 +81,7 @@ export function createKeysReader(parts: {
     delimiter: number,
     namespaceSql: string,
   ) {
-    // The subquery is null for a key that does not exist then. It needs half the seeks of a join, on every key.
+    // `size` is null for a key that does not exist at the revision. As a subquery, it needs half the seeks of a join.
     return statements
       .select({
         prefix: blob('branch'),
@@ -138,7 +138,7 @@ export function createKeysReader(parts: {
       const at = liveAt && boundsOf(cluster, liveAt.epoch, liveAt.revision)
       if (at === null) return []
       const named = 'cluster_id = ? AND resource_id = ? AND (name_tail IS NOT NULL OR name IS NOT NULL)'
-      // Every acquisition of a lock leaves a key behind. Keys of applications have no namespace.
+      // Only the newest keys are checked, because each lock acquisition adds one. Application keys have no namespace.
       const live = `(SELECT id, key, resource_id FROM key WHERE ${named} AND namespace_id IS NULL
         ORDER BY id DESC LIMIT 20000) AS newest WHERE ${sizeSql} IS NOT NULL`
       const select = statements

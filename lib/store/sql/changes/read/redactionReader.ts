@@ -10,7 +10,7 @@ import { keyPages, prefixEnd } from '../keyRange'
 const keysPerBatch = 2_000
 const maxKeys = 50_000
 const maxVersions = 500_000
-/** A heartbeat key has millions of versions. The oldest ones show whether it was ever stored unredacted. */
+/** A heartbeat key has millions of versions. Its oldest ones are enough to show if it was ever stored unredacted. */
 const maxVersionsPerKey = 5_000
 const maxExamples = 100
 

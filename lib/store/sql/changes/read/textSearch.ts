@@ -9,8 +9,8 @@ import { changeColumns, type StoredChange } from '../changeColumns'
 import type { FilterSql } from './changeFilters'
 
 /**
- * Full-text search over changes. It scans the changes that have no summary page yet, and skips every page whose filter
- * rules out the text in both summaries and keys. The results are only candidates, so the caller must check them.
+ * Full-text search over keys and summaries. Older summaries are packed into pages, and a page is skipped if its Bloom
+ * filter rules out the text. Changes without a page are scanned. The caller must check the results for false matches.
  */
 
 export interface SearchedSpan {
@@ -19,13 +19,11 @@ export interface SearchedSpan {
   readonly to: bigint
 }
 
-/** Limits for one statement: the filters tested, the bits tested in each filter, and the pages returned. */
+/** Limits for one statement: the Bloom filters tested, the bits tested in each filter, and the pages returned. */
 const filtersPerBatch = 1_024
 const maxBits = 32
 const pagesPerBatch = 64
-/**
- * Pages are unpacked in batches that double up to this size. The first has one page, which suffices for common text.
- */
+/** Pages are unpacked in batches that double from one up to this size. One page is enough for a common text. */
 const maxUnpackedPages = 16
 const revisionsPerBatch = 1_024n
 
@@ -36,7 +34,7 @@ interface PageRow {
   readonly hits: RowConditions
 }
 
-/** SQL conditions in addition to the revision range, from the filter and the page position. */
+/** SQL conditions that apply in addition to the revision range. They come from the user's filter and from paging. */
 export interface RowConditions {
   readonly sql: string
   readonly values: readonly unknown[]
@@ -114,7 +112,7 @@ interface Wanted {
   readonly specOrMetadataOnly: boolean
 }
 
-/** Yields the pages that end in the span and may contain the text. Filters total megabytes, so SQL tests them. */
+/** Yields the pages that end in the span and may contain the text. SQL tests the filters, as they total megabytes. */
 async function* candidatePages(
   statements: Statements,
   span: SearchedSpan,
@@ -165,7 +163,8 @@ function opened(
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
   return rows.map(({ through, after, hasLate }) => {
     const packed = textsOf.get(through)
-    // Summaries of late changes are not in the page. A page that retention has just deleted cannot be searched.
+    // All changes are candidates if the page lacks summaries that a resync added later, or if retention just deleted
+    // it.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
     const summaryIds = unpackSummaryPage(packed, through).find(needle)
     return {

@@ -93,8 +93,8 @@ function rejectBatch(why: string): never {
 }
 
 /**
- * Deletes the rows that an interrupted resync staged above the cursor. They were never part of the history. This
- * happens when the watch covers those revisions after all, or when a new epoch starts.
+ * Deletes the rows that an interrupted resync stored above the cursor. They were never part of the history. This is
+ * called when the watch delivers those revisions after all, or when a new epoch starts.
  */
 export function dropStagedRows({ statements, epochs }: WriteParts, state: EpochState): void {
   statements.run('DELETE FROM change WHERE epoch_id = ? AND revision > ?').run(state.id, state.cursor)

@@ -11,7 +11,7 @@ import type { ActivityTally } from './activityWriter'
 
 /** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
 export interface ChangeRowWriter {
-  /** Prefetches what storing the changes needs in batches. One query per change would cost more than the insert. */
+  /** Prefetches the keys, labels and values for `insert`. One query per change would cost more than the insert. */
   prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
   /** Returns the fields that the hash chain covers. */
   insert(
@@ -20,7 +20,7 @@ export interface ChangeRowWriter {
   ): ChainedChange
 }
 
-/** Heartbeats and status updates contain timestamps, so their bytes never repeat and are not worth indexing. */
+/** Heartbeats and status updates contain timestamps, so their values never repeat and need no deduplication index. */
 const mayRepeat = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
 
 /** Bounds a prefetch, because a single revision can delete 100,000 keys. */
@@ -164,7 +164,7 @@ export function createChangeRowWriter(
   }
 }
 
-/** Plain keys in the same folder tend to have similar values, so the folder is their compression group. */
+/** Keys without a resource are compressed against others in their folder, which tend to have similar values. */
 function folderOf(key: string): string {
   return `/${key.slice(0, Math.max(0, key.lastIndexOf('/')))}`
 }

@@ -10,9 +10,9 @@ import type { WriteParts } from './append'
 import { readStagedRows } from './stagedRows'
 
 /**
- * Commits the staged rows of a resync to history. One transaction stores their times, records the gap and advances the
- * cursor. Reading and hashing the rows happens before that in small batches, because a large cluster has gigabytes of
- * them and members must still be polled. An interruption at any point leaves the staged rows unchanged.
+ * Makes the rows that a resync staged above the cursor part of the history. One transaction stores their times, records
+ * the gap and advances the cursor. The rows are read and hashed beforehand in small batches, because there can be
+ * gigabytes and members must still be polled. An interruption at any point leaves the staged rows unchanged.
  */
 
 export interface ResyncEnd {
@@ -50,14 +50,14 @@ export async function finishResync(
     isDone = transactAsOwner((parts) => {
       const { epochs, summaries, counters } = parts
       const state = epochs.current(cluster.id, epoch)
-      // Retention may have written a link in the meantime. The links are then rebuilt after it.
+      // Retention may have extended the chain in the meantime. The loop then builds the links again.
       if (links !== null && !chain.write(links)) return false
       staged.storeTimes()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
         recordGap(parts, cluster.id, state, end.gap)
       }
       summaries.begin(state.id, state.cursor)
-      // Seals the first summary pages for these rows. Later appends seal the rest.
+      // Packs the first of these rows' summaries into pages. Later appends pack the rest.
       summaries.advance(state.id, end.through, changesPerSummaryPage)
       epochs.moveCursor(state.id, end.through, staged.first, staged.lastMs)
       counters.bump(cluster.id, 'changes', `${epoch}:${end.through}`)

@@ -6,8 +6,8 @@ import type { WriteParts } from './append'
 import { newestRows } from './liveKeys'
 
 /**
- * Stores one page of a resync. Its rows stay staged above the cursor until `finishResync` commits them to history. A
- * page can be repeated, even with different ordinals. Rows that are already stored are skipped.
+ * Stores one page of a resync, which reads the keyspace again. Rows above the cursor are only staged until
+ * `finishResync`. A page can be repeated, even with different ordinals, because rows that are stored are skipped.
  */
 export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },
@@ -48,7 +48,7 @@ function notStored(
     .from(`change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`)
   const found = keys.find(batch.cluster.id, batch.changes)
   const stored = newestRows(statements, epochId, found)
-  /** One key can have several late changes. */
+  /** The known changes of each key. It is a list, because one page can have several changes of the same key. */
   const taken = new Map<KeyRow, { revision: bigint; isDelete: boolean }[]>()
   const changes: ChangeInput[] = []
   for (const { item: change, key } of found) {

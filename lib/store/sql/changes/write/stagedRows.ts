@@ -19,7 +19,7 @@ export interface StagedRows {
 }
 
 const rowsPerBatch = 2_000
-/** A key's first version has its creation time. Later versions can show an earlier write's time, so they weigh less. */
+/** How far a row's timestamp is trusted. A first version has its creation time, but a later one can be outdated. */
 const weights = { first: 4, later: 1 } as const
 
 export async function readStagedRows(
@@ -57,7 +57,7 @@ export async function readStagedRows(
     )
   }
   const times = timesInOrder(claims, state.lastMs)
-  // If no object has a timestamp, it is only known that the objects existed at the end of the gap.
+  // If no object has a timestamp, the end of the gap is used, because the objects are known to have existed then.
   const timeOf = (index: number) => times?.[index] ?? state.lastMs ?? end.gap?.atMs ?? 0
 
   return {

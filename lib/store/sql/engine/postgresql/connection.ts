@@ -80,8 +80,7 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
 export function serveConnection(options: Settings): void {
   const { url, schema, readOnly, lockTimeoutMs, counters, responses, notifications } = options
   const counts = new Int32Array(counters)
-  // `read-write` is replaced by `primary`. The driver's own check would accept a standby and reject a read-only
-  // session.
+  // `read-write` becomes `primary`, because with it the driver would accept a standby and reject a read-only session.
   const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`

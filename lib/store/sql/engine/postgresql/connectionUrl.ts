@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { errorMessage, ScopeError } from '@/lib/core/errors'
 import type { Settings } from './messages'
 
-/** Client options of libpq and Prisma. The driver would send them to the server, which rejects them as unknown settings. */
+/** These libpq and Prisma options are removed. The driver would send them to the server, which rejects them. */
 const ignored =
   /^(connection_limit|pool_timeout|socket_timeout|statement_cache_size|pgbouncer|keepalives(_\w+)?|gssencmode|sslcompression|fallback_application_name)$/
 const fileVariables = { sslrootcert: 'PGSSLROOTCERT', sslcert: 'PGSSLCERT', sslkey: 'PGSSLKEY' }
@@ -13,7 +13,7 @@ const invalid = (message: string) =>
 
 /** Applies libpq's defaults and variables to a URL, and takes out what the driver does not understand. */
 export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings, 'url' | 'schema' | 'isPooled'> {
-  // The password can contain a question mark.
+  // The search for `?` starts at the path, because the password can contain a question mark.
   const at = url.indexOf('?', url.indexOf('/', url.indexOf('//') + 2))
   const search = new URLSearchParams(at < 0 ? '' : url.slice(at + 1))
   const schema = search.get('schema') || null

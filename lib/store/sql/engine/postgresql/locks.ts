@@ -1,20 +1,20 @@
 import type { SharedLock } from '../database'
 
 /**
- * The advisory locks that serialize writers. A transaction without a scope takes the writers' lock exclusively. A
- * transaction with a scope shares it, and waits only for others of the same scope.
+ * The advisory lock that serializes writers. A transaction without a scope (see ../database.ts) takes it exclusively. A
+ * transaction with a scope takes it in shared mode, and waits only for others of the same scope.
  */
 
 const writersLock = 7_310_579_628
 const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedLock, number>
-/** A paused process would keep its locks forever. This is shorter than a lease, so another collector can take over. */
+/** The server ends a paused process's transaction after this long, to free its locks before its lease expires. */
 const idleTransactionMs = 5_000
 
 const lock = (id: number) => `SELECT pg_advisory_xact_lock(${id})`
 
 /**
- * Later requests for a lock queue behind a waiting one. This gives up its place every half second, so one cluster's long
- * transaction does not stall the other clusters.
+ * Takes `writersLock` exclusively. A waiting request blocks all later ones, so this leaves the queue every half second.
+ * Otherwise, one cluster's long transaction would stall the other clusters.
  */
 const lockAllWriters = `DO $$ DECLARE patience text := current_setting('lock_timeout'); started timestamptz := clock_timestamp();
   BEGIN

@@ -8,7 +8,7 @@ export interface Settings {
   readonly url: string
   /** If null, the server's search path applies. */
   readonly schema: string | null
-  /** Whether a pooler can change the session between transactions. Null detects a pooler. */
+  /** Whether a pooler can change the session between transactions. If null, this is detected on connecting. */
   readonly isPooled: boolean | null
   readonly readOnly: boolean
   /** How long to wait for a lock that another transaction holds. */
@@ -73,8 +73,8 @@ export interface Failure {
 }
 
 /**
- * PostgreSQL text cannot contain NUL, but etcd keys can. NUL is stored as this character and "0". The character itself
- * is doubled.
+ * PostgreSQL text cannot contain NUL, but etcd keys can. NUL is stored as this character followed by "0". Where this
+ * character occurs in the text itself, it is doubled.
  */
 const escapeCharacter = '\u{10ffff}'
 

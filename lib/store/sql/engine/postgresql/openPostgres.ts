@@ -33,7 +33,7 @@ const cancelCheckMs = 200
 const statementsPerMessage = 64
 /** A full batch of rows is sent at once, so that the server stores it while the next one is built. */
 const rowsPerMessage = 256
-/** Limits pipelined statements and rows, because they take memory in three places. */
+/** After this many pipelined statements and rows, the caller waits for the server, so that memory stays bounded. */
 const maxPipelined = 5_000
 
 let thread: Worker | null = null

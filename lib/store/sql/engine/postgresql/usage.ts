@@ -4,8 +4,8 @@ import type { Row } from '../database'
 import { PostgresError } from './postgresError'
 
 /**
- * PostgreSQL does not report how full its files are, so this is estimated from each table's row count and width.
- * Indexes and TOAST data are assumed to be as full as their table. For full tables, the estimate is 93% to 96%.
+ * PostgreSQL does not report how full its files are, so that is estimated from each table's row count and width.
+ * Indexes and TOAST data count as equally full. A full table is estimated at 93% to 96%, so 93% counts as full.
  */
 
 const fullShare = 0.93
