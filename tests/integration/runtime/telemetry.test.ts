@@ -84,6 +84,7 @@ it('writes JSON logs and exports OTLP spans when configured, without keys, value
   await waitForSpan('alerts', 'store transaction')
   expect(exported()[0]?.headers['x-tenant']).toBe('us')
   expect(exported()[0]?.body).toContain('deployment.environment.name')
+  expect(exported().some(({ body }) => body.includes('"key":"http.route"'))).toBe(true)
 
   expect(await product.stop()).toBe(0)
   const log = product.output.map((line) => z.looseObject({ process: z.string() }).parse(JSON.parse(line)))
