@@ -10,7 +10,7 @@ import { causeHref, incidentHref, ruleHref, silenceHref } from '@/lib/contract/p
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { notifiedText } from './prepareAlerts'
 
-/** An alert's actions and delivery status. With `wholeRule`, a silence covers every alert of its rule. */
+/** Shows an alert's buttons and delivery status. With `wholeRule`, Silence covers all alerts of the same rule. */
 export function AlertActions({ alert, wholeRule = false }: { alert: Alert; wholeRule?: boolean }) {
   const { nowMs } = useRange()
   const [isAcknowledging, setIsAcknowledging] = useState(false)

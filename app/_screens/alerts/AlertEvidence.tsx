@@ -8,10 +8,10 @@ import { MaintenancePanel } from '../members/MaintenancePanel'
 import { AlertLeaderChanges } from './AlertLeaderChanges'
 import { ChangedBefore } from './ChangedBefore'
 
-/** An alert outlives a deleted rule, whose window is then unknown. */
+/** The window to use if the alert's rule has been deleted, so that its real window is unknown. */
 const FALLBACK_WINDOW_MS = 3_600_000
 
-/** Shows the evidence for the rule's topic. Key writes do not explain an election, so they are not shown for one. */
+/** Shows what may have caused the alert: key changes, leader changes or maintenance, depending on the rule's topic. */
 export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule | undefined }) {
   const maySeeMembers = useDenialReason('members') === null
   const topic = rule?.topic ?? (alert.leaderChangeTerm === null ? 'keys' : 'leadership')

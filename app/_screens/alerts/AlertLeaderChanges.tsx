@@ -16,7 +16,7 @@ import { causeTitle } from '../members/leaderChanges/Causes'
 
 const SHOWN = 8
 
-/** The changes that triggered the alert, and those that happened while it was active. Planned ones come last. */
+/** Lists the leader changes that triggered the alert or happened while it was active. Planned changes come last. */
 export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs: number }) {
   const { nowMs } = useRange()
   const [showsAll, setShowsAll] = useState(false)

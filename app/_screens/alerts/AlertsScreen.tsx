@@ -31,7 +31,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
       <Headline {...(firing.data === undefined ? { sentence: 'Alerts' } : summary)} />
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
-        {/* The resolved panel waits for the pending alerts above it, to avoid a layout shift. */}
+        {/* Render both panels after the pending alerts have loaded, so that the lower one does not jump. */}
         {!pending.isPending && (
           <div className="stack">
             <PendingPanel alerts={pending.data?.items ?? []} />

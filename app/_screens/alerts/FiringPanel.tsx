@@ -16,7 +16,7 @@ import { AlertChart } from './AlertChart'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
 import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
-/** Each chart needs a backtest request, so further groups are listed without a chart. */
+/** Only this many rules get a chart, because each chart costs a backtest request. */
 const CHARTS_LIMIT = 6
 /** The number of alerts per rule that are shown before the list is expanded. */
 const ROWS_SHOWN = 4

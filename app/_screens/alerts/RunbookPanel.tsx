@@ -1,7 +1,7 @@
 import { Panel } from '@/app/_ui/Panel'
 import type { Runbook } from '@/lib/contract'
 
-/** Notifications link to `#runbook`. The panel renders after the page has loaded, too late for the browser to scroll. */
+/** Scrolls to the runbook if the URL ends in `#runbook`. The panel renders too late for the browser to do that. */
 function scrollIfLinked(element: HTMLElement | null) {
   if (window.location.hash === '#runbook') element?.scrollIntoView({ block: 'center' })
 }

@@ -10,7 +10,7 @@ const MAX_SPAN_MS = 7 * 86_400_000
 const LEAD_IN_SHARE = 0.6
 const POINTS = 120
 
-/** The range is aligned to full minutes, so that a live page reuses the same query for a minute. */
+/** Returns the chart's time range in whole minutes, so that a live page reuses the same query for a minute. */
 export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: number): Span {
   const fromMs = Date.parse(alert.activeAt)
   const endMs = alert.endsAt === null ? nowMs : Math.min(nowMs, Date.parse(alert.endsAt) + 5 * 60_000)

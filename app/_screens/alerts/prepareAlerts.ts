@@ -7,7 +7,7 @@ import { highestSeverity, severitiesDescending, severityTone, unsuppressed } fro
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 }
 
-/** Sorts by severity, then newest first. Silenced and inhibited alerts come last. */
+/** Sorts by severity, then newest first. Alerts that are silenced or superseded by a more severe one come last. */
 export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const suppressedRank = (one: Alert) => (one.silencedBy === null && one.supersededBy === null ? 0 : 1)
   return [...alerts].sort(

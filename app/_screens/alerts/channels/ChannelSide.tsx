@@ -3,7 +3,7 @@
 import { useChannels } from '@/app/_client/queries'
 import { ChannelForm } from './ChannelForm'
 
-/** The form of the channel with this ID, or of a `new` one. A created channel stays open so that it can be tested. */
+/** Shows a channel's form, or an empty one if `id` is `new`. A created channel stays open, so that it can be tested. */
 export function ChannelSide({ id, onOpen }: { id: string; onOpen: (id: string | null) => void }) {
   const channel = useChannels().data?.find((one) => one.id === id) ?? null
   if (channel === null && id !== 'new') return null

@@ -13,7 +13,7 @@ export interface QuietFieldsProps {
   readonly errorOf: (field: string) => string | null
 }
 
-/** Edits a channel's quiet hours. Notifications are delayed until they end. */
+/** Edits a channel's quiet hours, during which its notifications are held back. */
 export function QuietFields({ hours, onChange, errorOf }: QuietFieldsProps) {
   const set = (index: number, part: Partial<QuietHours>) =>
     onChange(hours.map((one, at) => (at === index ? { ...one, ...part } : one)))

@@ -31,7 +31,7 @@ interface BacktestPanelProps {
   readonly rule: AlertRuleInput
   readonly unit: string
   readonly onUnit: (unit: string) => void
-  /** Null if the rule is read-only. */
+  /** Called when the user drags or picks a threshold. Null if the rule is read-only. */
   readonly onThreshold: ((index: number, value: number) => void) | null
 }
 

@@ -6,7 +6,7 @@ import { incidentHref } from '@/lib/contract/plain'
 import { severityTone } from '@/lib/format/severity'
 import type { FiringRow } from './prepareBacktest'
 
-/** More firings than this indicate a noisy rule, which the total above the table already shows. */
+/** The most firings to list. More would only show that the rule is noisy, as the total above the table does. */
 const SHOWN = 50
 
 interface FiringsTableProps {

@@ -115,7 +115,7 @@ function MetricFields({
   )
 }
 
-/** Two more controls choose among the leader churn states, so the list offers only one of them. */
+/** The options for a "Cluster state" rule. The leader-change variants share one option, and two controls refine it. */
 const stateOptions = alertStates
   .filter((state) => state === 'leader-changes' || churnOf({ kind: 'state', state }) === undefined)
   .map((value) => ({ value, label: alertStateLabels[value] }))

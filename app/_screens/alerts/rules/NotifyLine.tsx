@@ -9,11 +9,11 @@ import { matchingChannels } from './matchingChannels'
 interface NotifyLineProps {
   readonly cluster: string
   readonly draft: AlertRuleInput
-  /** Receives a channel ID, or `new`. */
+  /** Opens the form of the channel with this ID, or an empty form for `new`. */
   readonly onOpenChannel: (id: string) => void
 }
 
-/** Shows which channels would receive the rule's alerts. Channels select alerts; a rule does not name channels. */
+/** Shows the channels that would receive the rule's alerts. A rule names no channels: each channel has a filter. */
 export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
   const mayAdd = useDenialReason('createChannel') === null
   const { data: channels } = useChannels({ enabled: useDenialReason('channels') === null })

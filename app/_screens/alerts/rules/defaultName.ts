@@ -2,7 +2,7 @@ import type { AlertMeasure } from '@/lib/contract'
 import { measureText } from './ruleText'
 import { templateOf } from './templates'
 
-/** A valid and unused name for a rule that was left unnamed. It omits the threshold, which may be edited later. */
+/** Returns a valid, unused name for an unnamed rule. The name omits the threshold, which may be edited later. */
 export function defaultName(measure: AlertMeasure, taken: readonly string[]): string {
   const subject = templateOf(measure)?.title ?? measureText(measure, '')
   const base = subject.replace(/^[^A-Za-z]+|[^\w .:()%/-]/g, '').slice(0, 110) || 'Custom rule'

@@ -13,7 +13,7 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-/** Starts from the template that the URL names, or from the query of a chart. */
+/** Builds a new rule from the URL: from a chart's query if `metric` is set, or else from the template in `for`. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
   const metric = search.get('metric')
   if (metric !== null) {
@@ -58,7 +58,7 @@ export function freeSeverity(draft: AlertRuleInput): Severity | null {
   return severities.find((one) => draft.thresholds.every(({ severity }) => severity !== one)) ?? null
 }
 
-/** A starting value for an added severity: stricter than the others for critical, more lenient otherwise. */
+/** Suggests the value of an added threshold. A critical one is harder to reach than the rest, and any other easier. */
 export function suggestedThreshold({ comparison, thresholds }: AlertRuleInput, severity: Severity): number {
   const values = thresholds.map(({ value }) => value)
   const isHigher = comparison.startsWith('<') !== (severity === 'critical')

@@ -9,7 +9,7 @@ import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } fr
 
 const MAX_LINES = 8
 const DEFAULT_INTERVAL_MS = 60_000
-/** Finer evaluation intervals for short ranges, closer to the live engine's. Longer ranges use one minute. */
+/** A short range is evaluated at a shorter interval, closer to the alert engine's. Longer ranges use one minute. */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
   [12 * 3_600_000, 30_000],
@@ -18,7 +18,7 @@ const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] 
 export const lookbacks = ['1h', '24h', '7d', '30d'] as const
 export type Lookback = (typeof lookbacks)[number]
 
-/** The end is aligned to a minute, or to 15 s for the last hour, so that an open page refetches only that often. */
+/** Returns the range to backtest. Its end is rounded down, so that an open page refetches only every 15 or 60 s. */
 export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Span {
   const gridMs = lookback === '1h' ? 15_000 : 60_000
   const toMs = Math.floor(nowMs / gridMs) * gridMs
@@ -70,7 +70,7 @@ export function backtestSummary(result: BacktestResponse, lookback: Lookback): {
   }
 }
 
-/** If the data starts well after the range does, notes when it starts, because no alert could fire before that. */
+/** Returns a note if the data starts well after the start of the range, because no alert could fire without data. */
 function missingDataNote(result: BacktestResponse): string {
   const measured = (result.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
@@ -127,7 +127,7 @@ export interface FiringRow {
   readonly leaderChange: LeaderChange | null
 }
 
-/** A leader change up to this long before a firing is still associated with it. */
+/** A firing is shown with a leader change that happened up to this long before the alert became active. */
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */

@@ -59,7 +59,7 @@ export function measureText(measure: AlertMeasure, expression: string): string {
   }
 }
 
-/** Removes the job matchers that every selector of the PromQL contains. */
+/** Shortens a PromQL expression for display by removing the `job` matchers, which every selector repeats. */
 export const shortExpression = (expression: string): string =>
   expression.replace(/job[=!]~"[^"]*"(, )?/g, '').replaceAll('{}', '')
 

@@ -1,6 +1,6 @@
 import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
 
-/** Starting points for a rule. A threshold only makes sense for its own measure, so the two always change together. */
+/** When a rule fires. A threshold only makes sense for its own measure, so a template replaces both together. */
 export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
 
 const MINUTE_MS = 60_000
@@ -14,11 +14,11 @@ interface StateDefaults {
   readonly comparison?: Comparison
   readonly value?: number
   readonly forMs?: number
-  /** Only set for the states that count over a window. */
+  /** Set only for values that are counted over a time window. */
   readonly windowMs?: number
 }
 
-/** Unless listed here, a state fires as soon as it is above 0. */
+/** The default condition for each "state", a value that etcdscope computes. An unlisted state fires above 0. */
 const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
   'leader-changes': { value: 3, windowMs: HOUR_MS },
   'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },
@@ -91,7 +91,7 @@ export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> =
 
 const ruleFunctions = ['last', 'avg', 'min', 'max', 'rate', 'p50', 'p90', 'p99'] as const
 
-/** A chart's query as a condition for each member. The user sets the threshold on the preview. */
+/** Converts a chart's query to a condition per member. The user then sets the threshold in the rule's preview. */
 export function metricCondition(metric: string, chartAgg: string | null, match: string | null): Condition {
   const where = (match?.split(',') ?? []).map((filter) => {
     const [name = '', value = ''] = filter.split('=')
@@ -104,7 +104,7 @@ export function metricCondition(metric: string, chartAgg: string | null, match: 
   return agg === 'min' ? condition(measure, '<', 1, 5 * MINUTE_MS) : condition(measure, '>', 0, 5 * MINUTE_MS)
 }
 
-/** `id` is the value of the `for` URL parameter. The first template is the default. */
+/** The starting points for a new rule. The `for` URL parameter selects one by `id`, and the first is the default. */
 export const templates = [
   {
     id: 'leader-changes',
@@ -167,6 +167,6 @@ function subjectOf(measure: AlertMeasure): string | undefined {
   return measure.kind === 'metric' ? measure.metric : undefined
 }
 
-/** Finds the template with the same subject, regardless of the window and the thresholds. */
+/** Finds the template that measures the same thing, regardless of the window and the thresholds. */
 export const templateOf = (measure: AlertMeasure) =>
   templates.find((template) => subjectOf(template.condition.measure) === subjectOf(measure))

@@ -17,7 +17,7 @@ const suffixes: Readonly<Record<string, readonly [suffix: string, factor: number
   '1/s': ['/s', 1],
 }
 
-/** Parses a value to the API's unit, which also applies if there is no suffix. Returns null if it is invalid. */
+/** Parses text to a number in the API's `unit`. A bare number is taken to be in that unit. Returns null if invalid. */
 export function parseThreshold(text: string, unit: string): number | null {
   const [, sign = '', digits = '', suffix = ''] =
     /^\s*(-?)(\d+(?:[.,]\d+)?(?:e-?\d+)?)\s*(\D.*?)?\s*$/i.exec(text) ?? []

@@ -3,7 +3,7 @@ import { useAlertRules } from '@/app/_client/queries'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { needsKubernetes } from './templates'
 
-/** The rules of a cluster, without the built-in ones for Kubernetes if it has none. */
+/** Returns a cluster's rules. The built-in Kubernetes rules are left out if the cluster has no Kubernetes data. */
 export function useClusterRules(cluster: string) {
   const query = useAlertRules(cluster)
   const hasKubernetes = useHasKubernetes(cluster)
