@@ -27,7 +27,7 @@ interface CompareControlsProps {
   readonly onNoise: (on: boolean) => void
   /** The number of differences that are hidden as noise. */
   readonly hidden: number
-  /** Hides an empty prefix field, which is not needed once a namespace is selected. */
+  /** When true, the prefix field is hidden while it is empty, because the namespace already narrows the keys. */
   readonly hasNamespace: boolean
   readonly children: ReactNode
 }

@@ -12,7 +12,7 @@ interface ExportLinksProps {
   readonly what: KeyName | { readonly prefix: string }
   readonly at: string
   readonly epoch?: number | undefined
-  /** Labels the point in time on pages that show several, such as "at 12:04:11". */
+  /** Added to the YAML link's label, such as "at 12:04:11", on pages that show several points in time. */
   readonly when?: string | undefined
 }
 

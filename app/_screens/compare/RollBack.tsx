@@ -8,7 +8,7 @@ import './rollBack.css'
 
 const RollBackSteps = dynamic(async () => (await import('./RollBackSteps')).RollBackSteps, { ssr: false })
 
-/** `when` names the target state, such as "14:02:11". */
+/** A button that opens the rollback dialog. `when` is the point in time for the dialog's title, such as "14:02:11". */
 export function RollBack({ when, ...target }: RollBackTarget & { readonly when: string }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [isOpen, setOpen] = useState(false)

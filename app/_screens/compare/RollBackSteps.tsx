@@ -51,7 +51,7 @@ export function RollBackSteps(target: RollBackTarget) {
 function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBackTarget, { named: KeyName }>) {
   const key = keyParams(named)
   const isCurrentEpoch = useCluster(cluster).data?.epoch === epoch
-  // To compare a version from an earlier epoch with the current one, it must be identified by time, not by revision.
+  // A version from an earlier epoch is identified by its time, because its revision means nothing in the current one.
   const query = useDiff(cluster, { ...key, from: 'now', to: isCurrentEpoch ? at : time })
   const { data } = query
   const rows = useMemo(() => (data === undefined ? [] : parseUnified(data)), [data])
@@ -100,7 +100,7 @@ interface TransactionProps {
   readonly children: ReactNode
 }
 
-/** Loads the file first, so that the dialog can show which keys it omits and whether one transaction is enough. */
+/** Shows an `etcdctl txn` rollback. It loads the file first, to list omitted keys and to choose the command. */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what, at, epoch],

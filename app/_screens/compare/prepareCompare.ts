@@ -27,7 +27,7 @@ export function formatCounts(
   return `${more ? 'At least ' : ''}${parts.join(', ')}`
 }
 
-/** Heartbeats, status updates and rewrites are real differences, but users rarely look for them. */
+/** Whether a difference is hidden by default. Users rarely look for heartbeats, status updates and rewrites. */
 export function isNoise(item: CompareItem): boolean {
   return item.significance !== 'spec' && item.significance !== 'metadata'
 }

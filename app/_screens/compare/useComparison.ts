@@ -73,8 +73,8 @@ function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, ot
 }
 
 /**
- * Returns the start of a history that has one epoch and no gaps, where any later time can be compared. Otherwise
- * returns null, and the server must be queried.
+ * Returns the first recorded time if the history has one epoch and no gaps, so that any later time can be compared.
+ * Otherwise returns null, and the caller must ask the server which times are recorded.
  */
 function continuousSince(cluster: Cluster | undefined): number | null {
   if (cluster === undefined || cluster.firstTime === null) return null
@@ -87,9 +87,9 @@ interface DefaultCompareTimes {
 }
 
 /**
- * Adds `from` and `to` to a URL that has no `from`: the earliest recorded time in the range, and the end of the range.
- * Also returns them, because the URL updates asynchronously. Returns null until they are known and once the URL has
- * them.
+ * If the URL has no `from`, sets it to the earliest recorded time in the range, and `to` to the end of the range.
+ * Returns both times while the asynchronous URL update is pending. Returns null before they are known and after the
+ * update.
  */
 export function useDefaultCompareTimes(cluster: string): DefaultCompareTimes | null {
   const [from] = useUrlParam('from')

@@ -68,8 +68,8 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
 }
 
 /**
- * Returns a range that covers all history for a search, and otherwise one that includes the latest matching change.
- * Returns null if the default range is sufficient.
+ * Widens the default time range: to all history for a search, and otherwise back to the latest matching change. Returns
+ * null if the default range is already wide enough.
  */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()

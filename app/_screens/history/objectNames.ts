@@ -4,7 +4,7 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 
 /** Display names for objects, such as "Deployment checkout shop". A plain key is displayed as it is. */
 
-/** Kinds that cannot be derived from their resource name by the rule below. */
+/** The kinds that `kindLabelOfResource` cannot derive from their resource name. */
 const irregular: Readonly<Record<string, string>> = {
   apiservices: 'APIService',
   certificatesigningrequests: 'CertificateSigningRequest',

@@ -21,7 +21,6 @@ export function PointInTimeControl({
   cluster: string
   shown: SelectedPoint
   prefix: string
-  /** Whether to show the "Back to now" button. */
   showBackToNow?: boolean
 }) {
   const { nowMs } = useRange()

@@ -17,7 +17,7 @@ interface PointInTimeMenuProps {
 
 const GAPS_SHOWN = 3
 
-/** Offers now, a typed revision or time, and the ends of the page's time range. Also lists the latest gaps. */
+/** Lets the user choose the present, a typed revision or time, or an end of the time range. Lists the latest gaps. */
 export function PointInTimeMenu({ cluster, shown, onChoose }: PointInTimeMenuProps) {
   const { span, following, nowMs } = useRange()
   const [typed, setTyped] = useState(shown.point.kind === 'revision' ? shown.point.revision : '')

@@ -55,7 +55,7 @@ export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   )
 }
 
-/** Remounted for each key, so that the placeholder shown while another time loads never belongs to another key. */
+/** Loads and shows the value. The caller remounts it for each key, so that it never shows the previous key's value. */
 function Content({ cluster, name, shown }: Omit<ValuePanelProps, 'onClose'>) {
   const value = useQuery(valueQuery(cluster, name, { at: shown.at }))
   const { error, data } = value

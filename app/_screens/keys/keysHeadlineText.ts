@@ -2,7 +2,7 @@ import { formatBytes, plural } from '@/app/_client/format'
 import type { Level } from './keysQueries'
 import { levelTotals } from './prepareTree'
 
-/** Formats the number and size of the keys. Says "More than" if the level is only partly loaded. */
+/** Formats the number and size of the keys. Starts with "More than" if the tree's top level is only partly loaded. */
 export function keysHeadlineText(level: Level, prefix: string): string {
   const { keys, valueBytes, more } = levelTotals(level)
   const under = prefix === '' ? '' : ` under ${prefix}`

@@ -19,7 +19,7 @@ export interface BranchName {
   readonly prefixBase64?: string | undefined
 }
 
-/** A stable ID for maps and URLs. The two forms cannot collide, because text ends in "/" and base64url has none. */
+/** A branch's ID in maps and URLs. Text and base64url IDs cannot collide, because only text IDs end in "/". */
 export const branchId = ({ prefix, prefixBase64 }: BranchName): string =>
   prefixBase64 === undefined ? prefix : `base64:${prefixBase64}`
 
@@ -28,6 +28,7 @@ export function branchOfId(id: string): BranchName {
   return base64 === undefined ? { prefix: id } : { prefix: '', prefixBase64: base64 }
 }
 
+/** The loaded children of one branch of the key tree. */
 export interface Level {
   /** The parent of `items`. It is deeper than the requested branch if single-child levels were skipped. */
   readonly base: BranchName

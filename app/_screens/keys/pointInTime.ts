@@ -44,7 +44,7 @@ export function parseTypedPointInTime(typed: string, nowMs: number): PointInTime
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 
-/** Returns the end of the nearest recorded range that is closest to the requested point, or null if there is none. */
+/** Returns the end of `nearest`, a recorded range that the server suggests, that is closer to `point`. Null if none. */
 export function nearestRecordedPoint(
   point: PointInTime,
   nearest: Problem['nearest'],

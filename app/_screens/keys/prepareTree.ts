@@ -9,7 +9,7 @@ interface Node {
   readonly id: string
   readonly label: EscapedText
   readonly valueBytes: number
-  /** The node's fraction of the value bytes in the loaded part of its level. */
+  /** The node's share of the value bytes of itself and its loaded siblings, from 0 to 1. */
   readonly share: number
 }
 export interface BranchNode extends Node {

@@ -11,7 +11,7 @@ export interface SelectedPoint {
   readonly point: PointInTime
   /** The point as an API parameter. */
   readonly at: string
-  /** The newest recorded revision at this point, or null while it is unknown. `writtenAt` is its time. */
+  /** The newest recorded revision at this point, or null while it is unknown. `writtenAt` is that revision's time. */
   readonly revision: string | null
   readonly writtenAt: string | null
   readonly set: (point: PointInTime) => void

@@ -16,7 +16,7 @@ export function tabsOf(encoding: ResponseOf<'value'>['encoding']): readonly Valu
   return encoding === 'text' ? ['raw', 'hex'] : ['hex', 'raw']
 }
 
-/** Tab names that links from earlier versions use. */
+/** Maps the tab names of earlier etcdscope releases to current tabs, so that old links still work. */
 const legacyTabNames: Readonly<Record<string, ValueTab>> = { yaml: 'decoded', json: 'decoded', text: 'raw' }
 
 export function tabOf(encoding: ResponseOf<'value'>['encoding'], requested: string | null): ValueTab {
@@ -52,7 +52,7 @@ export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers
   return splitLongLines(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
-/** Returns the decoded value as file content. YAML block scalars depend on the final line break. */
+/** Returns the decoded value as text. It ends in a line break, because a final YAML block scalar depends on that. */
 export const decodedText = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): string =>
   `${codeText(decodedLines(value, tab, managers))}\n`
 

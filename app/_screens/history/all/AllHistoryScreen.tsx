@@ -33,7 +33,7 @@ const clusterColumn: Column<LogRow> = {
   cell: (row) => <b>{clusterOf(row)}</b>,
   text: clusterOf,
 }
-/** Makes room for the cluster column. The omitted columns are available on each cluster's own history page. */
+/** Drops two columns to make room for the cluster column. Each cluster's own history page still has them. */
 const columns = changeColumns
   .filter(({ id }) => id !== 'op' && id !== 'manager')
   .toSpliced(1, 0, clusterColumn)

@@ -96,7 +96,7 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
 /** Omits `system:authenticated`, which every signed-in user belongs to. */
 const groupsOf = ({ groups }: AuditRequestItem) => groups.filter((group) => group !== 'system:authenticated').join(', ')
 
-/** Only the last address comes from the connection. The others come from headers that the client can set. */
+/** Shows who sent a request. Only the last address is verified. The others come from headers that the client sets. */
 function Requester({ request }: { request: AuditRequestItem }) {
   const forwarded = request.from.slice(0, -1)
   return (

@@ -41,7 +41,7 @@ export function ObjectName({
   )
 }
 
-/** Marks a time that was not observed as an estimate. */
+/** Shows the time of a change, marked with ≈ if it is an estimate because the change was not observed live. */
 export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
   if (change.atSource === 'observed') return <Time value={change.at} as={as} />
   const tooltip = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`

@@ -9,7 +9,7 @@ export interface EntryChange {
   readonly state: 'equal' | 'replaced' | 'added' | 'removed'
 }
 
-/** Returns null if either side has no recorded entries. Older history has only a fingerprint of the whole value. */
+/** Compares two versions of a Secret by entry. Returns null for older history, which has no per-entry fingerprints. */
 export function prepareEntries(diff: Pick<DiffResponse, 'before' | 'after'>): readonly EntryChange[] | null {
   const [old, now] = [entriesOf(diff.before), entriesOf(diff.after)]
   if (old === null || now === null || old.size + now.size === 0) return null
@@ -20,7 +20,7 @@ export function prepareEntries(diff: Pick<DiffResponse, 'before' | 'after'>): re
   })
 }
 
-/** Parses the entry lines after the header. A missing value has no entries. A header alone means they are unknown. */
+/** Parses a redacted Secret: a header line, then one line per entry. Returns null if only the header was recorded. */
 function entriesOf(printed: string): ReadonlyMap<string, string> | null {
   const lines = printed.split('\n').filter((line) => line !== '')
   if (lines.length === 1) return null

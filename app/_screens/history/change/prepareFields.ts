@@ -14,7 +14,7 @@ export interface FieldChanges {
   readonly fields: readonly FieldChange[]
   /** The number of server-managed fields that changed. They change with every write, so they are not listed. */
   readonly unimportant: number
-  /** The number of fields omitted because of the limit. */
+  /** The number of changed fields that are left out because they exceed `MAX_FIELDS`. */
   readonly more: number
 }
 

@@ -96,7 +96,7 @@ function prefixSuffixDiff(before: string, after: string): WordDiff {
   return { before: cut(before), after: cut(after) }
 }
 
-/** Merges adjacent parts with the same state. A space between two changed words counts as changed. */
+/** Merges adjacent parts that are both changed or both unchanged. A space between changed words counts as changed. */
 function mergeParts(parts: readonly WordPart[]): readonly WordPart[] {
   const out: { text: string; changed: boolean }[] = []
   parts.forEach((part, index) => {

@@ -29,13 +29,13 @@ const offeredFilters: readonly FilterName[] = [
 ]
 const kubernetesFilters: readonly FilterName[] = ['namespace', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
-/** The top writers query counts the values of these filters over the whole time range. */
+/** The filters whose suggested values come from the top writers query, with a count over the whole time range. */
 type CountedFilter = 'resource' | 'namespace' | 'manager'
 const isCounted = (name: ListFilter): name is CountedFilter => name !== 'op' && name !== 'significance'
 
 /**
- * Adds a filter to the change log and suggests values from the time range. A null `cluster` means all clusters, for
- * which values are not counted and must be typed.
+ * The menu that adds a filter to the change log. It suggests values that occur in the time range. If `cluster` is null,
+ * the log covers all clusters and the user must type the values.
  */
 export function AddFilter({ cluster, actions }: { cluster: string | null; actions: FilterActions }) {
   const hasKubernetes = useHasKubernetes(cluster)

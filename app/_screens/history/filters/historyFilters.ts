@@ -81,7 +81,7 @@ export function hidesNoise(filters: HistoryFilters): boolean {
   return filters.lists.significance.length === 0 && shownSignificances(filters) !== null
 }
 
-/** Whether no filter other than significance is set, so that the cluster-wide totals apply. */
+/** Whether significance is the only filter. The server's totals for the whole cluster then match the log. */
 export function isClusterWide(filters: HistoryFilters): boolean {
   const { resource, namespace, manager, op } = filters.lists
   const lists = [resource, namespace, manager, op]

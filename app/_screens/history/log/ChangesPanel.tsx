@@ -37,7 +37,7 @@ interface ChangesPanelProps {
   readonly onOpen: (change: Change) => void
 }
 
-/** Without an audit log only the field manager is known. With one, the more useful author column replaces it. */
+/** The author is known only from an audit log. With an audit log, the author column replaces the manager column. */
 const columnsWithoutAuthor = changeColumns.filter(({ id }) => id !== 'by')
 const plainKeyColumns = columnsWithoutAuthor.filter(({ id }) => id !== 'manager')
 const columnsWithAuthor = changeColumns.map((column) =>
@@ -110,8 +110,7 @@ function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
   const leaders = useLeaderChanges(cluster, params).data
   const items = query.data?.items
   const last = items?.[items.length - 1]
-  // Drop rows once the range has moved past them. Until then, keep `fromMs` constant so that clock ticks reuse the
-  // memo.
+  // Until a row falls out of the range, `fromMs` stays 0, so that clock ticks do not invalidate the memo below.
   const isLastOutOfRange = last !== undefined && Date.parse(last.at) < span.fromMs
   const fromMs = isLastOutOfRange ? span.fromMs : 0
   const more = query.data !== undefined && query.data.nextCursor !== null
@@ -171,9 +170,9 @@ interface FootProps {
   readonly cluster: string
   readonly read: number
   readonly histogram: ChangeHistogram | null
-  /** Set when loading the next older page has failed. */
+  /** Retries loading the next older page. Null unless that page has failed to load. */
   readonly onRetry: (() => void) | null
-  /** The number of hidden noise writes, or null if noise is shown. */
+  /** The number of hidden heartbeat and status writes, or null if they are shown. */
   readonly hidden: number | null
   readonly onShow: () => void
 }

@@ -7,7 +7,7 @@ import { Menu, MenuItem, MenuLabel } from '@/app/_ui/Menu'
 import { download } from '@/app/_ui/SaveButton'
 import { presetNames, presets } from '@/lib/contract/plain'
 
-/** The server streams the file, so it has every matching change and not only the rows on screen. */
+/** Downloads the change log. The server builds the file, so it has every matching change, not only the loaded ones. */
 export function ExportMenu({ cluster, params }: { cluster: string; params: Query<'changes'> }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const save = (query: Query<'exportChanges'>) => download(endpointHref('exportChanges', { cluster, ...query }))

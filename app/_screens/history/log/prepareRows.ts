@@ -11,9 +11,7 @@ export type LogRow =
 
 export interface PrepareRowsInput {
   readonly changes: readonly Change[]
-  /**
-   * True if older changes are not loaded yet. Leader changes and gaps before the last loaded change are then omitted.
-   */
+  /** True if older changes are still to be loaded. Leader changes and gaps from that older period are omitted. */
   readonly more: boolean
   readonly leaders: readonly LeaderChange[]
   readonly gaps: readonly ChartGap[]
@@ -25,7 +23,7 @@ interface TimedRow {
   readonly row: LogRow
 }
 
-/** Caches rows, because changes are immutable and each new one would otherwise rebuild up to 100,000 rows. */
+/** Caches the row of each immutable change. Otherwise every new change would rebuild up to 100,000 rows. */
 const rowCache = new WeakMap<Change, TimedRow>()
 function rowOf(change: Change): TimedRow {
   const row = rowCache.get(change) ?? {
@@ -51,7 +49,7 @@ export function prepareRows({ changes, more, leaders, gaps, fromMs }: PrepareRow
   return rows
 }
 
-/** A gap ends at the time of the first change after it, so it is moved back slightly to sort below that change. */
+/** Builds the leader change and gap rows. A gap is dated 0.5 ms early, so it sorts below the change that ended it. */
 function spanningRows(leaders: readonly LeaderChange[], gaps: readonly ChartGap[]): readonly TimedRow[] {
   const all: TimedRow[] = [
     ...leaders.map((leader) => ({

@@ -17,14 +17,14 @@ const BARS = 90
 
 export interface HistogramResult {
   readonly histogram: ChangeHistogram | null
-  /** The number of noise writes in the whole time range, regardless of filters. Null while it is unknown. */
+  /** The number of heartbeat and status writes in the time range, regardless of filters. Null while it is unknown. */
   readonly hiddenNoise: number | null
   readonly stepMs: number
 }
 
 /**
- * Counts the matching changes by category and time. Uses the log if it is fully loaded, and otherwise a rate-limited
- * query for up to MAX_COUNTED changes. Beyond that, an unfiltered log uses the server's totals.
+ * Counts the matching changes by category and time. If the log is not fully loaded, a rate-limited query fetches up to
+ * MAX_COUNTED changes to count. If there are even more and no filter is set, the server's totals are used.
  */
 export function useHistogram(
   cluster: string,

@@ -11,8 +11,8 @@ import { objectHref } from '@/lib/contract/plain'
 const kinds: Readonly<Record<string, 'ConfigMap' | 'Secret'>> = { configmaps: 'ConfigMap', secrets: 'Secret' }
 
 /**
- * Shows which configuration version running containers started with, as inferred from timestamps. For a ConfigMap or
- * Secret, lists the containers that read it. For a Pod, lists everything that it reads.
+ * Shows which version of a ConfigMap or Secret each running container started with, as inferred from timestamps. For a
+ * ConfigMap or Secret, lists the containers that read it. For a Pod, lists everything that the Pod reads.
  */
 export function ConfigAtStart({ cluster, named }: { cluster: string; named: Change }) {
   const { resource, namespace, name } = named

@@ -19,7 +19,7 @@ import { nearbyRows } from './prepareNearby'
 const WINDOW_MS = 60_000
 const MAX_CHANGES = 500
 const LIVE_EVERY_MS = 1000
-/** Allows for the lag between etcd and the recorded history. */
+/** How long to wait after the window ends before it counts as complete, because recording lags behind etcd. */
 const RECORDING_LAG_MS = 5000
 
 /** Other configuration changes in the same namespace or under the same prefix, within a minute of a version. */

@@ -16,7 +16,7 @@ export type BlameItem =
   | { readonly kind: 'fold'; readonly id: string; readonly name: string; readonly lines: number }
 
 export type BlameLine = BlameResponse['lines'][number]
-/** 3 is the newest version in this value. 0 is the oldest, or a line older than the versions that were examined. */
+/** The shade of a line, from 3 for the newest version to 0 for the oldest or for one that was not examined. */
 export type Age = 0 | 1 | 2 | 3
 
 export interface BlameOptions {

@@ -117,7 +117,7 @@ const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"
 
 const serverManagedFields = ['managedFields', 'resourceVersion', 'selfLink'] as const
 
-/** Returns the server-managed field of each row, or null. Assumes Kubernetes YAML with two-space indentation. */
+/** Names the server-managed field that each row belongs to, or null. Assumes Kubernetes YAML indented by two spaces. */
 export function serverManagedSections(rows: readonly LineRow[]): readonly (string | null)[] {
   const of = (side: 'left' | 'right') => sectionsOfSide(rows.map((row) => row[side]?.text ?? null))
   const left = of('left')

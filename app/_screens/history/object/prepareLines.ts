@@ -22,7 +22,7 @@ type Texts = Pick<DiffResponse, 'before' | 'after' | 'unified'>
 
 /** Larger blocks are paired by position, because matching by field name is quadratic. */
 const MAX_MATCHED_LINES = 300
-/** At its limits, the server returns one hunk around all differences. Blocks of this size are diffed again. */
+/** Blocks of at least this many lines are diffed again, because the server sends a very large diff as one hunk. */
 const MIN_REFINED_LINES = 100
 const MAX_EDITS = 2000
 const REFINE_TIMEOUT_MS = 150
@@ -180,7 +180,7 @@ export interface DiffCounts {
   readonly unimportant: number
 }
 
-/** Rows that have a server-managed field in `sections` are counted separately, whether or not they are folded. */
+/** Counts changed lines. Rows that `sections` marks as server-managed are counted separately, folded or not. */
 export function countLines(rows: readonly LineRow[], sections: readonly (string | null)[] = []): DiffCounts {
   let added = 0
   let removed = 0

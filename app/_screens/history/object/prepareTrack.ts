@@ -77,7 +77,7 @@ export function nearestVersion(
   return nearest?.version ?? null
 }
 
-/** The idle time after the newest version is omitted if the key's age exceeds its active period by this factor. */
+/** The axis ends at the newest version, not now, if the key is this many times older than its versions span. */
 const IDLE_FACTOR = 20
 /** The padding at both ends as a fraction of the span, so that the handles are not clipped. */
 const PADDING = 0.02
@@ -93,7 +93,7 @@ export function allVersionsSpan(versions: readonly Change[], nowMs: number): Spa
   return { fromMs: fromMs - length * PADDING, toMs: fromMs + length * (1 + PADDING) }
 }
 
-/** Defaults to the page's time range, unless it contains fewer than two versions of the key. */
+/** Chooses the timeline's span. The default is the page's range, or all versions if the range has fewer than two. */
 export function trackSpan(
   versions: readonly Change[],
   range: Span,
@@ -117,7 +117,7 @@ export interface LabelSide {
 /** The maximum width of a handle's label. */
 const LABEL_PX = 200
 
-/** Points the labels outwards if there is room, otherwise inwards. If they overlap, To moves to the second line. */
+/** Places the From and To labels outside the handles if there is room. If they overlap, To moves to a second line. */
 export function labelSides(
   from: number | null,
   to: number | null,

@@ -23,7 +23,7 @@ export interface VersionPair {
   readonly missing: boolean
 }
 
-/** Resolves the pair in the URL against `versions` (newest first). Defaults to the newest configuration change. */
+/** Finds the URL's From and To in `versions` (newest first). The default pair is the newest configuration change. */
 export function selectVersionPair(
   versions: readonly Change[],
   fromText: string | null,

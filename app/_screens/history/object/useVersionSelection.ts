@@ -7,11 +7,11 @@ import { formatChangeId } from '../changeId'
 import { type End, selectVersionPair, type VersionPair } from './prepareVersions'
 
 export interface VersionSelection {
-  /** The versions that the handles show. They update immediately during a drag. */
+  /** The versions at the timeline's From and To handles. They update immediately during a drag. */
   readonly ends: VersionPair
-  /** The versions in the URL, which are the ones compared. A drag therefore requests only one diff, when it ends. */
+  /** The versions in the URL, whose diff is shown. They change only when a drag ends, so a drag costs one request. */
   readonly compared: VersionPair
-  /** Selects a version. If it passes the other end, that end moves too, so that From stays older than To. */
+  /** Selects a version as From or To. The other end moves too if that is needed to keep From older than To. */
   readonly set: (end: End, version: Change, entry?: 'push' | 'replace') => void
   /** Moves a handle without updating the URL. */
   readonly preview: (end: End, version: Change) => void

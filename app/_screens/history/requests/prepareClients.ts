@@ -6,7 +6,7 @@ import { shortUser } from '@/lib/format/author'
 type Client = ResponseOf<'clients'>['items'][number]
 
 export const minuteMs = 60_000
-/** More segments in a stacked bar are hard to distinguish. */
+/** Only this many clients are charted, because more segments in a stacked bar are hard to tell apart. */
 const maxChartedClients = 6
 
 export const requestLabel = ({
@@ -15,7 +15,7 @@ export const requestLabel = ({
   everywhere,
 }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string => `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
-/** Kubernetes controllers share one binary, so they are identified by their service accounts. */
+/** Names a client by its program. Kubernetes controllers share one program, so their service account is used. */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
   user.startsWith('system:serviceaccount:kube-system:') || tool === ''
     ? shortUser(user).replace('kube-system/', '')
@@ -37,10 +37,10 @@ export function clientSeries(
   })
 }
 
-/** Fewer failed watches may just be users who interrupted a command. */
+/** A client is reported from this many failed watches. Fewer may just be users who interrupted a command. */
 const minFailedWatches = 10
 
-/** Describes the client whose watches fail most often, or returns "". Each restart begins with a list request. */
+/** Describes the client whose watches fail most often, or returns "". Each failure costs a new list request. */
 export function describeFailingWatches(clients: readonly Client[]): string {
   const [worst] = clients
     .filter(({ verb, failed }) => verb === 'watch' && failed >= minFailedWatches)
