@@ -2,9 +2,9 @@ import { formatClock, formatMetric } from '@/app/_client/format'
 import type { HolderChange, LeaderChange, SeriesResponse } from '@/lib/contract'
 import type { StatusTone } from '@/lib/format/statusTone'
 
-/** Long enough to include the cause: a lease can expire up to a minute after the problem that prevented its renewal. */
+/** How far back to look for the cause of a leader change. A lease can expire up to a minute after a failed renewal. */
 const lookBackMs = 90_000
-/** Lower disk latencies do not affect clients, whose timeouts are several seconds. */
+/** Disk latency counts as slow from this value. Less does not affect clients, whose timeouts are several seconds. */
 const slowSeconds = 0.1
 
 export function windowBefore({ at, leaderlessMs, unavailableAtMostMs }: HolderChange) {
@@ -21,8 +21,8 @@ export interface Finding {
 }
 
 /**
- * Reports etcd elections and disk latency. Without samples the members were not observed, so an election may have been
- * missed.
+ * Reports etcd's elections and disk latency before an application changed its leader. If there are no disk samples, the
+ * members were not observed, so an election may have been missed.
  */
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],

@@ -21,7 +21,7 @@ export function sortByChurn(items: readonly Application[]): Application[] {
   return items.toSorted((a, b) => churn(b) - churn(a) || isLease(a) - isLease(b) || a.name.localeCompare(b.name, 'en'))
 }
 
-/** One lane for each application. A free lock is not a problem, so it is not drawn as a missing leader. */
+/** Builds a timeline lane for each application. A free lock is normal, so it is not drawn as a missing leader. */
 export function holderLanes(items: readonly Application[]): LaneState[] {
   return items.flatMap(({ prefix, name, leadership }) =>
     (leadership?.terms ?? []).map(({ from, to, holder, waiters }): LaneState => {
@@ -51,7 +51,7 @@ export function takeoversOf(items: readonly Application[]): Takeover[] {
     )
 }
 
-/** In a failover the key outlives the leader, so the time without the key is only a lower bound. */
+/** Formats the time without a leader. A failed leader's key remains for a while, so `leaderlessMs` is a lower bound. */
 export function formatLeaderlessTime({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
   if (unavailableAtMostMs !== null)
     return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`

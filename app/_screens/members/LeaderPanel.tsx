@@ -30,7 +30,7 @@ export interface LeaderPanelProps {
   readonly onSelect: (term: string) => void
 }
 
-/** The ID of a leader change mark is this prefix followed by the term. Other marks have no panel here. */
+/** A leader change's chart mark has this prefix and the Raft term as its ID. Clicking any other mark does nothing. */
 const LEADER_MARK_PREFIX = 'leader-'
 const termOf = (mark: ChartMark) =>
   mark.id.startsWith(LEADER_MARK_PREFIX) ? mark.id.slice(LEADER_MARK_PREFIX.length) : null

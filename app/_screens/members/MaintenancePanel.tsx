@@ -15,7 +15,7 @@ import './maintenance.css'
 export function MaintenancePanel({ name, members }: { name: string; members: readonly Member[] }) {
   const { nowMs } = useRange()
   const cluster = useCluster(name).data
-  // Following a procedure changes the cluster. The open one is kept so that its remaining steps do not disappear.
+  // The open procedure is stored, because following its steps changes the cluster and could remove it from the list.
   const [open, setOpen] = useState<Procedure | null>(null)
   if (cluster === undefined || cluster.state === 'archived') return null
   const current = maintenanceProcedures(cluster, members)

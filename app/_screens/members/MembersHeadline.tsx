@@ -6,7 +6,7 @@ import { useRange } from '@/app/_client/range'
 import { Headline } from '@/app/_ui/Headline'
 import { type MembersSummaryInput, prepareMembersSummary } from './prepareMembersSummary'
 
-/** A separate component because it reads the database size, which changes often and should not redraw the charts. */
+/** The headline is a separate component, so that frequent database size updates do not redraw the charts. */
 export function MembersHeadline({
   name,
   members,

@@ -86,7 +86,7 @@ interface LatencyTrackProps extends Bands {
   readonly heightPx: number
   readonly log?: boolean
   readonly thresholds: readonly Threshold[]
-  /** The sampling interval and the largest gap to bridge. Both default to values that suit the scrape interval. */
+  /** `everyMs` is the metric's sampling interval. Samples up to `maxGapMs` apart are joined by a line. */
   readonly everyMs?: number
   readonly maxGapMs?: number
 }
@@ -139,7 +139,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   )
 }
 
-/** Charts changes per second. They are counted from history, so the gaps are those of recording, not of polling. */
+/** Charts changes per second. They come from the history, so the chart shows gaps in recording, not in polling. */
 export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
   const { params, span } = useRange()
   const query = useActivity(cluster, {
@@ -148,7 +148,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     ...params,
     stepMs: stepForSpan(span.toMs - span.fromMs),
   })
-  // The last bucket is partial as of the response time, not as of now.
+  // The last bucket is partial. Its rate must use the time elapsed when it was fetched, not the current time.
   const fetchedAtMs = query.dataUpdatedAt
   const series = useMemo(
     () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, fetchedAtMs) }],

@@ -170,7 +170,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
   )
 }
 
-/** Shows whether the member's data matches the others. A hash is stronger evidence than a revision, but needs root. */
+/** Shows whether a member's data matches the others: by hash if etcdscope has etcd's root role, or else by revision. */
 function Agreement({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
   if (agrees === null) return <Missing label="not compared" />
   const title =

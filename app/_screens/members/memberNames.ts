@@ -3,7 +3,7 @@ import type { Member } from '@/lib/contract'
 /** The member fields that charts need. They stay stable while the member's status changes every second. */
 export type NamedMember = Pick<Member, 'id' | 'name'>
 
-/** A member that was added but never started has no name yet. */
+/** Returns the member's name, or its ID if it was added but never started and so has no name yet. */
 export function memberName(member: NamedMember): string {
   return member.name === '' ? member.id : member.name
 }

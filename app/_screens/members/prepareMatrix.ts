@@ -10,7 +10,7 @@ export interface MatrixCell {
   /** The highest p99 in the window, or null if it was not measured. */
   readonly seconds: number | null
   readonly self: boolean
-  /** 0 to 4, for under 1 ms, 5 ms, 20 ms, 50 ms, and anything higher. */
+  /** The colour intensity: 0 under 1 ms, 1 under 5 ms, 2 under 20 ms, 3 under 50 ms, and otherwise 4. */
   readonly shade: number
   readonly tone: 'warn' | 'critical' | undefined
 }

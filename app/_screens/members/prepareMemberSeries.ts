@@ -60,7 +60,7 @@ export function bridgeShortGaps(points: readonly Point[], maxGapMs: number): rea
   return [...kept, ...empty]
 }
 
-/** Three scrapes at the default interval. */
+/** Samples up to this far apart are joined by a line. It is three scrapes at the default interval. */
 const DEFAULT_MAX_GAP_MS = 15_000
 
 /** Builds one line per member, in order. If a member has several series (one per peer), the maximum is used. */

@@ -12,9 +12,9 @@ export interface MemberRow {
   readonly role: 'leader' | 'learner' | 'follower' | 'down' | 'unknown'
   /** When the member became leader, as an RFC 3339 time. Null for other members, or if it is unknown. */
   readonly since: string | null
-  /** How many entries it is behind the highest Raft index in the cluster. Null if it does not respond. */
+  /** How many entries the member is behind the cluster's highest Raft index. Null if the member does not respond. */
   readonly raftLag: bigint | null
-  /** The number of entries in its log that are not applied yet. */
+  /** The number of entries in the member's Raft log that it has not applied yet. */
   readonly applyLag: bigint | null
   readonly fsyncSeconds: number | null
   readonly commitSeconds: number | null
@@ -84,8 +84,8 @@ function lagBehind(newest: bigint | null, index: string | null): bigint | null {
 }
 
 /**
- * A data loss bug that a patch release fixes, or any in a version older than 3.4. A bug that even the latest patch
- * release still has is listed, but does not make the version critical.
+ * Whether a bug makes this etcd version critical. The bug must lose data, and either be fixed in a patch release of the
+ * same minor version or affect a version before 3.4. Other bugs are only listed.
  */
 export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
   return losesData && (minorVersion(fixedIn) === minorVersion(version) || compareVersions(version, '3.4') < 0)

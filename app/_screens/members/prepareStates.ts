@@ -3,24 +3,24 @@ import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 
-/** Derives the unobserved and leaderless intervals that the lanes show in addition to the recorded states. */
+/** A timeline lane shows each member's recorded states. This file adds the unobserved and leaderless intervals. */
 
 /** A shorter interval without states is the normal time between polls, not a gap. */
 const MIN_GAP_MS = 15_000
 
-/** The shorter limit that applies if etcdscope stalled. The collector does not extend a state over a longer pause. */
+/** Replaces `MIN_GAP_MS` when the collector stalled, because it does not extend a state across a longer pause. */
 const MIN_STALL_GAP_MS = 5_000
-/** A stall explains a gap if it covers this fraction of it. A starved process stalls repeatedly within one gap. */
+/** A stall explains a gap if it lasted this fraction of the gap. A starved process stalls many times in one gap. */
 const MIN_STALL_SHARE = 0.2
 
-/** A collector stall. The span is the series bucket in which it was reported, and `forMs` is its duration. */
+/** A pause of the collector process that lasted `forMs`. The span is the metric bucket in which it was reported. */
 interface Stall extends Span {
   readonly forMs: number
 }
 
 /**
- * Returns the intervals in which no member was observed. Lanes and metric lines are interrupted there. `stalls` are
- * those that the collector reported about itself.
+ * Returns the intervals in which no member was observed, where lanes and metric lines are interrupted. A gap that one
+ * of the collector's `stalls` explains gets that as its reason.
  */
 export function unobservedGaps(
   states: readonly MemberState[] | undefined,
@@ -51,7 +51,7 @@ export function unobservedGaps(
   return gaps
 }
 
-/** The time before etcdscope first connected is not a gap in recording, so it is not hatched. */
+/** Relabels the gaps from before etcdscope first connected, so that charts do not hatch them as missing data. */
 export function markRecordingStart(gaps: readonly ChartGap[], connected: string | undefined): readonly ChartGap[] {
   const startMs = Date.parse(connected ?? '') + MIN_GAP_MS
   return gaps.map((gap) => (gap.toMs <= startMs ? { ...gap, kind: 'before', reason: 'Recording starts here' } : gap))
@@ -67,8 +67,8 @@ export function stallsOf(response: SeriesResponse | undefined): readonly Stall[]
 }
 
 /**
- * Adds the maximum leaderless time of each unplanned change to the lanes of members whose own states do not cover it. A
- * longer outage is drawn from observed states only.
+ * Adds an interval for the longest time that each unplanned change may have left the cluster without a leader. Skips
+ * members whose states already show the outage, and outages over `MIN_GAP_MS`, which polls observe directly.
  */
 export function withLeaderless(states: readonly MemberState[], changes: readonly LeaderChange[]): readonly LaneState[] {
   const members = new Map(states.map((state) => [state.memberId, state.name]))
@@ -100,7 +100,7 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
   return added.length === 0 ? states : [...states, ...added]
 }
 
-/** Whether the member was in the cluster at that time. Members that had left or joined later are skipped. */
+/** Whether a state is close to the interval, which shows that its member belonged to the cluster at that time. */
 function isNear(state: MemberState, fromMs: number, toMs: number): boolean {
   return Date.parse(state.from) < toMs + MIN_GAP_MS && Date.parse(state.to) > fromMs - MIN_GAP_MS
 }

@@ -20,7 +20,7 @@ interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'ever
   readonly cluster: string
   readonly members: readonly NamedMember[]
   readonly query: MetricQuery
-  /** False draws a line for each combination of labels. */
+  /** True, the default, draws one line per member. False draws one for each combination of labels. */
   readonly byMember?: boolean
   readonly heightPx?: number
 }

@@ -19,7 +19,7 @@ export interface MetricPanel {
   readonly warnsAt?: number
   /** etcd's sampling interval, if it is longer than the scrape interval. */
   readonly everyMs?: number
-  /** The rule template to offer instead of a rule on the query. */
+  /** The ID of the rule template that "Create alert" opens. Without it, the new rule uses the panel's query. */
   readonly template?: string
   /** Explains why the metric may have no data. */
   readonly missing?: string

@@ -10,7 +10,7 @@ import { labelsOf, selectedLabelValues, withLabelValues } from './clusterLabels'
 
 /** Fewer clusters than this need no filter bar, unless they have labels. */
 const MIN_CLUSTERS_FOR_FILTERS = 6
-/** A select option cannot have an empty value, and no label can have this name. */
+/** The value of "Not grouped". It is a space, because an option cannot be empty and no label has that name. */
 const NO_GROUP = ' '
 
 interface ClusterBarProps {

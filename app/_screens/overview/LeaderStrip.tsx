@@ -32,7 +32,7 @@ export const leaderChangeMarks = (changes: readonly LeaderChangeSummary[]) =>
 
 /** Shows 24 hours of leader changes, one row per cluster. Unplanned changes are solid and planned ones dashed. */
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
-  // Do not report "none" for an API server source or a cluster that never responded, where changes cannot be seen.
+  // Leader changes are invisible through an API server, or if the cluster never responded. "none" would be false.
   const labelOf = ({ name, source, clusterId }: Cluster) => {
     if (source === 'apiserver') return 'not visible'
     return clusterId === null ? 'not known' : leaderChangeCountsLabel(changesOf(name))

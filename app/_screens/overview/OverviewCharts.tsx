@@ -32,7 +32,7 @@ interface ClusterProps {
 const CHART_PX = 130
 const MAX_LEADER_LANES = 6
 
-/** Revisions, leaders and replicas on one time axis. A click opens the screen that explains that time. */
+/** Charts revisions, leaders and replicas on one time axis. A click opens the related screen at the clicked time. */
 export const OverviewCharts = memo(function OverviewCharts({
   cluster,
   hasMembers,
@@ -75,7 +75,7 @@ function useOpen(cluster: string) {
   }
 }
 
-/** Without member metrics, this counts recorded changes. One revision can contain several of them. */
+/** Charts revisions per second. Without member metrics it charts changes, of which a revision can have several. */
 function Revisions({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { open, around } = useOpen(cluster)
@@ -136,7 +136,7 @@ function Leaders({ cluster }: ClusterProps) {
   )
 }
 
-/** Kubernetes has many Leases, so only those that changed hands are drawn. */
+/** Draws the leaders of applications. Kubernetes has many Leases, so a Lease is drawn only if its holder changed. */
 function ApplicationLeaders({ cluster }: ClusterProps) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(

@@ -80,7 +80,7 @@ export function OverviewScreen() {
   )
 }
 
-/** Totals the noise writes in the time range. Returns null while any cluster's count is unknown. */
+/** Totals the heartbeat and status writes in the time range. Returns null while any cluster's count is unknown. */
 function noiseOf(clusters: readonly Cluster[], factsOf: (cluster: string) => OverviewFacts): number | null {
   const all = clusters.map(({ name }) => factsOf(name).written)
   return all.includes(undefined) ? null : all.reduce((sum, written) => sum + (written?.noise ?? 0), 0)

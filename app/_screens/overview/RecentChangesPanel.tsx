@@ -47,7 +47,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
     enabled: clusters.length > 0,
     meta: { everyMs: REFRESH_MS },
   })
-  // Updates are read separately, so that a program that keeps creating keys cannot push them out.
+  // Updates have their own query, so that a program that keeps creating keys cannot crowd them out of the limit.
   const updates = useQuery(queryOf(['update']))
   const others = useQuery(queryOf(['create', 'delete']))
   const items = [...(updates.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>
@@ -59,7 +59,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   }))
   const changes = recentConfigChanges(pages, MAX_ROWS)
   const data = pages.reduce((sum, page) => sum + separateConfiguration(page.changes).data, 0)
-  // Hold new rows while the pointer is over the list, until the user shows them or moves away.
+  // Hold back new rows while the pointer is over the list, so that rows do not move under it.
   const held = useDeferredRows(changes, rowId, true)
   const [first] = clusters
   const shared = useSharedSearch()

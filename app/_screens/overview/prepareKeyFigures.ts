@@ -17,7 +17,7 @@ interface Figure {
 const loading: Figure = { tone: 'unknown', value: '…', detail: '' }
 const unknown = (detail: string): Figure => ({ tone: 'unknown', value: 'Unknown', detail })
 
-/** The figures at the top of a cluster's overview, each with the screen that explains it. */
+/** Builds the figures at the top of a cluster's overview. Each links to the screen that has its details. */
 export function prepareKeyFigures(
   cluster: Cluster,
   facts: ClusterFacts,

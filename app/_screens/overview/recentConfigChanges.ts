@@ -1,7 +1,7 @@
 import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 
-/** Selects the changes that are configuration made by users, as opposed to derived objects or application data. */
+/** A key whose configuration a user changed. Derived objects and application data do not count as configuration. */
 
 export interface RecentChange {
   readonly cluster: string
@@ -89,6 +89,6 @@ function oncePerKey(cluster: string, changes: readonly Change[]): readonly Recen
   return [...byKey.values()]
 }
 
-/** The same filter for the changes of one cluster, which must be newest first. */
+/** Like `recentConfigChanges`, for the changes of one cluster. They must be sorted newest first. */
 export const configurationOf = (changes: readonly Change[], count = changes.length): readonly Change[] =>
   recentConfigChanges([{ cluster: '', changes }], count).map(({ change }) => change)

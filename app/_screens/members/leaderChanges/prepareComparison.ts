@@ -6,14 +6,14 @@ import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
 const AROUND_MS = 60_000
 const BASELINE_MS = 30 * 60_000
-/** The baseline ends this long before the window, because the problem may have started earlier. */
+/** The baseline ends this long before the two minutes begin, because the problem may have started earlier. */
 const BASELINE_MARGIN_MS = 30_000
 
 export interface ComparisonWindows {
   readonly atMs: number
   readonly usual: Span
   readonly around: Span
-  /** Covers both windows, so that one request fetches them. */
+  /** Covers `usual` (the baseline) and `around`, so that one request fetches both. */
   readonly whole: Span
 }
 
@@ -59,7 +59,7 @@ const rules: Readonly<Record<ComparedMetric, Rule>> = {
   changes: { label: 'Changes/s', unit: '1/s', usual: 'median', floor: 50 },
 }
 
-/** A value is highlighted from this multiple of the baseline. */
+/** A value is highlighted if it is at least this many times its baseline. */
 const WARN_FACTOR = 2
 
 export function prepareComparison(
@@ -95,7 +95,7 @@ function median(values: readonly number[]): number | null {
   return middle ?? null
 }
 
-/** Returns the maximum over one member's series, or over all members if there was no previous leader. */
+/** Returns the maximum over one member's series at each time, or over all members if `memberId` is null. */
 export function memberPoints(response: SeriesResponse | undefined, memberId: string | null): readonly Point[] {
   const own = response?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
   return maxPoints(own.map(({ points }) => points))

@@ -35,7 +35,7 @@ export function prepareNearby({ changes, states, defrag }: NearbyInput): readonl
   return found.sort((a, b) => a.atMs - b.atMs)
 }
 
-/** States further apart than this have a gap in observation between them. */
+/** If a member's consecutive states are further apart than this, it was not observed in between. */
 const ADJACENT_MS = 5_000
 
 /** An outage ends when the member is seen responding. A gap in observation does not end it. */

@@ -62,7 +62,7 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
       )}
       <Waiters items={items} />
       {isEtcd && mayReadUsers && <EtcdUsersPanel cluster={cluster} />}
-      {/* It comes last, because its length is unknown until it has loaded. */}
+      {/* The leases come last, so that nothing moves when a list of unknown length loads. */}
       {isEtcd && <LeasesPanel cluster={cluster} />}
     </div>
   )
