@@ -92,7 +92,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   )
 }
 
-/** Converts epoch milliseconds to ISO 8601, because this endpoint would read a plain number as a revision. */
+/** Converts epoch milliseconds to ISO 8601, because the growth API reads a plain number as a revision. */
 const toTimeParam = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
 
 const formatGrowth = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)

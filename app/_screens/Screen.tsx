@@ -55,12 +55,12 @@ export const loadScreen = (path: ScreenPath): void => void load(path).catch(() =
 // Start loading the first screen while the layout is still hydrating.
 const initialScreen = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
 if (initialScreen !== null) loadScreen(initialScreen.path)
-// With one cluster, the landing page is its overview.
+// With only one cluster, the landing page shows that cluster's overview, so start loading the overview too.
 if (initialScreen?.path === '') loadScreen('overview')
 
 const subscribeToNothing = () => () => undefined
 
-/** Avoids Suspense, which delays loaded content by about 300 ms once it has shown a fallback. */
+/** Loads and renders a screen without Suspense, which delays content by about 300 ms once it has shown a fallback. */
 function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenPath }) {
   const [, setLoaded] = useState<ScreenPath | null>(null)
   const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)

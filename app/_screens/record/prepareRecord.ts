@@ -9,7 +9,7 @@ export interface StatusMessage {
   readonly sentence: string
 }
 
-/** "Complete" means that every revision between the first and the last is stored. It does not imply integrity. */
+/** Says whether every revision between the first and the last is stored. It does not check the hash chain. */
 export function coverageHeadline(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): StatusMessage {
   if (cluster.coverage.length === 0) return { tone: 'unknown', sentence: 'Nothing recorded yet' }
   const gaps = gapsWithin(cluster).length
@@ -21,7 +21,7 @@ export function coverageHeadline(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'e
     : { tone: 'warn', sentence: `${plural(gaps, 'gap')}, each declared with its reason` }
 }
 
-/** Summarizes a verification. `hasExpectedHead` means that a previously saved head hash had to be in the chain. */
+/** Summarizes a verification. Set `hasExpectedHead` if the user gave an earlier head hash that the chain must hold. */
 export function verifyOutcome(result: VerifyResponse, hasExpectedHead: boolean): StatusMessage {
   const { firstBad, chain, audit } = result
   if (firstBad !== null) {

@@ -11,7 +11,7 @@ import { objectHref } from '@/lib/contract/plain'
 
 const examined = 'the newest changes of this range'
 
-/** Lists field manager conflicts, which are fields that keep returning to an earlier value. */
+/** Lists the fields that field managers fight over. A conflict shows as a value that is changed back repeatedly. */
 export function ConflictsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()

@@ -10,7 +10,7 @@ export interface HotLoop {
 }
 
 const minRewrites = 20
-/** A key counts as a loop if at least this fraction of its changes is meaningless. */
+/** A key counts as a hot loop if at least this fraction of its writes changed nothing meaningful. */
 const minMeaninglessShare = 0.9
 
 /** Keys that are rewritten by design, because they are renewed or track Pods. */

@@ -20,7 +20,7 @@ export interface RetentionClassRowProps {
   readonly keptMs: number | null
   /** What the draft policy would free in this class. Undefined without a draft or a preview. */
   readonly freed: RetentionPreview['classes'][number] | undefined
-  /** Null makes the row read-only. */
+  /** Called with the new retention period, where null means forever. If this prop is null, the row is read-only. */
   readonly onChange: ((keptMs: number | null) => void) | null
 }
 

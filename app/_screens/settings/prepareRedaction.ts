@@ -13,7 +13,7 @@ export function describeRedactionRule({ resources, keyPrefix, path }: RedactionR
   return `${what} of ${named}${resources.length > maxResourcesNamed ? ` and ${resources.length - maxResourcesNamed} more` : ''}`
 }
 
-/** Warns about versions that were stored before their rule was added. Returns null if there are none. */
+/** Warns about stored values that predate their redaction rule and are not purged. Returns null if there are none. */
 export function unpurgedWarning({ rules }: RedactionResponse): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
   if (versions === 0) return null
@@ -21,7 +21,7 @@ export function unpurgedWarning({ rules }: RedactionResponse): string | null {
   return `${stored} stored before the rule was added. Such values are hidden, but they stay in the database until you run etcdscope purge. Rotate those credentials.`
 }
 
-/** The line to add under `redact`. JSON strings are valid YAML, whatever they contain. */
+/** Returns the line to add under `redact` in the configuration file. JSON quoting makes any string valid YAML. */
 export function suggestedRule({ resource, keyPrefix, path }: ProbableCredential): string {
   const target = JSON.stringify(resource ?? keyPrefix)
   if (path === null) return `keyPrefixes: [${target}]`

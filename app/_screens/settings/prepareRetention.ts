@@ -87,7 +87,7 @@ export function sizeOptions(current: number | null): Option[] {
   }))
 }
 
-/** A select option cannot have an empty value. */
+/** The option value for "no limit", because a select option cannot have an empty value. */
 const unlimited = 'unlimited'
 
 export function optionValueOf(limit: number | null): string {
@@ -132,7 +132,7 @@ export function describeRetentionPreview(preview: RetentionPreview): string {
   return `${changes}, about ${formatBytes(preview.bytes)}, would be removed.`
 }
 
-/** Returns the time since which a class is complete, according to the horizon of the newest epoch that has one. */
+/** Returns the time up to which retention has pruned a class in the newest pruned epoch, or null if it never has. */
 export function completeSince(horizons: readonly RetentionHorizon[], name: RetentionClass): string | null {
   return horizons.findLast((horizon) => horizon.class === name)?.at ?? null
 }

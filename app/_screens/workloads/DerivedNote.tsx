@@ -1,7 +1,7 @@
 import { Revision } from '@/app/_ui/Figures'
 import { StaleNote } from '@/app/_ui/States'
 
-/** Derived state normally lags slightly behind a live recording, so a lag up to this many revisions is not reported. */
+/** Workload states normally trail the recording slightly, so a lag up to this many revisions is not reported. */
 const MAX_NORMAL_LAG = 1000n
 
 /** Warns that workload states are not up to date while older history is still being processed. */

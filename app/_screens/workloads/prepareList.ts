@@ -111,7 +111,7 @@ export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSumma
   }
 }
 
-/** Names each Node that is not ready once, with the workloads that have Pods on it. */
+/** Writes one sentence per Node that is not ready, naming the workloads that have Pods on that Node. */
 function nodeFailures(items: readonly WorkloadItem[]): string {
   const byNode = new Map<string, string[]>()
   for (const item of items) {
@@ -142,9 +142,7 @@ function sharedInsight(items: readonly WorkloadItem[]): string {
 
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']
 
-/**
- * Sorts Degraded first, then overdue. Newer problems come first in a tie, because a failed Job stays failed forever.
- */
+/** Sorts Degraded first, then overdue. In a tie the newer problem comes first, as a failed Job stays failed forever. */
 function byWorst(a: WorkloadItem, b: WorkloadItem, endMs: number): number {
   const rank = tones.indexOf(healthTone(a, endMs)) - tones.indexOf(healthTone(b, endMs))
   return rank === 0 ? healthForMs(a, endMs) - healthForMs(b, endMs) : rank

@@ -26,7 +26,7 @@ export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly Outc
   })
 }
 
-/** Formats "41 pod templates converged, median 48 s, p90 1 min 12 s". Scaling is excluded, as its durations differ. */
+/** Formats "41 pod templates converged, median 48 s". Rollouts that only scale take other times and are not counted. */
 export function describeConvergeTimes({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
   if (count === 0 || p50Ms === null) return 'No pod template converged in this range'
   if (count === 1) return `1 pod template converged, in ${formatDuration(p50Ms)}`

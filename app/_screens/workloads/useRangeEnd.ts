@@ -11,7 +11,7 @@ export interface RangeEnd {
   readonly live: boolean
   /** The same time as an API parameter, or `now` while the page follows the clock. */
   readonly at: string
-  /** False until the cluster has loaded. Only then is it known whether it is an archive, which ends earlier. */
+  /** False until the cluster has loaded. Until then `endMs` may be too late, because the cluster may be an archive. */
   readonly known: boolean
 }
 

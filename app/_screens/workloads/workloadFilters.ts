@@ -6,7 +6,7 @@ import { healthStatuses } from '@/lib/core/cluster/healthRule'
 export const listFilters = ['kind', 'namespace', 'health', 'status'] as const
 export type ListFilter = (typeof listFilters)[number]
 
-/** The kstatus values. The filter also accepts `notCurrent`, which matches all except Current. */
+/** The statuses of Kubernetes' kstatus library. The filter also accepts `notCurrent`, meaning any but Current. */
 export const statuses = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'] as const
 const NOT_CURRENT = 'notCurrent'
 const NOT_CONVERGED = 'Degraded,Progressing'
@@ -63,7 +63,7 @@ export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'statu
   insight: { health: null, status: null, insight: 'true' },
 }
 
-/** Kind, namespace and text filters limit what the headline counts. The others only limit what is listed. */
+/** Whether a kind, namespace or text filter is set. Those change the headline's counts, and others only the list. */
 export function limitsCounts({ q, lists }: WorkloadFilters): boolean {
   return q !== '' || lists.kind.length > 0 || lists.namespace.length > 0
 }

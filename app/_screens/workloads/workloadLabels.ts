@@ -28,7 +28,7 @@ const tones = {
   Unknown: 'unknown',
 } as const
 
-/** `endMs` is now, or the end of a range in the past. */
+/** Returns the colour of a workload's health at `endMs`. An overdue Progressing workload is shown as a warning. */
 export function healthTone(item: HealthState, endMs: number): StatusTone {
   return item.health === 'Progressing' && isOverdue(healthForMs(item, endMs), item.usualConvergeMs)
     ? 'warn'

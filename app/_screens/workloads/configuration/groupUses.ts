@@ -8,11 +8,11 @@ export interface OldConfig {
   readonly name: string
   /** Null if it has been deleted. */
   readonly currentRevision: string | null
-  /** The oldest revision that any of the Pods started with. Null if it did not exist when one of them started. */
+  /** The oldest revision that one of the Pods started with. Null if a Pod started before the object existed. */
   readonly oldestRevision: string | null
   /** The unique Pod names, sorted. */
   readonly pods: readonly string[]
-  /** True if every use is a volume. The kubelet refreshes those, so the program may have reloaded the files. */
+  /** True if all Pods mount it as a volume. The kubelet refreshes volumes, so a program may have reloaded the files. */
   readonly refreshed: boolean
 }
 

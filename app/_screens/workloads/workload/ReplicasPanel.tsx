@@ -30,7 +30,7 @@ interface ReplicasPanelProps {
   readonly onSelect: (generation: string | null) => void
 }
 
-/** More charts would push the rest of the page down. The Services panel lists all Services. */
+/** Only this many Services get a chart, to keep the page short. The Services panel lists all of them. */
 const MAX_SERVICE_TRACKS = 3
 
 /** Charts desired and actual replicas, pod phases and Service endpoints on one time axis. */

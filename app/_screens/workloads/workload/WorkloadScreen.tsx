@@ -64,7 +64,7 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
   return <WorkloadDetails cluster={cluster} which={which} workload={query.data} stale={query.isError} />
 }
 
-/** Returns a range that starts before both the newest rollout and the current problem. An archive keeps its range. */
+/** Returns a default range that includes the newest rollout and the current problem. Returns null for an archive. */
 function useSinceRollout(cluster: string, workload: WorkloadResponse | undefined): Range | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'

@@ -22,7 +22,7 @@ type Root = Pick<WorkloadResponse, 'key' | 'kind' | 'namespace' | 'name' | 'grou
 /** Limits the traversal, because stored owner references can form a cycle. */
 const MAX_DEPTH = 8
 
-/** Keeps the order of the response, but lists deleted siblings last. A Node is shown in its pod's row. */
+/** Flattens the ownership tree to rows, with deleted siblings last. A Node gets no row and appears in its pod's row. */
 export function prepareOwnership(root: Root): readonly TreeRow[] {
   const owners = ownersOf(root)
   const below = root.ownership.filter(({ relation }) => relation !== 'owner' && relation !== 'node')

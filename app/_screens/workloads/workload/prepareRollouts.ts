@@ -57,7 +57,7 @@ export function compareWithUsual({
   return `as usual, ${usual}`
 }
 
-/** Covers all rollouts that converged by the end of the range. Scaling is excluded, as its durations differ. */
+/** Summarizes all rollouts that converged by the end of the range, except those that only changed the replica count. */
 export function describeConvergeHistory({ count, p50Ms }: WorkloadResponse['converge']): string {
   if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
   if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`

@@ -15,7 +15,7 @@ const replicaCounts = [
   { id: 'available', color: 'var(--chart-1)', style: 'solid' },
 ] as const
 
-/** The last of these counts that a kind reports is the most informative, so it is always the solid line. */
+/** The style of the last entry of `replicaCounts` that the workload reports, which best shows its actual state. */
 const actualStyle = { color: 'var(--chart-1)', style: 'solid' } as const
 
 /** A Job counts completions, so its series have different names. */
