@@ -4,7 +4,7 @@
  */
 export const basePath = process.env.UI_BASE_PATH ?? ''
 
-/** Adds the base path, unless the path already has it. No route begins with a valid base path. */
+/** Adds the base path, unless the path already has it. That check is safe, because no route begins with a base path. */
 export function withBasePath(path: string, base = basePath): string {
   return `${base}${withoutBasePath(path, base)}`
 }

@@ -6,7 +6,7 @@ export interface BoundedCache<K, V> {
   clear(): void
 }
 
-/** The estimated memory of an entry's key, map slot and objects. */
+/** The estimated memory that an entry needs besides its value: the key, the map slot and the wrapper objects. */
 const entryOverheadBytes = 200
 
 interface Entry<V> {

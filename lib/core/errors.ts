@@ -4,7 +4,7 @@
  */
 export const errorCodes = [
   'BAD_SETTING', // A setting is missing, malformed or contradictory. Startup fails.
-  'BAD_REQUEST', // A request parameter is invalid. `parameter` names it.
+  'BAD_REQUEST', // A request parameter is invalid. The error's `subject` names it.
   'NOT_FOUND', // The cluster, key or member does not exist.
   'NOT_COVERED', // History does not cover the requested time. `nearest` gives what it does cover.
   'UNREACHABLE', // The peer does not respond. This error is transient.

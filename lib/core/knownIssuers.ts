@@ -1,8 +1,8 @@
-/** OpenID Connect issuers that need special treatment. */
+/** Whether an OpenID Connect issuer is Google, which needs special treatment. */
 
 export const isGoogleIssuer = (issuer: string): boolean => new URL(issuer).hostname === 'accounts.google.com'
 
-/** The last Microsoft tenant is the one for personal accounts. */
+/** The Microsoft tenant ID in this list is the tenant of personal accounts. */
 const publicIssuers = [
   /^accounts\.google\.com\//,
   /^gitlab\.com\//,

@@ -59,7 +59,7 @@ function formatConsoleArguments(parts: readonly unknown[]): string {
   return format(...parts.map((part) => (part instanceof Error ? formatError(part) : part)))
 }
 
-/** The messages of these errors describe code. Other messages may quote input, which may contain a secret. */
+/** Only these errors are logged with their message. Other messages may quote input, which may contain a secret. */
 const errorsWithSafeMessages: readonly string[] = [
   'ScopeError',
   'TypeError',

@@ -8,7 +8,7 @@ export const labelText = (name: string, value: string): string => `${name}=${val
 export const labelCaptions = (labels: ClusterLabels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => (/[a-z]{2}/i.test(value) ? value : `${name} ${value}`))
 
-/** Whether the labels match a filter. Every name in the filter must match one of the values given for it. */
+/** Whether the labels match a list of `name=value` filters. Filters with the same name are alternatives. */
 export function hasLabels(labels: ClusterLabels, wanted: readonly string[]): boolean {
   const byName = new Map<string, string[]>()
   for (const text of wanted) {

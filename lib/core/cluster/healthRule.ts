@@ -1,15 +1,15 @@
-/** The health statuses that rules can assign, both built in and from the configuration file. */
+/** The health statuses that built-in and configured rules can assign. */
 
 export const healthStatuses = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
 export type HealthStatus = (typeof healthStatuses)[number]
 
-/** Exactly one of `field` and `condition` is set. */
+/** A test that assigns `health` to the objects that match it. Exactly one of `field` and `condition` is set. */
 export interface HealthCheck {
   /** A path such as `status.state`. */
   readonly field?: string | undefined
-  /** The type of a condition. Its status is compared. */
+  /** The type of a condition, such as `Ready`. The condition's status is compared with `in`. */
   readonly condition?: string | undefined
-  /** Compared as text, ignoring case. Without it, a field must exist and a condition must be True. */
+  /** The matching values, compared as text, ignoring case. By default, a field must exist or a condition be True. */
   readonly in?: readonly (string | number | boolean)[] | undefined
   readonly health: HealthStatus
   readonly reason?: string | undefined
@@ -18,12 +18,12 @@ export interface HealthCheck {
 export interface HealthRule {
   /** An API group. `*.example.com` matches its subgroups. */
   readonly group: string
-  /** Absent for all kinds of the group. */
+  /** Limits the rule to these kinds. By default, it applies to the whole group. */
   readonly kinds?: readonly string[] | undefined
-  /** The first check that matches decides. Otherwise the general conventions apply. */
+  /** The first matching check sets the health. If none matches, the usual Kubernetes status conventions apply. */
   readonly checks?: readonly HealthCheck[] | undefined
   readonly ignoreConditions?: readonly string[] | undefined
-  /** The status omits ready and available replica counts of zero. */
+  /** Treats a missing count of ready or available replicas as zero. */
   readonly omitsZeroCounts?: boolean | undefined
 }
 

@@ -12,7 +12,7 @@ export const scopeLists = ['include', 'exclude', 'namespaces', 'excludeNamespace
 export const isSameScope = (a: RecordingScope | null, b: RecordingScope | null): boolean =>
   scopeLists.every((list) => JSON.stringify(a?.[list] ?? []) === JSON.stringify(b?.[list] ?? []))
 
-/** For example, `keys under /team/, except keys under /team/tmp/`. */
+/** Describes a scope in words, such as `keys under /team/, except keys under /team/tmp/`. */
 export function scopeText(scope: RecordingScope | null): string {
   if (scope === null) return 'all keys'
   const keys = (prefixes: readonly string[]) => (prefixes.length === 0 ? [] : [`keys under ${prefixes.join(', ')}`])
@@ -30,5 +30,5 @@ export function mayRecordUnder(scope: RecordingScope | null, prefix: string): bo
   return scope.include.length === 0 || scope.include.some((one) => one.startsWith(prefix) || prefix.startsWith(one))
 }
 
-/** The reason of the gap with which an epoch starts after a change of scope. No history is lost in it. */
+/** After a change of scope, the new epoch starts with a gap that has this reason. That gap is not lost history. */
 export const earlierScope = 'recorded in an earlier epoch with another scope'

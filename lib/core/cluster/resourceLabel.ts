@@ -1,4 +1,4 @@
-/** The resource of a key that a profile recognizes has the form `patroni/members`. Other resources have no inner slash. */
+/** Whether an application profile named the resource, as in `patroni/members`. No other resource has an inner slash. */
 export const isApplicationResource = (resource: string | null): boolean => (resource ?? '').includes('/', 1)
 
 export function isKubernetesObject(key: { readonly resource: string | null; readonly name: string | null }): boolean {

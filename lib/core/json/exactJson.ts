@@ -1,13 +1,13 @@
 import { parse, stringify } from 'lossless-json'
 import { writeJson } from './writeJson'
 
-/** JSON in which an integer above 2^53 keeps its digits, as a bigint. All other values are what `JSON.parse` returns. */
+/** Detects integers that may exceed 2^53. They are parsed as bigints, because `JSON.parse` would round them. */
 
 const longInteger = /[:,[]\s*-?\d{16}/
 
 export function parseExactJson(text: string): unknown {
   const rounded: unknown = JSON.parse(text)
-  // The library would treat `__proto__` as the prototype.
+  // lossless-json would treat a `__proto__` key as the object's prototype.
   if (!longInteger.test(text) || text.includes('__proto__')) return rounded
   try {
     return parse(text, null, (digits) => {
@@ -15,12 +15,12 @@ export function parseExactJson(text: string): unknown {
       return Number.isSafeInteger(value) || !/^-?\d{1,20}$/.test(digits) ? value : BigInt(digits)
     })
   } catch {
-    // Unlike JSON.parse, it rejects duplicate keys and very deep nesting.
+    // Unlike JSON.parse, lossless-json rejects duplicate keys and very deep nesting.
     return rounded
   }
 }
 
-/** A value that is too deep for the stack is written without indentation. */
+/** Like `JSON.stringify`, but supports bigints. A value nested too deeply for the stack is not indented. */
 export function stringifyExactJson(value: unknown, indent?: number): string {
   try {
     return stringifyRecursively(value, indent)
@@ -37,7 +37,7 @@ function stringifyRecursively(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, null, indent) ?? 'null'
   } catch (error) {
-    // A bigint is rare, and the built-in function is much faster.
+    // A bigint causes a TypeError. Bigints are rare, so the much faster JSON.stringify is tried first.
     if (!(error instanceof TypeError)) throw error
     return stringify(value, null, indent) ?? 'null'
   }

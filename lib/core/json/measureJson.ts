@@ -1,7 +1,7 @@
 /** The size of what a JSON text would become if it were parsed or printed. */
 export interface JsonSize {
   readonly depth: number
-  /** An estimate that counts an empty object or array twice. */
+  /** The estimated number of values. An empty object or array counts twice. */
   readonly values: number
   /** Printed lines: one for each value, and one for each line break in a string. */
   readonly lines: number
@@ -9,7 +9,7 @@ export interface JsonSize {
   readonly indentation: number
 }
 
-/** Takes linear time and constant memory. The text does not have to be valid. */
+/** Measures JSON without parsing it, in linear time and constant memory. The text does not have to be valid. */
 export function measureJson(text: string): JsonSize {
   let [level, depth, values, lineBreaks, indentation] = [0, 0, 1, 0, 0]
   let isInString = false

@@ -12,8 +12,8 @@ interface GrpcTls {
 export function grpcCredentials(name: string, { ca, cert, key, rejectUnauthorized }: GrpcTls): ChannelCredentials {
   const { servername, checkServerIdentity } = tlsIdentity(name)
   const credentials = ChannelCredentials.createSsl(ca, key, cert, { rejectUnauthorized, checkServerIdentity })
-  // grpc-js sends the target's host as the server name, even if it is an IP address, and has no option to omit it.
-  // The connector uses the target for nothing else, so it receives the server name in its place.
+  // grpc-js sends the target's host as the TLS server name, even an IP address, and has no option to omit it.
+  // The connector uses the target for nothing else, so the host is replaced with `servername`.
   const createConnector = credentials._createSecureConnector.bind(credentials)
   credentials._createSecureConnector = (target, ...rest) => createConnector({ ...target, path: servername }, ...rest)
   return credentials

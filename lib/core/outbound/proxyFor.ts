@@ -12,7 +12,7 @@ export interface OutboundProxy {
   readonly authorization: string | null
 }
 
-/** The proxy failed, not the target. The message completes "X cannot be reached: " and contains no credentials. */
+/** The proxy failed, not the target. The message is shown after "X cannot be reached: " and has no credentials. */
 export class ProxyFailure extends Error {}
 
 /**
@@ -38,7 +38,7 @@ export function proxyFor(target: URL, env: Environment = process.env): OutboundP
   return { origin: url.origin, authorization }
 }
 
-/** Environment files of containers keep quotes, also around an empty value. */
+/** Reads a variable in upper or lower case and removes the quotes that container environment files leave in it. */
 function variable(env: Environment, name: string): string {
   const read = (key: string) => unquoted(env[key] ?? '').replace(/^(""|'')$/, '')
   return read(name) || read(name.toLowerCase())

@@ -7,11 +7,11 @@ import { tlsIdentity } from './tlsIdentity'
 
 export interface OutboundRequest extends RequestOptions {
   readonly body?: string | undefined
-  /** Null means a direct connection. A proxy replaces `agent`. */
+  /** Null means a direct connection. If a proxy is set, the `agent` option is ignored. */
   readonly proxy: OutboundProxy | null
 }
 
-/** Detects a dead peer during a long response, such as a watch. */
+/** The idle time before TCP keep-alive probes, which detect a dead peer during a long response such as a watch. */
 const keepAliveAfterMs = 30_000
 
 /**
@@ -28,7 +28,7 @@ export function sendRequest(url: URL, { body, proxy, ...options }: OutboundReque
     })
     request.once('socket', (socket) => socket.setKeepAlive(true, keepAliveAfterMs))
     request.once('response', (response) => {
-      // The agent passes the response to a rejected CONNECT on as if it came from the target.
+      // If the proxy rejects the CONNECT, the agent delivers the proxy's response as if it came from the target.
       const isFromProxy = isTls ? !hasTunnel : response.statusCode === 407
       if (proxy === null || !isFromProxy) return resolve(response)
       response.destroy()

@@ -58,14 +58,14 @@ function readClock(text: string, { nowMs, zone }: TimeContext): ParseResult<numb
   return { value: on(0) <= nowMs ? on(0) : on(-1) }
 }
 
-/** A duration means that long ago. A number without a unit is rejected, because `0` could mean 1970. */
+/** Reads a duration such as `1h` as that long ago. A number without a unit is rejected, as `0` could mean 1970. */
 function readAgo(text: string, { nowMs }: TimeContext): ParseResult<number> {
   if (!/^\d.*[a-z]/i.test(text)) return { fault: `must be a time ${example}` }
   const read = readDuration(text.replace(/ ago$/i, ''))
   return 'fault' in read ? read : { value: nowMs - read.value }
 }
 
-/** Milliseconds per unit, by the number of digits of a present-day timestamp. Other lengths are milliseconds. */
+/** Milliseconds per unit of a Unix timestamp, by its number of digits. Any other length is read as milliseconds. */
 const epochUnitMs: Readonly<Record<number, number>> = { 10: 1000, 16: 1e-3, 19: 1e-6 }
 
 function readEpoch(text: string): ParseResult<number> | null {

@@ -12,7 +12,7 @@ export interface ResourceSelector {
 }
 
 const version = /^v\d+(?:(?:alpha|beta)\d+)?$/
-/** All other groups have a dot. */
+/** The built-in API groups whose names have no dot. Every other group name has one. */
 const groupsWithoutDot = new Set(['apps', 'autoscaling', 'batch', 'core', 'extensions', 'policy'])
 const validName = /^(?:\*|[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)$/
 const validGroup = /^[a-z0-9](?:[-.a-z0-9]*[a-z0-9])?$/
@@ -34,7 +34,7 @@ export function parseResource(text: string): ResourceSelector | null {
     const dot = first.indexOf('.')
     return dot < 0 ? resourceOf(first, null) : resourceOf(first.slice(0, dot), first.slice(dot + 1))
   }
-  // "pod/web" is an object and "pods/log" is a subresource.
+  // The first part is not a group, so the input is an object ("pod/web") or a subresource ("pods/log").
   if (!first.includes('.') && !groupsWithoutDot.has(first)) return null
   return resourceOf(second, first)
 }

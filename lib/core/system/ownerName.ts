@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 
 /**
- * The owner name in a cluster lease consists of the machine, the PID and a random suffix, because PIDs are reused. The
- * machine includes the boot ID, to distinguish a container that was restarted with the same host name.
+ * A collector owns a cluster lease under a name made of this machine name, its PID and a random suffix, because PIDs
+ * are reused. The boot ID distinguishes a container that was restarted with the same host name.
  */
 const machine = `${hostname()}/${bootId()}`
 
@@ -29,7 +29,7 @@ function isProcessRunning(pid: number): boolean {
   }
 }
 
-/** PIDs are comparable only within one boot and PID namespace. Otherwise, a random ID prevents any match. */
+/** PIDs are comparable only within one boot and PID namespace. If that is uncertain, this returns a random ID. */
 function bootId(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().slice(0, 8)

@@ -1,4 +1,4 @@
-/** Rows have the format of `xxd`: the offset, 16 bytes in pairs, and their ASCII characters. */
+/** A hex dump row has the format of `xxd`: the offset, 16 bytes in pairs, and their ASCII characters. */
 const rowBytes = 16
 
 interface HexRow {

@@ -49,7 +49,7 @@ function entryLines([name, value]: readonly [string, unknown], indent: number): 
   return [{ indent, tokens: [...lead, ['plain', ' '], ...(first?.tokens ?? [])] }, ...rest]
 }
 
-/** Lines after the first are indented two spaces more than `parent`. */
+/** Prints a scalar. The lines of a multi-line string are indented two spaces more than `parent`. */
 function scalarLines(value: unknown, indent: number, parent: number): CodeLine[] {
   if (typeof value === 'number') return [singleTokenLine(indent, 'number', numberText(value))]
   if (typeof value === 'bigint') return [singleTokenLine(indent, 'number', String(value))]

@@ -11,7 +11,7 @@ import { type Clock, systemClock } from '../clock'
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */
 const maxDriftMs = 1_000
-/** Two NTP polls at the minimum interval of 64 s. By then, NTP has corrected a wrong time. */
+/** This spans two NTP polls at the minimum interval of 64 s, which gives NTP time to correct a wrong clock. */
 const acceptJumpAfterMs = 128_000
 
 export interface TimeSources {

@@ -1,12 +1,12 @@
 /**
- * A timestamp that a write claims for itself. The order of writes is certain, but a claim can be wrong, for example
- * because a clock was ahead. The non-decreasing subsequence of claims with the greatest total weight is accepted, and
- * the other claims are ignored. One wrong timestamp therefore affects only its own write.
+ * A timestamp found in a write. The order of writes is certain, but a claimed time can be wrong, for example because a
+ * clock was ahead. Of all sets of claims whose times never decrease, the one with the greatest total weight is
+ * accepted. The other claims are ignored, so one wrong timestamp affects only its own write.
  */
 
 export interface TimeClaim {
   readonly ms: number
-  /** The weight against contradicting claims. It must be positive. */
+  /** How much this claim counts when it contradicts other claims. It must be positive. */
   readonly weight: number
 }
 
