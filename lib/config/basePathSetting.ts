@@ -9,7 +9,7 @@ import { isCheckout } from './installation'
 
 const variable = 'ETCDSCOPE_BASE_PATH'
 
-/** The prefix is optional in requests, so it must not look like the beginning of a route. */
+/** Base paths that look like the start of a route. They are ambiguous, because a request may omit the base path. */
 const ambiguous = /^\/(api|c|_next|sign-in)(\/|$)|^\/(clusters|history|metrics|livez|readyz)$/
 
 /** Returns a path such as `/etcdscope`, or an empty string for the root. */

@@ -9,7 +9,7 @@ const ignoredFields: ReadonlySet<string> = new Set(['subject', 'at', 'reloadErro
 function comparable(value: unknown, field?: string): unknown {
   if (Array.isArray(value)) return value.map((item) => comparable(item))
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value
-  // The names of labels are user data.
+  // Label names are chosen by the user, so a label must be compared even if its name is in `ignoredFields`.
   if (field === 'labels') return value
   const fields = Object.entries(value).filter(([name, item]) => item !== undefined && !ignoredFields.has(name))
   return Object.fromEntries(fields.map(([name, item]) => [name, comparable(item, name)]))
@@ -25,7 +25,7 @@ export function reloadedSettings(running: Settings, read: Settings): Settings {
     const old = before.get(cluster.name)
     return old !== undefined && isSameSetting(old, cluster) ? old : cluster
   })
-  // Links must keep pointing to an address that the web server accepts.
+  // The web server accepts a new address only after a restart, so links in notifications keep the old one.
   const notify = { ...read.alerts.notify, externalUrl: running.alerts.notify.externalUrl }
   return { ...running, clusters, alerts: { ...read.alerts, notify } }
 }
@@ -38,19 +38,19 @@ const namesInFile: Readonly<Record<string, string>> = {
   dataDir: 'databaseUrl',
 } satisfies Partial<Record<keyof Settings, string>>
 
-/** The settings in which `read` differs from the result of {@link reloadedSettings}. */
+/** Returns the names of the changed settings that a reload cannot apply. */
 export function settingsNeedingRestart(running: Settings, read: Settings): string[] {
   const { clusters: _clusters, alerts, ...fixed } = read
   const names = Object.entries(fixed)
     .filter(([name, value]) => !isSameSetting(value, Reflect.get(running, name)))
     .map(([name]) => namesInFile[name] ?? name)
-  // It defaults to the server's own address, so it also changes with `host`, `port` and `externalUrl`.
+  // `alerts.externalUrl` defaults to the server's address, so it is reported only if no other setting changed.
   if (names.length === 0 && alerts.notify.externalUrl !== running.alerts.notify.externalUrl)
     return ['alerts.externalUrl']
   return [...new Set(names)]
 }
 
-/** For the log, such as `added prod` and `changed alerts.rules`. `after` comes from {@link reloadedSettings}. */
+/** Lists changes for the log, such as `changed alerts.rules`. `after` must come from {@link reloadedSettings}. */
 export function describeChanges(before: Settings, after: Settings): string[] {
   const without = (all: readonly ClusterSettings[], others: readonly ClusterSettings[]) => {
     const names = new Set(others.map(({ name }) => name))

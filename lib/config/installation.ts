@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The directory with `package.json`, `.next` and `dist`. Its distance from this file depends on bundling. */
+/** The directory with `package.json`, `.next` and `dist`. It is searched for, because bundling moves this file. */
 export const projectDir = findPackageRoot(dirname(fileURLToPath(import.meta.url)))
 
-/** Only a checkout contains the build scripts. A package is built before it is packed. */
+/** True in a source checkout. An installed package is already built and lacks the build scripts. */
 export const isCheckout = existsSync(join(projectDir, 'scripts/prepare.mjs'))
 
 function findPackageRoot(folder: string): string {

@@ -65,7 +65,7 @@ export function loadSettings(
   const ownUrl =
     external.externalUrls[0] ??
     `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
-  // If remote access is enabled, the URL in notification links must be accepted as an external URL too.
+  // If remote access is enabled, the server must also accept requests for the URL that notifications link to.
   const alertLinkUrl = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
   // A proxy on this machine makes even a loopback address reachable from other machines.
   const isRemotelyReachable =
@@ -112,7 +112,7 @@ function findClusters(
     )
   }
   const isInFile = listed !== undefined && variable === undefined
-  // Ignoring it would record keys that the user meant to leave out.
+  // Silently ignoring the scope variables would record keys that the user meant to leave out.
   if (isInFile && environmentScope(env) !== undefined) {
     throw badSetting(
       'ETCDSCOPE_CONFIG',
@@ -120,7 +120,7 @@ function findClusters(
     )
   }
   const clusters = isInFile ? configClusters(config, { env, ...context }) : environmentClusters(env, cwd)
-  // A file that is truncated before `clusters` must not remove all clusters.
+  // A missing `clusters` key is an error, because a truncated file would otherwise remove all clusters.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])
     throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)

@@ -38,7 +38,7 @@ export interface DiscoverySettings {
   readonly domain: string
   /** The service name suffix, if the domain has several clusters. */
   readonly name: string | null
-  /** Ignores endpoints without TLS. */
+  /** If true, discovery ignores endpoints without TLS. */
   readonly onlySecure: boolean
   /** The name of the setting, for the error when no endpoint is found. */
   readonly subject: string
@@ -52,7 +52,7 @@ export interface ClusterSettings {
    * History is then recorded from the API server.
    */
   readonly endpoints: readonly string[]
-  /** Resolved at startup and on each reload by `withDiscoveredEndpoints`, which fills in the endpoints. */
+  /** If set, `withDiscoveredEndpoints` fills in `endpoints` from DNS at startup and on each reload. */
   readonly discovery?: DiscoverySettings | null
   /** Null means plain HTTP. */
   readonly tls: TlsSettings | null
@@ -130,7 +130,7 @@ export interface AlertSettings {
 export interface NotifySettings {
   /** The channels from the configuration file, including their secrets. They are read-only in the UI. */
   readonly channels: readonly ChannelInput[]
-  /** Channels may connect to private, local and reserved addresses. */
+  /** Allows channels to connect to private, local and reserved addresses. */
   readonly allowPrivateTargets: boolean
   /** The non-public hosts, addresses and networks that channels may connect to. */
   readonly allowTargets: readonly string[]
@@ -158,9 +158,9 @@ export interface Settings {
   readonly externalUrls: readonly string[]
   /** The addresses and networks of reverse proxies whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]
-  /** Keys of 32 bytes. If there are none, the key in the data directory is used. */
+  /** The 32-byte keys that encrypt stored secrets. If there are none, the key in the data directory is used. */
   readonly secretKeys: readonly Uint8Array[]
-  /** A key of 32 bytes. If it is null, the key in the data directory is used. */
+  /** The 32-byte key for fingerprinting Secrets. If it is null, the key in the data directory is used. */
   readonly fingerprintKey: Uint8Array | null
   readonly role: 'all' | 'web' | 'collector'
   /** A `file:` URL with an absolute path, or a PostgreSQL URL. */

@@ -21,7 +21,7 @@ export interface ProxyIdentitySettings {
   readonly userHeader: string
   /** This is null if the proxy sends no groups. */
   readonly groupsHeader: string | null
-  /** Contains an address that the proxy has verified. */
+  /** The header with the user's email address. The proxy must have verified that address. */
   readonly emailHeader?: string | undefined
 }
 
@@ -29,7 +29,7 @@ export interface ProxyIdentitySettings {
 export interface GroupGrant extends Grant {
   /** `*` matches every user from the provider or the proxy. */
   readonly group?: string | undefined
-  /** In lower case, like `domain`. */
+  /** `email` and `domain` are both in lower case. */
   readonly email?: string | undefined
   readonly domain?: string | undefined
 }

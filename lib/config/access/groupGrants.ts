@@ -7,7 +7,7 @@ import type { GroupGrant } from '../settings'
 const selectors = ['group', 'email', 'domain'] as const
 type Selector = (typeof selectors)[number]
 
-/** The entries of `access.groups`, followed by those from the environment, from the highest role to the lowest. */
+/** Lists the entries of `access.groups` first. Grants from the environment follow, highest role first. */
 export function groupGrants(config: ReadConfig | null, env: Environment): GroupGrant[] {
   return [...(config === null ? [] : fromFile(config)), ...fromEnvironment(env)]
 }

@@ -10,7 +10,7 @@ interface ConfigContext {
   readonly folder: string
 }
 
-/** Each secret can be given inline, or through a `…File` or `…Env` key. */
+/** The channel fields that hold secrets. Each can be given inline, or through a `…File` or `…Env` key. */
 export const secretNames = new Set([
   'url',
   ...channelKindNames.flatMap(fieldsOf).flatMap(({ name, secret }) => (secret === undefined ? [] : [name])),

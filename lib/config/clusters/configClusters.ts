@@ -18,7 +18,7 @@ import { retentionOf } from './retentionSettings'
 import { scopeOf } from './scopeSettings'
 
 interface ConfigContext {
-  /** The file is only being validated, so this process need not be in a Pod. */
+  /** Skips the check for a Pod's service account. It is set when the file is only being validated. */
   readonly runsElsewhere?: boolean
   readonly env: Environment
   /** The directory of the configuration file, which is the base of relative paths. */

@@ -4,7 +4,7 @@ import { clusterDefaults } from './clusterDefaults'
 
 export const demoClusterName = 'demo'
 
-/** `folder` is the demo's directory. */
+/** The path of the demo's audit log, given the demo's directory. */
 export const auditLogIn = (folder: string): string => join(folder, 'audit.log')
 
 /** The settings of the demo cluster. If the demo's directory is given as `folder`, its audit log is read too. */

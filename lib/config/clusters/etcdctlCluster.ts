@@ -25,7 +25,7 @@ export function etcdctlCluster(env: Environment, name: string, cwd: string): Clu
   const ca = namedFile(env, 'ETCDCTL_CACERT', 'ETCDCTL_CA_FILE')
   const cert = namedFile(env, 'ETCDCTL_CERT', 'ETCDCTL_CERT_FILE')
   const key = namedFile(env, 'ETCDCTL_KEY', 'ETCDCTL_KEY_FILE')
-  // etcdctl's default is "true", which only means that TLS is not required.
+  // Setting this variable to "false" forces TLS. etcdctl's default, "true", only means that TLS is optional.
   const isForced = readText(env, 'ETCDCTL_INSECURE_TRANSPORT') !== null && !readFlag(env, 'ETCDCTL_INSECURE_TRANSPORT')
   const tlsGiven = ca !== null || cert !== null || key !== null || skipVerify || isForced
   const discovery = discoveryOf(env)
@@ -62,7 +62,7 @@ function commandTimeoutMs(env: Environment): number | undefined {
   if (written === null) return undefined
   const read = readDuration(written)
   if ('fault' in read) throw badSetting(variable, `${variable} ${read.fault}.`)
-  // Users also set it for long-running commands, so a value out of bounds is clamped instead of rejected.
+  // Users also raise this timeout for slow etcdctl commands, so a value out of bounds is clamped, not rejected.
   return Math.round(Math.min(timeoutSettingBoundsMs.max, Math.max(timeoutSettingBoundsMs.min, read.value)))
 }
 

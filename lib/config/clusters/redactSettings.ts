@@ -46,7 +46,7 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
 
 export type ClusterRedaction = Pick<ClusterSettings, 'redact' | 'kubernetesPrefixes' | 'profiles'>
 
-/** The rules of all these clusters together, for a cluster whose origin is not known. */
+/** Merges the redaction rules of all these clusters. The result is for data that could come from any of them. */
 export function combinedRedaction(clusters: readonly ClusterRedaction[]): ClusterRedaction {
   const isDisabled = (rule: RedactionDefault) =>
     clusters.length > 0 && clusters.every(({ redact }) => redact?.disabledDefaults?.includes(rule))

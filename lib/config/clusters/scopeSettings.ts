@@ -5,7 +5,7 @@ import { type Environment, readText } from '../environment'
 type ListName = (typeof scopeLists)[number]
 type Lists = Readonly<Partial<Record<ListName, readonly string[] | undefined>>>
 
-/** Each included prefix or namespace can need watches of its own. */
+/** The limits for included prefixes and namespaces are low, because each entry can need its own watches. */
 const maxEntries: Readonly<Record<ListName, number>> = {
   include: 32,
   exclude: 500,

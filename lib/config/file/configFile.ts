@@ -34,16 +34,16 @@ export function readConfig(fileName: string, yamlText: string): ReadConfig {
     : errorFromIssue(issue, where)
 }
 
-/** The document, its plain value, and its first error. The error has a position and a reason, but never quotes the text. */
+/** Returns the YAML document, its plain value and its first error. The error never quotes the text. */
 export function parseYaml(text: string) {
   const lines = new LineCounter()
   const tooLong = lengthError(text)
-  // The library's check for duplicate keys takes quadratic time, so `structureError` does it.
+  // The library's check for duplicate keys takes quadratic time, so `structureError` checks them instead.
   const options = { lineCounter: lines, prettyErrors: false, merge: true, uniqueKeys: false }
   const document = parseDocument(tooLong === null ? text : '', options)
   const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
   if (tooLong !== null) return failed(located(text, tooLong))
-  // The parser reports a line that begins with % only as a warning, which causes an error further down.
+  // A line that begins with % is only a warning to the parser, but it is the real cause of the error that follows.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
   const fault = broken === undefined ? structureError(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
   // A list that is indented with non-breaking spaces is parsed as one string without an error.
@@ -65,9 +65,7 @@ function located(text: string, { offset, reason }: YamlError) {
   return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
 }
 
-/**
- * Finds characters that come from copying YAML out of a web page or chat. The parser reports them at the wrong line.
- */
+/** Finds characters left by copying YAML from a web page or chat. The parser would report the wrong line for them. */
 function findPasteArtifact(text: string): { at: string; reason: string } | null {
   const index = text.split('\n').findIndex((line) => /^```|^[^#'"]*[\u00a0\u200b]/.test(line))
   if (index === -1) return null

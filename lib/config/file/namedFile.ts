@@ -22,7 +22,7 @@ export function localPath(input: string, folder: string, home = homedir()): stri
   const path = unquoted(input).replace(/^(?:~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[\\/])/i, () => home)
   if (!/^file:\/\//i.test(path)) return resolve(folder, path)
   const rest = path.slice('file://'.length)
-  // In `file://certs/ca.crt`, the host is meant as a directory.
+  // In `file://certs/ca.crt`, `certs` is formally a host, but the user means a directory.
   return /^(localhost)?\//i.test(rest) && URL.canParse(path) ? fileURLToPath(path) : localPath(rest, folder, home)
 }
 
@@ -32,8 +32,8 @@ export type FileContents = Map<string, Uint8Array | null>
 let remembered: FileContents | null = null
 
 /**
- * While the synchronous `work` runs, files come from `contents`, and other files that it reads are added to it. Another
- * process can then repeat the work with the same result, whatever has happened to the files since.
+ * Runs the synchronous `work` with `contents` as a file cache. Files that are not in the cache are read and added.
+ * Another process can then repeat the work with the same result, even if the files have changed since.
  */
 export function withFileContents<T>(contents: FileContents, work: () => T): T {
   remembered = contents

@@ -24,7 +24,7 @@ export function reloading<T>(read: () => T): () => Reloaded<T> {
     } catch (error) {
       current = { value: current.value, error: errorMessage(error) }
     }
-    // A timer cannot fire between reading a certificate and reading its key, so callers always get a matching pair.
+    // The cache expires on a timer, so synchronous reads of a certificate and its key always get a matching pair.
     isCached = true
     setTimeout(() => {
       isCached = false

@@ -65,7 +65,7 @@ export function readCertificate(file: NamedFile, folder: string): { pem: Buffer;
     if (text.includes('CERTIFICATE REQUEST-----'))
       throw invalidFile(file, 'contains a certificate signing request instead of a certificate')
   }
-  // Only the first certificate of a bundle is parsed below.
+  // X509Certificate parses only the first certificate of a bundle, so it would not notice a truncated later one.
   if (text?.includes('-----END') && text.match(/-----BEGIN /g)?.length !== text.match(/-----END [^-]+-----/g)?.length) {
     throw invalidFile(file, 'is truncated in the middle of a PEM block')
   }

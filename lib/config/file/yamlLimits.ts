@@ -5,9 +5,9 @@ import { type Document, isAlias, isCollection, isMap, isNode, isPair, isScalar, 
 /** The parser needs up to 400 bytes of memory for each token. 2,000 clusters with TLS and labels have about 200,000. */
 const maxTokens = 500_000
 const maxDepth = 64
-/** The library resolves each alias with a linear search. */
+/** Aliases are limited because the YAML library resolves each one with a linear search. */
 const maxAliases = 10_000
-/** Counts an anchor's values once for each alias to it. */
+/** The limit on the number of values after all aliases are expanded. */
 const maxValues = 1_000_000
 
 const count = (limit: number) => limit.toLocaleString('en-US')
@@ -17,7 +17,7 @@ export interface YamlError {
   readonly reason: string
 }
 
-/** Runs before the parser, and needs almost no memory. */
+/** Rejects a text with too many tokens. It needs almost no memory, so it runs before the parser. */
 export function lengthError(text: string): YamlError | null {
   let [tokens, offset] = [0, 0]
   for (const token of new Lexer().lex(text)) {

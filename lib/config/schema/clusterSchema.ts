@@ -102,7 +102,7 @@ const audit = z.strictObject({
   ),
 })
 
-/** YAML parses many label values as numbers or booleans. */
+/** YAML parses many label values as numbers or booleans, so they are converted back to strings. */
 const labelValue = z.preprocess(
   (written) => (typeof written === 'number' || typeof written === 'boolean' ? String(written) : written),
   z

@@ -11,9 +11,9 @@ export interface HostEnvironment {
 }
 
 /**
- * Returns the database path if none is configured. A checkout uses `./data`. An installed program can be run from any
- * directory and may not be able to write to its own. It uses the user's application data directory, unless `./data`
- * already has a database.
+ * Returns the database path to use if none is configured. A checkout uses `./data`. An installed program uses the
+ * user's application data directory, because it can be run from anywhere and its own directory may be read-only. If
+ * `./data` already has a database, an installed program uses that one.
  */
 export function defaultDatabasePath({ cwd, env, platform, home, isCheckout, exists }: HostEnvironment): string {
   const { join, isAbsolute } = platform === 'win32' ? win32 : posix

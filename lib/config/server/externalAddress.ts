@@ -8,7 +8,7 @@ const urlVariable = 'ETCDSCOPE_EXTERNAL_URL'
 const proxiesVariable = 'ETCDSCOPE_TRUSTED_PROXIES'
 
 export interface ExternalAddress {
-  /** Such as `https://tools.example/etcdscope`, without a trailing slash. Links use the first. */
+  /** The web UI's URLs without a trailing slash, such as `https://tools.example/etcdscope`. Links use the first. */
   readonly externalUrls: readonly string[]
   /** The addresses and networks whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]

@@ -22,7 +22,7 @@ export function secretKeys(
   return written === undefined ? [] : keysOfFile(written, config?.where(['secretKeyFile']) ?? '', folder)
 }
 
-/** The Secret fingerprint key, which all processes of a database must share. Null selects the generated one. */
+/** The key for fingerprinting Secrets. All processes of a database must share it. Null selects the generated key. */
 export function fingerprintKey(env: Environment, cwd: string): Uint8Array | null {
   const [first = null, ...others] = keysIn(env, fingerprintVariable, cwd) ?? []
   if (others.length === 0) return first
@@ -45,7 +45,7 @@ function keysIn(env: Environment, variable: string, cwd: string): Uint8Array[] |
 
 function keysOfFile(path: string, subject: string, folder: string): Uint8Array[] {
   const content = readNamedFile({ subject, path }, folder)
-  // Generated key files contain raw bytes, and users may move them out of the data directory.
+  // A file of exactly one key's length is raw bytes. Generated key files have that form, and users may reuse them.
   return content.length === keyBytes ? [content] : keysOf(content.toString('utf8'), subject)
 }
 
