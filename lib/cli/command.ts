@@ -24,7 +24,6 @@ export interface CommandSpec {
 }
 
 export interface Example {
-  /** The command line. */
   readonly line: string
   readonly description: string
 }
@@ -34,7 +33,6 @@ export interface ArgumentSpec {
   readonly placeholder: string
   readonly help: string
   readonly optional?: boolean
-  /** The allowed values. */
   readonly choices?: readonly string[]
   readonly completes?: CompletionKind
 }
@@ -45,7 +43,6 @@ export interface OptionSpec {
   readonly short?: string
   /** The placeholder of the value in help, such as `NAME`. An option without it is a boolean flag. */
   readonly value?: string
-  /** The allowed values. */
   readonly choices?: readonly string[]
   /** A pattern that the value must match, and the error text that follows the option's name. */
   readonly form?: { readonly pattern: RegExp; readonly message: string }

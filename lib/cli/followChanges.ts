@@ -15,8 +15,8 @@ type Filter = Omit<Parameters<'changes'>, 'cluster' | 'order' | 'epoch' | 'fromR
 const pageLimit = 1000
 
 /**
- * Yields new changes in order and exactly once, even across disconnections and restarts. They are requested by
- * position. A notification only triggers the next request.
+ * Yields new changes in order and exactly once, even across disconnections and restarts. Each request asks for the
+ * changes after the last position seen. A notification only triggers the next request.
  */
 export async function* followChanges(
   source: Source,

@@ -84,7 +84,7 @@ function optionValue(
     if (value === undefined) return true
     throw usageError(`${rawName} does not take a value.`, rawName)
   }
-  // In `--from --to now`, the value is missing. A single dash is allowed, because a time may begin with one.
+  // In `--from --to now`, `--to` is not a value. A value may begin with a single dash, as in the time `-1h`.
   if (value === undefined || (!isInline && value.startsWith('--'))) {
     throw usageError(`${rawName} needs a value: ${rawName} ${option.value}.`, rawName)
   }

@@ -13,7 +13,7 @@ import { visibleJson } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
 
 const defaultLimit = 50
-/** Changes of several clusters arrive newest first, so they are buffered until the oldest can be printed. */
+/** Changes of several clusters arrive newest first but are printed oldest first. This limits the buffer for them. */
 const maxBufferedChanges = 100_000
 const olderChangesNote = 'There are older changes. Use --limit or --from to show more.'
 const noChangesNote = 'No matching changes were recorded.'

@@ -32,9 +32,9 @@ export const checkConfig = command(
     if (path === null) {
       throw new ScopeError('BAD_REQUEST', 'FILE is missing. Name a file, or set ETCDSCOPE_CONFIG.', { subject: 'FILE' })
     }
-    // An error should name the argument, not a variable that the user did not set.
+    // Read the file first, so that an error names the argument and not ETCDSCOPE_CONFIG, which the user did not set.
     if (file !== undefined) readTextFile({ subject: 'The argument', path }, context.cwd)
-    // The demo would skip the file's clusters.
+    // The demo is turned off, because it would skip the validation of the file's clusters.
     const settings = loadSettings(
       { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },
       { ...context, runsElsewhere: true },

@@ -61,7 +61,7 @@ async function latestChangeRange(source: Source, of: KeyName & { cluster: string
   if (newest === undefined)
     throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
-  // A version can be read at its own revision even if history lacks the complete keyspace at that revision.
+  // Prefer the previous version's own revision, which is readable even where history lacks the complete keyspace.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)
   return { epoch, from, to: revision }
 }

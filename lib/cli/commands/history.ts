@@ -44,7 +44,7 @@ export const history = queryCommand(
   },
 )
 
-/** Returns the versions that changed the spec or metadata, or all versions if there are none, as for a Lease. */
+/** Returns the versions that changed the spec or metadata. If none did, as for a Lease, it returns all versions. */
 async function versionsOf(source: Source, parameters: KeyName & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)

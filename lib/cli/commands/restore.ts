@@ -30,7 +30,7 @@ export const restore = command(
       const { copyKeys, keyFilesIn } = await import('../backup')
       const { migrateDatabase: migrateRecord } = await import('../migrateDatabase')
       const { databaseUrl, dataDir } = readSettings(env).settings
-      // Copy the keys first, because this fails if the directory has the keys of another database.
+      // Copying the keys fails if the data directory has another database's keys, so it comes before the restore.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
       const given = { from: `file:${from}`, to: databaseUrl }

@@ -19,7 +19,7 @@ import { visibleText } from '../terminal/visibleText'
 /** Further alerts are only counted, so that the output fits on one screen. */
 const maxListedAlerts = 5
 
-/** Users who are limited to some namespaces may not list members. */
+/** Treats a denied member list as empty, because users who are limited to some namespaces cannot list members. */
 function emptyIfDenied(error: unknown): { readonly items: readonly Member[] } {
   if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { items: [] }
   throw error

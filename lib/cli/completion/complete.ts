@@ -8,9 +8,7 @@ export interface Candidate {
   readonly means?: string
 }
 
-/**
- * Either fixed candidates or a kind of value to look up. The shell lists files, and the database has clusters and keys.
- */
+/** Fixed candidates, or a kind of value to look up. The shell looks up files, and a query finds clusters and keys. */
 export type Completion =
   | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
   | { readonly kind: CompletionKind; readonly typed: string; readonly given: readonly string[]; readonly lead: string }
@@ -24,7 +22,7 @@ export function complete(line: string, commands: readonly Command[]): Completion
   const spec = commands.find((command) => command.spec.name === before[at])?.spec
   const options = spec?.options ?? {}
 
-  // For `--role=w`, the shell replaces the entire word.
+  // For `--role=w`, the shell replaces the entire word, so each candidate must start with `lead` (`--role=`).
   const [, lead = '', inlineName, value = typed] = /^(--([\w-]+)=)(.*)$/.exec(typed) ?? []
   const last = before.at(-1) ?? ''
   const option = inlineName === undefined ? optionNamed(last, options) : options[inlineName]

@@ -57,7 +57,7 @@ function requestPath<N extends QueryEndpoint | Download | 'stream'>(name: N, par
   return `${path}?${query}`
 }
 
-/** The maximum attempts and `Retry-After` delay. Paging through a long list can be rate limited. */
+/** Paging can hit the rate limit. These are the most attempts per request and the longest `Retry-After` to wait for. */
 const retryLimits = { times: 10, seconds: 30 }
 
 /** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */
@@ -92,7 +92,7 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   })
 }
 
-/** Maps codes that exist only in the HTTP layer, such as for a wrong Host or method. */
+/** Converts a server error code. Codes that exist only in the HTTP layer, as for a wrong Host, are mapped by status. */
 function codeOf(code: string, status: number): ErrorCode {
   return errorCodes.find((known) => known === code) ?? (status >= 500 ? 'UNREACHABLE' : 'PERMISSION_DENIED')
 }

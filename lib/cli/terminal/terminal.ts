@@ -6,7 +6,7 @@ export interface Terminal {
   /** The width of the screen, or null if the output goes to a file or a pipe. */
   readonly columns: number | null
   readonly paint: Paint
-  /** Waits for backpressure, so that long output is not buffered in memory. */
+  /** Resolves when the output can take more data, so that long output is not buffered in memory. */
   write(text: string | Uint8Array): Promise<void>
   /** Prints a hint for the user, such as that there are more results. */
   note(line: string): void

@@ -4,7 +4,7 @@ import { visibleLines } from './visibleText'
 
 const progressEveryMs = 250
 
-/** Writes an export to standard output: unchanged and with progress to a file, or with control characters escaped to a screen. */
+/** Writes an export to standard output. On a screen, control characters are escaped. Otherwise, progress is shown. */
 export async function writeDownload(
   chunks: AsyncIterable<string | Uint8Array>,
   terminal: Terminal,
@@ -22,7 +22,7 @@ export async function writeDownload(
     bytes += Buffer.byteLength(chunk)
     if (performance.now() - shownMs < progressEveryMs) continue
     terminal.progress(`${formatBytes(bytes)} written`)
-    // Reading a local database never yields, which would keep Ctrl+C from being handled.
+    // Yield to the event loop so that Ctrl+C is handled. Reading a local database never does that by itself.
     await new Promise(setImmediate)
     shownMs = performance.now()
   }
