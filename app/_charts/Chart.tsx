@@ -27,11 +27,11 @@ export interface ChartProps {
   readonly series: readonly ChartSeries[]
   readonly heightPx?: number | undefined
   readonly log?: boolean | undefined
-  /** For steps: the series that has an area under it. */
+  /** The ID of the series that gets a filled area under its line in a step chart. */
   readonly filled?: string | undefined
-  /** For steps: the line ends at this time. */
+  /** The time at which the lines of a step chart end. It defaults to the end of the range. */
   readonly endMs?: number | undefined
-  /** For bars: the duration of one bar. */
+  /** The duration that each bar of a bar chart covers. */
   readonly stepMs?: number | undefined
   readonly thresholds?: readonly Threshold[] | undefined
   readonly bands?: readonly Band[] | undefined
@@ -40,13 +40,13 @@ export interface ChartProps {
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
   readonly selectedMarkId?: string | null | undefined
   readonly onPick?: ((ms: number) => void) | undefined
-  /** In `Tracks`, the title and legend are in the label column and the time axis is shared. */
+  /** Set this inside `Tracks`. It moves the legend into the left column under `title`, and hides the time axis. */
   readonly track?: { readonly title: string } | undefined
-  /** False if the screen has a legend of its own. */
+  /** Set this to false to hide the legend if the screen shows its own. */
   readonly legend?: boolean | undefined
-  /** Covers the plot while it is loading, empty or failed. */
+  /** A loading, empty or error message to show over the plot. */
   readonly state?: ReactNode
-  /** Fades outdated data. */
+  /** Fades the chart to show that its data is outdated. */
   readonly stale?: boolean | undefined
 }
 
@@ -54,7 +54,7 @@ const noThresholds: readonly Threshold[] = []
 const HEAD_PX = 20
 const ENLARGED_PX = 420
 
-/** Every line, area, step and bar chart. */
+/** Draws a line, area, step or bar chart with the time range of the enclosing `ChartScope`. */
 export function Chart(props: ChartProps) {
   const [isEnlarged, setEnlarged] = useState(false)
   const { isZoomed, isOwn } = useChartScope()

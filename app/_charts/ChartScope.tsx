@@ -13,14 +13,14 @@ import { type Anchor, revisionScale, roundTimes, timeScale, type XScale } from '
 
 /**
  * The state that the charts of a screen share: the scale, gaps, markers and zoom. `Frame` provides one scope for the
- * page's range. A panel with its own range nests another with `span`.
+ * page's time range. A panel that needs a different range nests its own `ChartScope` and sets `span`.
  */
 export interface ChartScopeValue {
   readonly cluster: string | null
   readonly scale: XScale
   readonly gaps: readonly ChartGap[]
   readonly marks: readonly ChartMark[]
-  /** True if the range is not the page's. */
+  /** True if this scope has its own time range instead of the page's. */
   readonly isOwn: boolean
   readonly isZoomed: boolean
   /** Null resets the zoom. */
@@ -77,7 +77,7 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
   return <ScopeContext value={scope}>{children}</ScopeContext>
 }
 
-/** Returns the revisions at round times. A span that reaches the present ends with the latest stored revision. */
+/** Returns the revisions at round times, which define the revision axis. A live span ends with the latest revision. */
 function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
   const { stepMs, times: moments } = roundTimes(span, ANCHORS)
@@ -85,7 +85,7 @@ function useAnchors(cluster: string | null, span: Span, storedRevision: string |
   const revisions = useRevisionsAt(cluster, cluster === null ? [] : anchorTimes)
   const key = [...revisions].join(' ')
   return useMemo(() => {
-    // The stored revision changes constantly, which must not invalidate a time scale.
+    // The time axis needs no anchors. A constant result keeps each new revision from rebuilding its scale.
     if (cluster === null) return noAnchors
     const anchors = [...revisions].map(([ms, revision]) => ({ ms, revision: Number(revision) }))
     if (storedRevision !== null && nowMs <= span.toMs + stepMs)

@@ -47,7 +47,7 @@ const wholeWidth = [0, 1]
 const dashes = { solid: 'none', dashed: '5 3', dotted: '1.5 2.5' } as const
 const staticProps = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
 
-/** The axes, grid, series and thresholds of every chart. It has no pointer events: see PlotArea. */
+/** Draws the axes, grid, series and thresholds of a chart. `PlotArea` handles the pointer events. */
 export default memo(function Drawing(props: DrawingProps) {
   const { kind, prepared, scale, thresholds, width, height, headPx } = props
   const { lines, unit, low, high } = prepared
@@ -169,12 +169,12 @@ function Series({
 }
 
 function Bars({ points, color, width }: { points: readonly LinePoint[]; color: string; width: number }) {
-  // Bars read the chart's data, which has the same times as every series.
+  // Recharts gives bars the rows of the first series, so this series' value is looked up by the row's position.
   const dataKey = useMemo(() => {
     const byX = new Map(points.map(({ x, y }) => [x, y]))
     return ({ x }: LinePoint) => byX.get(x)
   }, [points])
-  // Bars are placed by time, because they differ in width on the revision axis.
+  // Each bar is sized from its start and end time, because bars differ in width on the revision axis.
   const shape = ({ payload, y, height }: BarShapeProps) => {
     const { x, endX = x }: LinePoint = payload
     if (!(height > 0)) return <g />

@@ -7,7 +7,7 @@ import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
 import { type ChartSeries, readingOf } from './prepareSeries'
 
-/** The selected series are in the `only` URL parameter. A chart that has none of them shows all of its own. */
+/** Lets the user show only some series, listed in the `only` URL parameter. A chart with none of them shows all. */
 export function useIsolation<Series extends { readonly id: string }>(series: readonly Series[]) {
   const [all, setOnly] = useUrlList('only')
   const chosen = useMemo(() => series.filter(({ id }) => all.includes(id)), [series, all])
@@ -16,7 +16,7 @@ export function useIsolation<Series extends { readonly id: string }>(series: rea
     only,
     shown: chosen.length > 0 ? chosen : series,
     isFaded: (id: string) => only.length > 0 && !only.includes(id),
-    /** A click shows one series alone, or all again. With Ctrl, it adds or removes one. */
+    /** Shows one series alone, or all again if it already is alone. `additive` (Ctrl+click) adds or removes it. */
     toggle: (id: string, additive: boolean) => {
       if (additive) return setOnly(only.includes(id) ? only.filter((one) => one !== id) : [...only, id])
       setOnly(only.length === 1 && only[0] === id ? [] : [id])
@@ -51,9 +51,9 @@ export function useReading(series: ChartSeries): number | null {
 interface LegendProps {
   readonly series: readonly ChartSeries[]
   readonly unit: string
-  /** Boxes for stacks and bars, lines otherwise. */
+  /** Shows each colour as a box instead of a line sample. Stacked and bar charts use this. */
   readonly box: boolean
-  /** With a title, the legend is the label column of a track. */
+  /** If set, the legend is laid out as the left column of `Tracks`, under this title. */
   readonly title?: string | undefined
 }
 

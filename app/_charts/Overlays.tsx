@@ -11,7 +11,7 @@ import type { ChartGap } from './prepareSeries'
 
 const percent = (position: number) => `${position * 100}%`
 
-/** A narrower gap shows its reason only on hover and to screen readers. */
+/** A gap narrower than this shows its reason only on hover and to screen readers. */
 const LABEL_MIN_PX = 150
 
 export function gapLabel(gap: ChartGap, nowMs: number): string {

@@ -13,7 +13,7 @@ export interface StepSparkProps {
   readonly label: string
   readonly actual: readonly StepPoint[]
   readonly desired?: readonly StepPoint[] | undefined
-  /** Shaded intervals behind the lines, in which the state was unhealthy. */
+  /** Intervals to shade behind the lines, to show when the state was unhealthy. */
   readonly washes?: readonly { readonly fromMs: number; readonly toMs: number; readonly tone: string }[] | undefined
   readonly endMs: number
   readonly heightPx?: number | undefined

@@ -6,10 +6,10 @@ import { roundFigure } from './roundFigure'
 
 interface ThresholdHandleProps {
   readonly value: number
-  /** For example "500 ms". */
+  /** The text on the handle, such as "500 ms". */
   readonly label: string
   readonly severity: 'warn' | 'critical'
-  /** One unit of the axis in the unit of `value`. */
+  /** `value` is divided by this to get the axis value, such as 0.001 for seconds on an axis in milliseconds. */
   readonly unitScale: number
   readonly onMove: (value: number) => void
 }

@@ -3,8 +3,8 @@
 import { createContext, type ReactNode, useContext, useState, useSyncExternalStore } from 'react'
 
 /**
- * One crosshair for all charts of a screen. It lives outside React's state, so that moving the
- * pointer re-renders only lines and legends, never a chart.
+ * Holds the time of the crosshair that all charts of a screen share. It lives outside React's state, so that moving the
+ * pointer re-renders only the cursor lines and legends, never a whole chart.
  */
 export class CursorStore {
   #ms: number | null = null

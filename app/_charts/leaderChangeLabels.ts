@@ -15,7 +15,7 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
     : `no leader for up to ${formatDuration(leaderlessMs)}`
 }
 
-/** For example ["1 unplanned", "2 planned"]. */
+/** Counts leader changes by classification, such as ["1 unplanned", "2 planned"]. */
 export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification'>[]): string[] {
   return ['unplanned', 'unknown', 'planned'].flatMap((name) => {
     const count = changes.filter(({ classification }) => classification === name).length

@@ -14,7 +14,7 @@ export interface HeatCell {
   readonly width: number
   readonly ms: number
   readonly value: number
-  /** From 0 to 5 on a square-root scale, so that small values stay visible next to bursts. */
+  /** The colour intensity from 0 to 5. A square-root scale keeps small values visible next to bursts. */
   readonly shade: number
 }
 

@@ -8,7 +8,7 @@ import type { XScale } from './xScale'
 /** An observed member state, or the interval within which the cluster lost and regained its leader. */
 export interface LaneState extends Omit<MemberState, 'state'> {
   readonly state: MemberState['state'] | 'leaderless-bound' | 'free'
-  /** The current leader, in the lane of an application. */
+  /** Who held an application's leadership in this interval. It is absent in the lane of an etcd member. */
   readonly holder?: string
 }
 

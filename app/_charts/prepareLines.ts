@@ -20,9 +20,9 @@ export interface LinePoint {
 
 export interface PreparedLine {
   readonly series: ChartSeries
-  /** In the printed unit. */
+  /** The points, with values converted to the unit that is printed on the axis. */
   readonly points: readonly LinePoint[]
-  /** Values without a neighbour, which a line cannot show. */
+  /** Points without a neighbouring value. A line cannot show them, so they are drawn as dots. */
   readonly isolated: readonly LinePoint[]
 }
 
@@ -40,7 +40,7 @@ export interface LineOptions {
   readonly gaps: readonly ChartGap[]
   readonly widthPx: number
   readonly log?: boolean | undefined
-  /** Steps end here. */
+  /** The time at which the lines of a step chart end. */
   readonly endMs?: number | undefined
   /** The duration of one bar. */
   readonly stepMs?: number | undefined
@@ -58,7 +58,7 @@ export function prepareLines(all: readonly ChartSeries[], options: LineOptions):
   }
   low = Math.min(low, high)
   const printed = printedUnit(options.unit, high, options.log)
-  // A logarithmic axis has no place for zero.
+  // A logarithmic axis cannot show zero, so zero is drawn at the smallest positive value.
   const print = (value: number) => (options.log === true ? Math.max(value, low) : value) / printed.scale
   const lines = series.map((one, index) => {
     const points = (lists[index] ?? []).map(
@@ -86,7 +86,7 @@ function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readon
       prepareRows([one], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null })),
     )
   }
-  // A bar that a gap cuts still counts the changes outside the gap.
+  // Bars ignore gaps, because a bar that overlaps a gap still has to show the changes outside it.
   const rows = prepareRows(series, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
   return series.map((_, index) =>
     rows.map(({ ms, position: place, values }) => ({

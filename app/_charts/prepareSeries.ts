@@ -10,14 +10,14 @@ export type ChartKind = 'line' | 'area' | 'stacked' | 'step' | 'bars'
 export type LineStyle = 'solid' | 'dashed' | 'dotted'
 
 export interface ChartSeries {
-  /** A stable ID. It determines the colour, and appears in the URL when the series is isolated. */
+  /** A stable ID. It determines the colour, and appears in the URL when the user shows only this series. */
   readonly id: string
   readonly name: string
   readonly points: readonly (readonly [ms: number, value: number | null])[]
   /** A CSS colour, such as `var(--chart-1)`. */
   readonly color: string
   readonly style?: LineStyle | undefined
-  /** Each value stays in effect until the next point. Otherwise, points are samples. */
+  /** If true, each value stays in effect until the next point. Otherwise, each point is a sample of one moment. */
   readonly holds?: true | undefined
 }
 
@@ -121,10 +121,10 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
   return point === undefined || ms - point[0] > reachMs ? null : point[1]
 }
 
-/** Omits the interval before recording began, because the first bucket starts inside it and has values. */
+/** The gaps that hide samples. The time before recording is not one, because the first sample's bucket starts in it. */
 export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 
-/** Three scrape intervals. */
+/** A value counts as current for this long, which is three scrape intervals. */
 const CURRENT_MS = 15_000
 
 /** The newest value, unless the series has stopped before the end of the range. */
@@ -134,7 +134,7 @@ function currentValue({ points }: ChartSeries): number | null {
   return points.length - at <= 3 || (points.at(-1)?.[0] ?? 0) - atMs <= CURRENT_MS ? value : null
 }
 
-/** A sample older than this many steps is not the value at a time any more. */
+/** The last sample of a series is shown for at most this many sample intervals after its time. */
 const REACH_STEPS = 3
 
 /** The value nearest to a time, or the newest value if `ms` is null. Null if nothing was measured then. */
@@ -142,7 +142,7 @@ export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly
   if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : currentValue(series)
   if (inGap(ms, series.holds === true ? gaps : gapsOfSamples(gaps))) return null
   if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
-  // A missing value is a null point, so only the end of a series needs a limit.
+  // Within a series, a missing value is a null point. Only a time after the last point needs an age limit.
   const [beforeMs = 0, lastMs = beforeMs] = series.points.slice(-2).map(([at]) => at)
   if (ms >= lastMs) return valueAt(series, ms, (lastMs - beforeMs) * REACH_STEPS)
   const next = series.points.findIndex(([at]) => at > ms)

@@ -2,7 +2,7 @@ import type { ChartGap, StepPoint } from './prepareSeries'
 import type { XScale } from './xScale'
 
 /**
- * Converts exact steps to the segments of a step line, cut at gaps and at the plot's edges. Segments narrower than a
+ * Converts step points to the segments of a step line, cut at gaps and at the plot's edges. Segments narrower than a
  * pixel are merged into one column from their lowest to their highest value. This bounds the size of the path without
  * losing spikes. Wider segments keep their exact position.
  */

@@ -1,7 +1,7 @@
 export interface PrintedUnit {
   /** For example "ms" or "MiB". Empty for counts. */
   readonly unit: string
-  /** One printed unit in the series' own unit: 0.001 for milliseconds of seconds. */
+  /** A value is divided by this to get the printed value, such as 0.001 for seconds that are printed as "ms". */
   readonly scale: number
 }
 
