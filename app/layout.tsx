@@ -21,7 +21,7 @@ export default async function RootLayout({ children }: { children: ReactNode }) 
   const streamPosition = (await headers()).get(streamPositionHeader) ?? ''
   const theme = chosen !== undefined && themes.has(chosen) ? chosen : undefined
   return (
-    // The toggle changes data-theme before React would.
+    // ThemeToggle sets data-theme directly, so the attribute can differ from what React rendered.
     <html lang="en" data-theme={theme} suppressHydrationWarning>
       <body>
         <Providers streamPosition={streamPosition}>{children}</Providers>

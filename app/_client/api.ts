@@ -24,7 +24,7 @@ type ClientParam<SchemaInput, SchemaOutput> = unknown extends SchemaInput
   : [NonNullable<SchemaOutput>] extends [readonly (infer Item)[]]
     ? readonly Item[] | undefined
     : SchemaInput
-/** An empty schema is typed as a record that accepts no fields. It must not constrain the intersection. */
+/** zod types an empty schema as a record that allows no fields. That would break `Input`, so it becomes `unknown`. */
 type Fields<T> = string extends keyof T ? unknown : T
 type ClientParams<SchemaInput, SchemaOutput> = Fields<{
   readonly [K in keyof SchemaInput]: ClientParam<
@@ -83,6 +83,6 @@ export async function request<N extends EndpointName>(
     throw problem
   }
   connectivity.markConnected()
-  // Server tests check responses against the contract. Validating here would add all schemas to the bundle.
+  // The response is not validated, as that would add every schema to the bundle. Server tests check the contract.
   return parseExactJson(await response.text()) as ResponseOf<N>
 }

@@ -1,9 +1,9 @@
 import type { Query } from '@tanstack/react-query'
 
-/** Queries that differ only in these time parameters have the same subject. */
+/** The parameters that select a time. The rest of a query key is its subject: what the data is about. */
 const timeParams: ReadonlySet<string> = new Set(['from', 'to', 'stepMs', 'at'])
 
-/** Skips the first element, the stream topic, which only controls refetching. */
+/** The first element of a key is skipped. It is the stream topic, which only controls refetching. */
 const subjectOf = ([, ...subject]: readonly unknown[]): string =>
   JSON.stringify(subject, (name, value) => (timeParams.has(name) ? undefined : value))
 

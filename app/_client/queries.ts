@@ -24,7 +24,7 @@ const EXPENSIVE_QUERY_MS = 1000
 /** Metrics are scraped every five seconds, so refetching more often gives nothing new. */
 const SCRAPE_INTERVAL_MS = 5000
 
-/** A chart changes visibly only when a bucket is complete. */
+/** The refetch interval of a chart. It is at least one bucket, because the chart changes visibly only then. */
 const everyStep = (stepMs = 0) => Math.max(SCRAPE_INTERVAL_MS, stepMs)
 
 type QueryToggle = { readonly enabled?: boolean | undefined }
@@ -146,7 +146,7 @@ export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: nu
     keepAcrossRanges({
       queryKey: ['members', cluster, 'states', range],
       queryFn: async ({ signal }) => (await request('memberStates', { cluster, ...range }, signal)).items,
-      // A continuing state sends no frame, but the lanes must grow together with the charts below them.
+      // An unchanged member state sends no frame. The lanes follow `metrics` too, so that they grow with the charts.
       meta: { topics: ['leader', 'metrics'], seldom: { metrics: everyStep(stepMs) } },
     }),
   )

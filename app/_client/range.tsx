@@ -103,7 +103,7 @@ function useDefaultRange(cluster: string | null, fits: Fits): { readonly usual: 
 interface RangeProviderProps {
   readonly cluster: string | null
   readonly fits: Fits
-  /** A lower bound for the clock interval, because every tick redraws all charts. */
+  /** The minimum interval at which the range's clock advances. Every tick redraws all charts. */
   readonly minTickMs: number
   readonly children: ReactNode
 }

@@ -22,7 +22,7 @@ export interface Span {
 export interface UrlState {
   /** The range that the user chose. If it is null, the screen's default applies. */
   readonly range: Range | null
-  /** Replaces the range until it is reset. */
+  /** The zoomed-in span. The page shows it instead of the range until the zoom is reset. */
   readonly zoom: Span | null
   readonly axis: Axis
   /** When a live page was paused, in epoch milliseconds. It is null while the page is live. */
@@ -158,7 +158,7 @@ const DEFAULT_RANGE_MS = 6 * 3_600_000
 export const widerRange = (ms: number): Range | null =>
   ms <= DEFAULT_RANGE_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
 
-/** Each is at most 1.5 times the previous one, so that data fills at least two thirds of a chart. */
+/** Each duration is at most 1.5 times the previous one, so that data fills at least two thirds of a chart. */
 const fittedDurations = '1m 90s 2m 3m 4m 5m 7m 10m 15m 20m 30m 45m 1h 90m 2h 3h 4h 6h'.split(' ')
 
 /** Returns the shortest round duration that covers `ms`. */
@@ -166,8 +166,8 @@ export const fittedDuration = (ms: number): string =>
   fittedDurations.find((one) => (durationMs(one) ?? 0) >= ms) ?? durationCovering(ms)
 
 /**
- * The automatic range: six hours, or all the data if there is less, or all of an archive. Member data starts when
- * etcdscope first connected, but history can be older, because it is read back from etcd.
+ * The automatic range is the last six hours, or all data if there is less. An archive is shown in full. `fits` says
+ * which data counts: member data starts when etcdscope first connected, but history can be older.
  */
 export function defaultRange(
   cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs'>>) | undefined,
@@ -195,7 +195,7 @@ export function doubled({ fromMs, toMs }: Span, limit: Span): Span | null {
   return { fromMs: endMs - lengthMs, toMs: endMs }
 }
 
-/** Zooming out ends a zoom step by step, and then widens the range itself. */
+/** Doubles the visible span. While the page is zoomed in, this widens the zoom. Otherwise, it widens the range. */
 export function zoomedOut(state: RangeState, nowMs: number): Partial<UrlState> {
   const { outer, page } = resolveSpans(state, nowMs)
   const lengthMs = page.toMs - page.fromMs

@@ -1,6 +1,6 @@
 import { useClustersSelector } from './queries'
 
-/** False only if the cluster is known to have no Kubernetes objects. Null stands for all clusters. */
+/** False only if the cluster is known to have no Kubernetes objects. A null name checks all clusters. */
 export const useHasKubernetes = (name: string | null): boolean =>
   useClustersSelector((clusters) => {
     const selected = clusters.filter((cluster) => name === null || cluster.name === name)
@@ -12,7 +12,7 @@ export const useHasApplications = (name: string | null): boolean =>
     clusters.some((cluster) => (name === null || cluster.name === name) && cluster.contents.applications),
   ) ?? false
 
-/** A new etcd is at revision 1 until its first write. */
+/** Whether the cluster has never been written to. A new etcd stays at revision 1 until its first write. */
 export const useHasNoKeys = (name: string): boolean =>
   useClustersSelector((clusters) =>
     clusters.some((cluster) => cluster.name === name && cluster.epoch === 1 && cluster.storedRevision === '1'),

@@ -15,13 +15,13 @@ export interface DataTableProps<T> extends ListProps<T> {
   /** A stable name. It is the storage key of the column selection, and the sort is in the URL parameter `sort-<id>`. */
   readonly id: string
   readonly defaultSort?: Sort
-  /** More rows match than were loaded. */
+  /** Set this if more rows match than were loaded. The copy menu then says that the copy is partial. */
   readonly hasMore?: boolean
   /** For live tables: new rows at the top are not shown while the pointer or the focus is in the table. */
   readonly deferNewRows?: boolean
   /**
-   * For live tables that reorder: rows keep their positions while the pointer or the focus is in the table. The value
-   * identifies the list, and changing it resets the order.
+   * Set this for a live table that reorders. Its rows then stay in place while the pointer or the focus is in the
+   * table. The value identifies the list, and changing it resets the order.
    */
   readonly frozenOrderKey?: string
   /** Rows with a lower rank come first, regardless of the sort. */

@@ -16,7 +16,7 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/** These components show a number in readable units, with the exact value on hover. Null is "unknown". */
+/** The components in this file show a value in readable units, with the exact value on hover. Null shows this text. */
 
 const Unknown = () => <span className="dim">unknown</span>
 

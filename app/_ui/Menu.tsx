@@ -41,7 +41,7 @@ interface MenuCheckProps {
   readonly children: ReactNode
 }
 
-/** Keeps the menu open, so that several items can be selected. */
+/** A checkbox item. Clicking it keeps the menu open, so that several items can be selected. */
 export function MenuCheck({ checked, onChange, children }: MenuCheckProps) {
   return (
     <DropdownMenu.CheckboxItem

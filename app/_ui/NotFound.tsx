@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { useSession } from '../_client/session'
 import { UnknownState } from './States'
 
-/** For a user who is limited to some namespaces, the API does not reveal whether an object exists in another one. */
+/** Reports a missing object. Users limited to some namespaces are told that it may exist outside them. */
 export function NotFound({ title, children }: { title: string; children: ReactNode }) {
   const namespaces = useSession().data?.user?.namespaces
   if (namespaces == null) return <UnknownState title={title}>{children}</UnknownState>

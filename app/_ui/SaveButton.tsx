@@ -5,7 +5,7 @@ import { Button, type ButtonProps } from './Button'
 
 interface SaveButtonProps extends Pick<ButtonProps, 'tone'> {
   readonly name: string
-  /** Called when the button is clicked. */
+  /** Returns the contents of the file. It is called only when the button is clicked. */
   readonly content: () => string | Blob
   readonly children: ReactNode
 }
@@ -27,7 +27,7 @@ export function saveFile(name: string, content: string | Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 60_000)
 }
 
-/** Without a name, the server's is used. */
+/** Downloads a URL. If no file name is given, the name from the server's response is used. */
 export function download(url: string, name = ''): void {
   const link = document.createElement('a')
   link.href = url

@@ -14,7 +14,7 @@ interface PlaceholderProps {
   readonly plot?: boolean | undefined
 }
 
-/** A skeleton of text lines, which cannot be mistaken for data. */
+/** Shows grey placeholder lines while data loads. They cannot be mistaken for data. */
 export function LoadingState({ plot = false }: PlaceholderProps) {
   return (
     <div className="state" data-plot={plot} role="status" aria-label="Loading">

@@ -8,7 +8,7 @@ import { type Column, toCsv } from './table'
 
 interface TableActionsProps<T> {
   readonly id: string
-  /** A getter, so that the component does not depend on the rows. */
+  /** Returns the current rows. It is a function, so that new rows do not re-render this component. */
   readonly rows: () => readonly T[]
   readonly columns: readonly Column<T>[]
   readonly hasMore: boolean

@@ -15,7 +15,7 @@ export interface ListProps<T> {
   readonly selectedKey?: string | null
   /** Called when a row is clicked or Enter is pressed on it. */
   readonly onOpen?: (row: T) => void
-  /** Rows have a second line. */
+  /** Makes each row tall enough for a second line of text. */
   readonly twoLines?: boolean
   /** Returns content that replaces a row's cells, such as a group header or a leader change. */
   readonly spanning?: (row: T) => ReactNode | null
@@ -28,7 +28,7 @@ export interface ListProps<T> {
 interface TableGridProps<T> extends ListProps<T> {
   /** The parent creates the header cells, so that they do not re-render during scrolling. */
   readonly heads: ReactNode
-  /** The parent's pointer and focus handlers. */
+  /** The handlers with which the parent detects the pointer or the focus in the table, to keep live rows still. */
   readonly watch: ReturnType<typeof useDeferredRows>['watch']
 }
 

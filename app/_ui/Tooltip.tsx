@@ -10,7 +10,7 @@ export interface TooltipProps {
   readonly side?: 'top' | 'right' | 'bottom' | 'left'
 }
 
-/** Needs the Radix provider of app/providers. Line breaks in the text are kept. */
+/** A tooltip that keeps the line breaks in its text. It needs the Radix provider in app/providers.tsx. */
 export function Tooltip({ content, children, side = 'bottom' }: TooltipProps) {
   return (
     <Radix.Root>

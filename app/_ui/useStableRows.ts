@@ -46,9 +46,7 @@ export function useDeferredRows<T>(rows: readonly T[], keyOf: (row: T) => string
   return { ...stable, release, watch }
 }
 
-/**
- * Freezes the row order while the table is hovered or focused. A different `list` releases it, and null disables it.
- */
+/** Freezes the row order while the table is hovered or focused. Changing `list` resets it, and null disables it. */
 export function useFrozenOrder<T>(
   rows: readonly T[],
   keyOf: (row: T) => string,

@@ -22,7 +22,7 @@ interface VirtualRows {
   readonly scrollTo: (index: number) => void
 }
 
-/** Shared by all lists, because it is read on every scroll event. */
+/** The media query is created once and shared by all lists, because it is read on every scroll event. */
 let narrow: MediaQueryList | undefined
 const narrowMedia = () => {
   narrow ??= window.matchMedia('(max-width: 639px)')

@@ -11,8 +11,8 @@ import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from 
 import { type Channel, shareStream } from './sharedStream'
 
 /**
- * After a quiet period, a frame triggers a refetch immediately, so a write is visible within 150 ms. After that,
- * refetches happen at most once per interval.
+ * The minimum interval between refetches. A frame is the stream's message that something changed. The first frame after
+ * a quiet period triggers a refetch immediately, so a write is visible within 150 ms.
  */
 const COALESCE_MS = 180
 /** A dead collector sends no frames, so cluster state is also polled at this interval. */
@@ -118,7 +118,7 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
       onOpen: () => {
         connectivity.markConnected()
         onState('open')
-        // No frame would retry the requests that failed during the interruption.
+        // Retry the requests that failed during the interruption, because no frame may arrive to trigger them.
         if (broken) refetch()
         broken = false
       },

@@ -13,7 +13,7 @@ declare module '@tanstack/react-query' {
   }
 }
 
-/** A running request is checked again after this delay. Cancelling it would starve slow queries under steady load. */
+/** A query that is still fetching is checked again after this delay. Cancelling it would starve slow queries. */
 const RECHECK_MS = 30
 
 /** A frame with its sequence number among received frames and started requests. */
@@ -27,7 +27,7 @@ export interface WatchedQuery {
   readonly everyMs: number
   readonly seldom?: Readonly<Partial<Record<StreamTopic, number>>> | undefined
   readonly updatedAtMs: number
-  /** The sequence number of its last request, whose response covers all earlier frames. Zero means unknown. */
+  /** The sequence number of the query's last request. That response covers all earlier frames. Zero means unknown. */
   readonly lastFetchOrder: number
   /** A request is in progress. It may have read before the change, so the query is refetched after it ends. */
   readonly fetching: boolean

@@ -28,9 +28,7 @@ export interface SharedStreamOptions {
   readonly open?: (events: StreamEvents, position: string) => OpenStream
 }
 
-/**
- * How long to wait for an owner to reply. If a busy owner replies later, the two are resolved by their `here` messages.
- */
+/** How long a tab waits for an owner's reply before it becomes one. `followOwner` handles a late reply. */
 const REPLY_TIMEOUT_MS = 120
 const HEARTBEAT_MS = 5_000
 const SILENCE_MS = 12_000
@@ -41,7 +39,7 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
   let ownStream: OpenStream | null = null
   let position = options.position
   let listening = false
-  /** Frames are forwarded only after another tab has sent a message, which every listener does first. */
+  /** Frames are forwarded only if another tab exists. Every tab reveals itself by sending `who` when it starts. */
   let hasOthers = false
   let nextTryAtMs: number | null = null
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -85,7 +83,8 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
     channel?.postMessage({ kind: 'who' })
   }
   /**
-   * Handles another tab's `here`. Of two owners, the lower ID wins. A different position means that frames were missed.
+   * Follows the tab that sent `here`. If this tab also owns a stream, the tab with the lower ID stays the owner. If the
+   * owner is at a different stream position when following starts, frames were missed and all data is refetched.
    */
   const followOwner = (other: Extract<Message, { kind: 'here' }>) => {
     if (ownStream !== null) {

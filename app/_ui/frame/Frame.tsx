@@ -52,7 +52,7 @@ export function Frame() {
     const onKey = (event: KeyboardEvent) => {
       if (event.key.toLowerCase() !== 'k' || !(event.ctrlKey || event.metaKey)) return
       event.preventDefault()
-      // The input must have the focus before the next keystroke.
+      // Render the dialog synchronously, so that its input has the focus before the next keystroke.
       flushSync(() => setSearchOpen((open) => !open))
     }
     document.addEventListener('keydown', onKey)

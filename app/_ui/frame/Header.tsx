@@ -43,7 +43,7 @@ export function Header({ title, cluster, section, onFind, hasRange }: HeaderProp
           Namespaces: {namespaces}
         </small>
       )}
-      {/* The controls appear together, because they show times and their widths depend on the range. */}
+      {/* The controls wait for the time zone and range, because their text and widths depend on both. */}
       {zone !== null && isSettled && (
         <div className="header-controls">
           <button type="button" className="find" aria-keyshortcuts="Control+K" onClick={onFind}>

@@ -20,7 +20,7 @@ export function rangeLabel(state: RangeState, nowMs: number): string {
 
 const HOUR_MS = 3_600_000
 
-/** The time range and the time zone. */
+/** The menu that selects the page's time range and time zone. */
 export function RangePicker({ zone }: { zone: TimeZone }) {
   const [, update] = useUrlState()
   const range = useRange()

@@ -32,13 +32,13 @@ export interface ClusterResults {
 
 const MAX_GROUP_ITEMS = 8
 
-/** The groups are separate because the palette lists pages between live and deleted objects. */
+/** Deleted objects (`gone`) are kept apart, because the palette lists links to screens between them and `live`. */
 export interface ResultGroups {
   readonly live: readonly PaletteGroup[]
   readonly gone: PaletteGroup
 }
 
-/** If `several` is true, more than one cluster was searched, so each result names its cluster. */
+/** Groups search results by type. If `several` clusters were searched, each result names its cluster. */
 export function groupResults(
   found: readonly ClusterResults[],
   text: string,

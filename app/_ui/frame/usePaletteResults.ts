@@ -10,7 +10,7 @@ import { findPages } from './pageIndex'
 
 const MAX_RULES = 8
 
-/** `text` is the current input, and `debouncedText` is what the server is searched for. */
+/** The command palette's results. Screens and rules are matched with `text`. The server gets `debouncedText`. */
 export function usePaletteResults(
   open: boolean,
   cluster: string | null,
