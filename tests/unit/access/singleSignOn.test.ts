@@ -68,7 +68,7 @@ async function setUp(shape: ProviderShape, env: Env, groups?: string) {
     const callback = await idp.signIn(begun.get('location') ?? '', 'ada')
     return provider.finish(callback.searchParams, withCookies(begun))
   }
-  /** Returns the role, or the code of the error. */
+  /** Signs in with these claims. Returns the granted role, or the error code if the sign-in fails. */
   const signIn = (claims: Record<string, unknown>) =>
     finish(claims).then(
       async (finished) => (await callerOf(withCookies(finished), '/')).role,
@@ -214,14 +214,14 @@ describe('a missing claim', () => {
     expect(log).toEqual([expect.stringContaining('ada has the role viewer, but the claim "groups" is missing')])
   })
 
-  it('includes an unverified email address', async () => {
+  it('is assumed for an unverified email address', async () => {
     const groups = `[{ email: temp@example.com, role: viewer, clusters: [a] }, { group: '*', role: viewer }]`
     const { signIn } = await setUp({}, {}, groups)
     expect(await signIn({ email: 'other@example.com' })).toBe(denied)
     expect(await signIn(verified('other@example.com'))).toBe('viewer')
   })
 
-  it('includes a header that the proxy did not send', async () => {
+  it('is assumed for a header that the proxy did not send', async () => {
     const groups = `[{ email: ada@example.com, role: admin }, ${restrictedThenAll.slice(1)}`
     const access = `{ proxyIdentity: { userHeader: U, groupsHeader: G, emailHeader: E }, groups: ${groups} }`
     const { callerOf } = accessOf({ ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1' }, access)

@@ -13,7 +13,7 @@ const faultMinute = 30
 const from = (value: number, before: number) => (m: number) => (m >= faultMinute ? value : before)
 const during = (value: number, before: number, end: number) => (m: number) =>
   m >= faultMinute && m < end ? value : before
-/** For counters. The sample at `faultMinute` covers the interval before the fault. */
+/** Starts a counter's fault one sample later, because the sample at `faultMinute` covers the time before the fault. */
 const after = (value: number, before: number) => (m: number) => (m > faultMinute ? value : before)
 const always = (value: number) => () => value
 const members = ['a', 'b', 'c']
@@ -341,7 +341,7 @@ const cases: Readonly<Record<string, Case>> = {
   etcdscopeRecordingGap: {
     fires: (r) => gap(r, faultMinute + 0.4),
     at: ['warning 31'],
-    // An old gap, and revisions that were compacted before recording started.
+    // One gap is old, and the other covers revisions that were compacted before recording started.
     silent: (r) => gap(r, -20, faultMinute + 0.4),
   },
   etcdscopeSourceUnreachable: {
@@ -390,7 +390,7 @@ const cases: Readonly<Record<string, Case>> = {
   WritersFight: {
     fires: (r) => replicas(r, ['keda-operator', 'argocd-controller']),
     at: ['warning 42'],
-    // A single autoscaler, and two managers that write different fields.
+    // One Deployment has a single autoscaler. The other has two managers that write different fields.
     silent: (r) => {
       replicas(r, ['kube-controller-manager'])
       replicas(r, ['keda-operator', 'argocd-controller'], 'apart')
@@ -724,7 +724,7 @@ describe('built-in rules', () => {
       up(r, { a: during(0, 1, faultMinute + 2) })
       r.leaderChange(faultMinute + 0.2)
     }
-    // While the member is down, it could be restarting. At minute 32 it responds with its old start time.
+    // The alert waits while the member could be restarting. At minute 32 it responds with its old start time.
     expect(await firingsOf('etcdUnplannedLeaderChange', fires)).toEqual(['info 32'])
   })
 })

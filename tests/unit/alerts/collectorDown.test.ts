@@ -2,11 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { recordingLag, sourceReachable } from '@/lib/alerts/evaluation/states/sampledStates'
 import { SampleSeries, type View } from '@/lib/alerts/evaluation/view'
 
-/** The collector writes its own metrics every 5 s. Its last sample is at `lastMs`. */
-
 const second = 1_000
 const lastMs = 100 * second
 
+/** Returns a view of one metric that the collector writes about itself. The last sample is at `lastMs`. */
 function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second): View {
   const series = new SampleSeries({}, 'gauge')
   for (const [at, value] of values.entries()) {
@@ -17,7 +16,7 @@ function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second):
 
 const valuesOf = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
 
-describe('the states of a collector that stops reporting', () => {
+describe('recording lag and reachability of a collector that stops reporting', () => {
   it.each([
     ['new', 0, [2], [1]],
     ['15 s old', 15 * second, [2], [1]],

@@ -112,7 +112,7 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
   })
 
-  it('evaluates a cluster that only its own configuration lists, while another one coordinates', async () => {
+  it('evaluates a cluster that only it is configured for, while another engine coordinates', async () => {
     const h = await engineHarness()
     h.start({ clusters: ['prod'] })
     await h.clock.advance(100)

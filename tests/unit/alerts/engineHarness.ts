@@ -13,9 +13,9 @@ export interface EngineHarness {
   readonly record: TestRecord
   readonly store: AlertStore
   readonly operator: OperatorWriter
-  /** The result of every state. An error makes the evaluation throw. */
+  /** The values that a rule gets for any state (a computed alert input). An error makes the evaluation throw. */
   measured: readonly Measured[] | Error
-  /** The result of every change count. */
+  /** The values that a rule gets when it counts changes. */
   changed: readonly Measured[]
   /** The clusters whose data cannot be read. */
   readonly broken: Set<string>

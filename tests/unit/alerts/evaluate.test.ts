@@ -78,9 +78,9 @@ describe('window functions', () => {
   const steady = counter({}, ...every10(-300, 0, (s) => 1000 + 2 * s))
   const table: readonly (readonly [string, AlertExpression, SampleSeries, string[]])[] = [
     ['a steady counter has its rate', windowOf('rate', 60), steady, [' 2']],
-    // The samples at -50 … 0 cover 5 intervals. The 10 s to the window start are less than 1.1 intervals.
+    // The samples span -50 to 0 s. The first is within 1.1 intervals of the window start, so it extends to there.
     ['an increase is extrapolated to the window edges', windowOf('increase', 60), steady, [' 120']],
-    // The last sample is 30 s old, so only half an interval is added at the end. The start extends to the edge.
+    // The last sample is 30 s old, so the end is extended by only half an interval. The start is fully extended.
     [
       'an increase extends half an interval past its last sample',
       windowOf('increase', 60),
@@ -95,7 +95,7 @@ describe('window functions', () => {
     ],
     ['one sample has no rate', windowOf('rate', 60), counter({}, [-10, 5]), []],
     ['a window without samples has no value', windowOf('rate', 60), counter({}, [-200, 1], [-190, 2]), []],
-    // The increases are 5 + 7 = 12 between -50 and 0. Prometheus would also add the new process's 3.
+    // The increases from -50 to 0 s are 5 + 7 = 12. Prometheus would also add the 3 counted right after the reset.
     [
       'a counter reset adds no increase',
       windowOf('increase', 60),

@@ -3,7 +3,7 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { atMinute, cluster, FakeHistory, memberLabels, minuteOf, start } from './fakeHistory'
 
-/** The minute at which two of three members are seen down. In the first test, scraping then stops for minutes. */
+/** The minute at which two of the three members are first seen down. */
 
 const downAtMinute = 30
 

@@ -3,7 +3,7 @@ import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/a
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, isoOf, node, type TestObject, timeOf } from '../workloads/testObjects'
 
-/** A workload state may only depend on changes up to the evaluation time. */
+/** The alert inputs computed from this history must ignore changes that come after the evaluation time. */
 
 let record: WorkloadDatabase
 beforeAll(async () => {
@@ -29,7 +29,7 @@ it.each<[number, number | null, boolean, boolean]>([
   [5, null, false, false],
   [15, 5, false, false],
   [25, 15, false, true],
-  // The failure does not restart the count.
+  // The failed rollout does not reset the time for which the workload has been unconverged.
   [35, 25, true, true],
   [45, 35, true, false],
   [55, null, false, false],

@@ -47,7 +47,7 @@ afterEach(() => dispose())
 describe('a key with a missing or extra leading slash', () => {
   const jsonOf = async (name: 'value' | 'keys', query: Record<string, string>) => (await callRoute(name, query)).json()
 
-  it('falls back to the recorded variant and names it in meant', async () => {
+  it('falls back to the recorded variant and names it in the field `meant`', async () => {
     record.rows.push(changeRow('/app/x', 7))
     expect(await jsonOf('value', { key: 'app/x' })).toMatchObject({ key: '/app/x', meant: '/app/x' })
     expect(await jsonOf('keys', { prefix: 'app/' })).toMatchObject({ items: [{ key: '/app/x' }], meant: '/app/' })
@@ -205,7 +205,7 @@ describe('every route', () => {
     expect((await callRoute('health', {}, { headers: { host: 'etcd.example' } })).status).toBe(200)
   })
 
-  it.each(endpointNames)('handles a missing database on %s', async (name) => {
+  it.each(endpointNames)('responds to %s with 503 or a probe result while the database is not open', async (name) => {
     dispose()
     const response = await callRoute(name)
     if (name === 'livez') expect(response.status).toBe(200)

@@ -61,7 +61,7 @@ const changes: readonly ChangeInput[] = [
     ),
     inShop('configmaps', 'settings'),
   ),
-  // A Secret that redaction missed (older recorder, unknown prefix) must not become a document either.
+  // Redaction can miss a Secret (older recorder, unknown prefix). It still must not be exported as a document.
   put(16, '/other/secret', object('Secret', 'stray', { data: { password: canary } })),
   ...Array.from({ length: bulkKeyCount }, (_, n) =>
     put(17, `bulk/${String(n).padStart(5, '0')}`, `v${n}`, { ordinal: n }),
@@ -431,7 +431,7 @@ describe('compare', () => {
     expect(items.map((item) => `${item.op} ${item.key}: ${item.summary}`)).toEqual([
       'create /registry/leases/kube-system/l: created, 2 B',
       'update /registry/pods/shop/web-1: image app: 1 → 2',
-      // The first half of the scenario's fingerprints, which covers the content, is the same.
+      // Both versions of the Secret share the first half of their fingerprint, which covers the content.
       'update /registry/secrets/shop/db: same Secret content, only labels or other metadata changed',
       'update app/flags: a 1 → 2',
       'delete app/name: deleted',

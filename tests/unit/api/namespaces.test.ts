@@ -171,7 +171,7 @@ describe('a caller limited to one namespace', () => {
       'podConfig',
       'deletions',
       'fights',
-      // Tested in workloads/health.test.ts.
+      // The following endpoints are tested in workloads/health.test.ts.
       'releases',
       'release',
       'gitops',

@@ -90,13 +90,13 @@ function learn({ collection }: GeneratedRequest, text: string): void {
 
 async function send(request: GeneratedRequest) {
   const { operation, method, params, query, body } = request
-  // The configured cluster cannot be archived or deleted.
+  // The configured cluster cannot be archived or deleted, so those requests go to a spare cluster.
   const usesSpare = ['archiveCluster', 'deleteCluster'].includes(operation) && params.cluster === 'prod'
   if (usesSpare) await createSpareCluster()
   const response = await callRoute(operation as EndpointName, query, {
     method: method as 'GET',
     ...(params.cluster !== undefined && { cluster: params.cluster }),
-    // Testing an existing channel would send a real request.
+    // `testChannel` gets an unknown ID, because it would send a real notification to an existing channel.
     params: operation === 'testChannel' ? { id: 'none' } : { ...params, ...(usesSpare && { cluster: 'spare' }) },
     ...(body !== undefined && { body }),
   })

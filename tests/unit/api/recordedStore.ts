@@ -62,7 +62,7 @@ export function put(
   }
 }
 
-/** Revision r of the scenario was written r seconds after this. */
+/** Revision r of the scenario is dated r seconds after this time. */
 export const startMs = Date.now() - 600_000
 
 const pod = { resource: 'pods', namespace: 'shop', name: 'web-1', manager: 'kubelet' }

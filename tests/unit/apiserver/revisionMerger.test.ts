@@ -47,7 +47,7 @@ describe('releasing revisions', () => {
     expect(names(revisions.take(40).events)).toEqual(['p11', 'p12'])
   })
 
-  it('releases immediately once every stream has passed the hole', () => {
+  it('releases immediately once every stream has passed the missing revisions', () => {
     const revisions = createMerger()
     revisions.push('pods', put(15), 1, 5)
     expect(revisions.take(5).events).toEqual([])
@@ -56,7 +56,7 @@ describe('releasing revisions', () => {
     expect(names(revisions.take(6).events)).toEqual(['p15'])
   })
 
-  it('releases after the hold time if no stream fills the hole', () => {
+  it('releases after the hold time if no stream delivers the missing revisions', () => {
     const revisions = createMerger()
     revisions.push('pods', put(15), 1, 500)
     expect(revisions.take(1_499)).toMatchObject({ events: [], through: 10n, wakeAtMs: 1_500 })

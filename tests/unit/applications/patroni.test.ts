@@ -152,7 +152,7 @@ it('shows the holder and the waiters of an election and a lock', async () => {
   expect(leadership.changes[0].revision).toBe('149')
 })
 
-it('feeds the alert states', async () => {
+it('provides the values that application alert rules evaluate', async () => {
   const values = async (name, clock = '11:50:20') =>
     (await state(name, clock)).map(({ labels, value }) => [labels.application, value])
   expect(await values('application-leader-changes')).toEqual([

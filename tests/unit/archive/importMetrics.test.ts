@@ -22,10 +22,10 @@ function line(form: Form, name: string, labels: string, value: number | string, 
 
 interface MemberSamples {
   readonly instance: string
-  /** The total at each scrape. Null is a missed scrape. */
+  /** The total number of puts at each scrape. Null is a missed scrape. */
   readonly puts: readonly (number | null)[]
   readonly size: readonly (number | null)[]
-  /** Cumulative counts of ≤ 1 ms, ≤ 2 ms, all. */
+  /** The cumulative histogram at each scrape: fsyncs of at most 1 ms, of at most 2 ms, and all fsyncs. */
   readonly fsync: readonly (readonly [number, number, number] | null)[]
   readonly processStart?: readonly number[]
 }
@@ -389,7 +389,7 @@ describe('importMetrics with real-world files', () => {
         line('prometheus', 'etcd_network_peer_sent_bytes_total', `${labels},To="${peer}"`, 1, 0),
       ]
     }
-    // Followers may never have sent anything to each other.
+    // The followers a2 and a3 may never have sent anything to each other, so only a1 links them.
     const north = [memberOf('north', 'a1', 'a2'), memberOf('north', 'a2', 'a1'), memberOf('north', 'a3', 'a1')].flat()
     const south = [memberOf('south', 'b1', 'b2'), memberOf('south', 'b2', 'b1')].flat()
     expect(await importText(north.join('\n'))).toMatchObject({ members: ['a1', 'a2', 'a3'] })

@@ -7,7 +7,7 @@ const startMs = Date.parse('2026-01-05T09:00:00Z')
 type Change = [op: RecordedChange['op'], recordedMs: number, manager: string | null, name?: string, origin?: 'resync']
 type Request = [user: string, verb: string, atMs: number, more?: Partial<EventOptions>]
 
-/** The first change has revision 40. */
+/** Returns the certainty and the candidate users of each change. The changes get the revisions 40, 41 and so on. */
 async function authors(changes: Change[], requests: Request[]): Promise<string[]> {
   const versions = versionsOf(
     changes.map(([op, atMs, manager, name = 'menu', origin = 'watch' as const], index) => ({

@@ -54,7 +54,7 @@ it.each<[string, Step[]]>([
   expect(authors.map((one) => [one.request, ...one.alternatives].map(({ user }) => user).sort())).toEqual(expected)
 })
 
-it('evaluates the authors in a format 5 database again, and leaves both hash chains intact', async () => {
+it('attributes changes again after an upgrade from database format 5, and keeps both hash chains intact', async () => {
   const { databaseUrl, folder } = unpackDatabase('5', temporaryFolder())
   await upgradeDatabase({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })

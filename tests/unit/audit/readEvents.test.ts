@@ -51,7 +51,7 @@ describe('reading a saved audit log', () => {
     }
   })
 
-  it("finds the user, verb and object in Google's format", async () => {
+  it('finds the user, verb and object in Google Cloud log entries', async () => {
     const { requests } = await read(auditFile('wrapped/gcp-log-entries.json'))
     expect(requests).toHaveLength(7)
     for (const request of requests) {

@@ -40,7 +40,7 @@ const shells = {
     `etcdscope() { printf ${stubOutput}; }; ${scripts.bash}
      COMP_LINE='etcdscope get /registry/clusterroles/system:n' COMP_POINT=46 COMP_WORDS=(etcdscope)
      _etcdscope; printf '%s\\n' "\${COMPREPLY[@]}"`,
-    // bash itself keeps the text before the colon.
+    // bash treats a colon as a word break, so the candidates contain only the text after it.
     'node\nx\n',
   ],
   fish: [

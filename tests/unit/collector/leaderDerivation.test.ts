@@ -66,7 +66,7 @@ function run(lines: readonly string[], start: LeaderState | null = null) {
   return { changes, lanes: memberStates, isLeading: holds, state }
 }
 
-/** `from>to term leaderless elections transition` */
+/** Formats a leader change as `from>to term leaderless elections transition`. */
 const printed = (c: LeaderChangeInput) =>
   `${c.fromMemberId}>${c.toMemberId} t${c.term} ${c.leaderlessMs}ms ${c.elections}e ${c.transition}`
 

@@ -25,7 +25,7 @@ it('loads the previous values of a mass delete in chunks, and classifies every k
     },
   )
   expect(chunkSizes).toEqual([200, 200, 200, 200, 200, 1])
-  // After 20 leased keys, the directory counts as busy.
+  // Every second key is leased. After 20 of those, their prefix counts as busy and the rest are heartbeats.
   expect(changes.map(({ ordinal, significance }) => [ordinal, significance])).toEqual(
     keys.map((_, at) => [at, at % 2 === 0 ? 'spec' : at < 40 ? 'metadata' : 'heartbeat']),
   )

@@ -64,8 +64,8 @@ describe('revisionDifferences', () => {
 })
 
 /**
- * Simulates members that apply one log at their own pace while they are polled. As in a scrape, the three values of a
- * reading are taken at different times, in any order. Member a has `ahead` extra revisions from the start.
+ * Simulates members that apply one log at their own pace. As in a scrape, a reading takes the revision, applied index
+ * and committed index at different times, in any order. Member a has `ahead` extra revisions from the start.
  */
 function race(seed: number, entriesPerStep: number, ahead: number) {
   const random = seededRandom(seed)

@@ -57,7 +57,7 @@ it('reports compact revision 0 instead of -1 if there was no compaction', () => 
   expect(compareHashes([hashOf('a', 1, -1n)]).get('a')?.compactRevision).toBe('0')
 })
 
-/** Simulates a member that hashes only the revisions that it has. With `strict`, not the compact revision. */
+/** Simulates a member that hashes only the revisions it has. A `strict` one also rejects its compact revision. */
 const target = (memberId: string, revision: bigint, compacted: bigint, strict = false): HashTarget => ({
   memberId,
   revision,

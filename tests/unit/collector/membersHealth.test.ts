@@ -10,7 +10,7 @@ import { createFakeWriter } from '../../support/fakes/fakeWriter'
 const noQuorum = new ScopeError('UNREACHABLE', 'timed out')
 const stray = statusOf('c', 'c', { clusterId: 'c2' })
 
-/** Members a, b and c, of which `configured` are given as endpoints and `unreachable` never respond. */
+/** Watches members a, b and c. The `configured` ones are given as endpoints. The `unreachable` ones never respond. */
 function watching(configured: string, unreachable = '') {
   const world = threeMembers()
   for (const id of unreachable) world.statuses.delete(urlOf(id))

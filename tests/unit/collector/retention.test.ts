@@ -111,7 +111,7 @@ describe('retention in the collector', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('does not go back to a policy that the file replaced when the cluster leaves the configuration', async () => {
+  it('does not revive a Settings policy that the file had replaced, once the cluster is removed from the file', async () => {
     const record = await hundredHours()
     const recordedAt = (atMs: number) => {
       const document = { hasFileRetention: true, since: new Date(atMs).toISOString() }
@@ -124,7 +124,7 @@ describe('retention in the collector', () => {
     })
     expect((await counts(record)).heartbeats).toBe(200)
     expect((await record.reader.clusters()).map(({ name }) => name)).toEqual(['prod'])
-    // Now the policy in Settings is the newer one.
+    // The last snapshot with the file's policy now predates the Settings policy, so the Settings policy applies.
     await recordedAt(0)
     await runSupervisorOnce(record, { clusters: [] })
     expect((await counts(record)).heartbeats).toBeLessThan(200)

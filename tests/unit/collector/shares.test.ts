@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createShares } from '@/lib/collector/shares'
 
-it('takes no more clusters than the share under concurrent attempts', async () => {
+it('a collector takes no more than its share of the clusters, even with concurrent attempts', async () => {
   const shares = createShares({ list: () => ({ id: 'two', names: ['a', 'b'] }) })
   const leases = await Promise.all(['a', 'b', 'c', 'd'].map((name) => shares.take(name, async () => name)))
   expect(leases).toEqual(['a', 'b', null, null])

@@ -21,7 +21,7 @@ describe('observedTime', () => {
   })
 })
 
-/** A time that is further after the receive time than clock skew can explain. */
+/** A timestamp so far ahead of the receive time that clock skew cannot explain it. */
 const ahead = 5_000_000
 
 describe('boundTimes', () => {

@@ -72,7 +72,7 @@ describe('a reload', () => {
     expect(reloadedSettings(running, read)).toEqual(running)
   })
 
-  it('can be repeated from the remembered files after they are gone', () => {
+  it('can be repeated from the remembered file contents after the files are deleted', () => {
     const files = new Map()
     writeFileSync(join(cwd, 'password'), 'secret')
     withFileContents(files, () => load(file(cluster('a', ', auth: { user: u, passwordFile: password }'))))

@@ -20,7 +20,7 @@ interface Schema {
 interface Key {
   /** For example, `clusters[].tls.caFile`. */
   readonly path: string
-  /** Set if the key exists for only one value of `kind`. */
+  /** The `kind` that the parent object must have for this key to exist. Undefined if the key exists for every kind. */
   readonly kind: string | undefined
   readonly required: boolean
   readonly schema: Schema

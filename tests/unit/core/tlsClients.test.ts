@@ -25,7 +25,7 @@ beforeAll(async () => {
 })
 afterAll(() => rm(folder, { recursive: true, force: true }))
 
-/** Returns the server name of each connection on which the client sent data. The CA's own certificate lists no address. */
+/** Returns the TLS server names of the connections that carried data. The `ca` certificate is valid for no address. */
 async function serverNamesSentBy(client: (url: string) => Promise<unknown>, certificate: 'server' | 'ca' = 'server') {
   const [cert, key] = await Promise.all(['crt', 'key'].map((type) => readFile(`${folder}/${certificate}.${type}`)))
   const names = new Set<unknown>()

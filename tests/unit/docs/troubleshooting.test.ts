@@ -6,7 +6,7 @@ const root = path.resolve(import.meta.dirname, '../../..')
 const page = readFileSync(path.join(root, 'docs/operations/troubleshooting.md'), 'utf8')
 const messages = [...page.matchAll(/^\| `([^`]+)`/gm)].map(([, message = '']) => message)
 
-// Comments are dropped so that they cannot stand in for a message. Interpolations become the page's placeholder.
+// Comments are removed so that only code can match a message. Each interpolation becomes "…", as in the guide.
 const source = readdirSync(path.join(root, 'lib'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts') && !name.includes('generated'))
   .map((name) => readFileSync(path.join(root, 'lib', name), 'utf8'))

@@ -12,7 +12,7 @@ interface Scenario {
 }
 
 const fiveMinuteInterval = { groupIntervalMs: 5 * minuteMs }
-/** The fake clock starts at 00:16:40. */
+/** These quiet hours are already in effect when a scenario begins, because the fake clock starts at 00:16:40. */
 const untilTwo = { quietHours: [{ from: '00:00', to: '02:00' }] }
 
 const scenarios: Record<string, Scenario> = {

@@ -9,7 +9,6 @@ import { FakeClock } from '@/tests/support/fakes/fakeClock'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { testRecord } from '../../store/recordFixture'
 
-/** Runs a notifier on a real database, with alerts written as the engine would and with fake receivers. */
 export interface Received extends Delivery {
   readonly channel: string
   readonly atMs: number
@@ -44,6 +43,7 @@ export function down(): SendOutcome {
   return notSent('receiver.test refuses the connection.')
 }
 
+/** Runs a notifier on a real database with fake receivers. It writes alerts as the engine would. */
 export async function notifyFixture(
   channels: readonly DecryptedChannel[] = [fakeChannel('hook')],
 ): Promise<NotifyFixture> {

@@ -91,7 +91,7 @@ describe('the outbox', () => {
     await fixture.alert('bad', 'firing')
     for (let i = 0; i < 60; i++) {
       await fixture.alert(`a${i}`, 'firing')
-      // The message is due within 20 s, so most polls in the rest of the minute are skipped.
+      // The message is due within 20 s. To save time, the clock then jumps over most of the minute's polls.
       await fixture.clock.advance(20_000)
       fixture.clock.standStill(38_000)
       await fixture.clock.advance(2_000)

@@ -31,7 +31,7 @@ describe('quiet hours', () => {
       true,
     ],
     ['daylight saving time', { ...night, timeZone: berlin }, '2026-07-01T20:00:00Z', true],
-    // 29 March 2026, 01:00 UTC: 02:00 becomes 03:00.
+    // Berlin's clocks go forward from 02:00 to 03:00 on 29 March 2026, at 01:00 UTC.
     [
       'an hour that is skipped, before',
       { from: '02:00', to: '03:00', timeZone: berlin },
@@ -41,7 +41,7 @@ describe('quiet hours', () => {
     ['an hour that is skipped, after', { from: '02:00', to: '03:00', timeZone: berlin }, '2026-03-29T01:00:00Z', false],
     ['a beginning in a skipped hour', { from: '02:30', to: '05:00', timeZone: berlin }, '2026-03-29T01:00:00Z', true],
     ['an end in a skipped hour', { from: '01:00', to: '02:30', timeZone: berlin }, '2026-03-29T01:00:00Z', false],
-    // 25 October 2026, 01:00 UTC: 03:00 becomes 02:00 again.
+    // Berlin's clocks go back from 03:00 to 02:00 on 25 October 2026, at 01:00 UTC.
     ['a repeated hour, first time', { from: '02:00', to: '03:00', timeZone: berlin }, '2026-10-25T00:30:00Z', true],
     ['a repeated hour, second time', { from: '02:00', to: '03:00', timeZone: berlin }, '2026-10-25T01:30:00Z', true],
     ['after a repeated hour', { from: '02:00', to: '03:00', timeZone: berlin }, '2026-10-25T02:00:00Z', false],
