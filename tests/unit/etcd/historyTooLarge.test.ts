@@ -13,7 +13,7 @@ const valueBytes = 2_000
 const revisions = 100
 
 beforeAll(async () => {
-  // In this version, Status requires the root role.
+  // In etcd 3.5.30, Status requires the root role.
   etcd = await startSimulatedEtcd({ names: ['m1'], clock: systemClock, random: seededRandom(1), version: '3.5.30' })
   const { cluster, auth } = etcd
   const [member] = cluster.members

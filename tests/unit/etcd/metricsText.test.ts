@@ -21,7 +21,7 @@ describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-memb
         }, 0),
       0,
     )
-    // A summary's sum line shares the series of its count line.
+    // A summary's `_sum` and `_count` lines are parsed into one series, so the `_sum` lines are not counted.
     const summarySums = lines.filter((line) => /^go_gc_duration_seconds_sum/.test(line)).length
     expect(counted).toBe(lines.length - summarySums)
   })

@@ -75,7 +75,7 @@ describe('WatchAssembly against a model of etcd', () => {
         if (round < 60 && random() < 0.3) write(Math.floor(random() * (random() < 0.1 ? 200 : 15)))
         for (const response of server.round()) {
           assembly.accept(response)
-          // The limit may be exceeded by one unfinished revision, which the first watcher needs to advance.
+          // The buffer may exceed its limit by one unfinished revision, or the first watcher could not advance.
           expect(assembly.bufferedBytes).toBeLessThan(reorderBytes + 30 * 260 + 300)
         }
         expect(round, 'rounds until everything was delivered').toBeLessThan(2_000)

@@ -53,7 +53,7 @@ function unknownFields(value: unknown, message: string, path = ''): string[] {
 }
 
 describe('an object in a version that has a successor', () => {
-  // These versions are no longer in the tables. Definitions are tested separately because their schema is recursive.
+  // The decoding tables lack these versions. CRDs are tested separately, because their schema is recursive.
   const unsupported = ['autoscaling/v2beta2 HorizontalPodAutoscaler', 'batch/v2alpha1 CronJob']
   const supported = [...successors.keys()].filter(
     (id) => !unsupported.includes(id) && !id.endsWith('CustomResourceDefinition'),

@@ -63,7 +63,7 @@ it.each([
     const entry = (manager: string, fieldsV1: object) => ({ manager, time: '2026-01-05T09:00:00Z', fieldsV1 })
     const managedFields = [
       entry('labeller', { 'f:metadata': { 'f:labels': { '.': {}, 'f:a': {} } } }),
-      // It created the labels map, and has lost its last label to the other manager.
+      // `rotator` created the labels map, but `labeller` has since taken over its last label.
       entry('rotator', { 'f:data': { '.': {}, 'f:key': {} }, 'f:metadata': { 'f:labels': {} } }),
     ]
     const secret = (labels: object, key: string) =>

@@ -27,7 +27,7 @@ it.each<[string, string, string]>([
   ['0 0 25 * mon', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['0 0 25 * mon', '2026-11-23T12:00:00Z', '2026-11-25T00:00Z'],
   ['0 0 25 * *', '2026-11-22T12:00:00Z', '2026-11-25T00:00Z'],
-  // A step counts as a restriction, so this matches every other day or any Monday.
+  // `*/2` restricts the day of the month, so this schedule matches every other day and also every Monday.
   ['0 0 */2 * mon', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['0 0 */2 * mon', '2026-11-23T12:00:00Z', '2026-11-25T00:00Z'],
   ['@hourly', '2026-11-22T12:00:00Z', '2026-11-22T13:00Z'],

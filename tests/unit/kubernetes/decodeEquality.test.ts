@@ -6,7 +6,7 @@ type Item = { metadata: { uid: string; resourceVersion: string; name: string } }
 
 /** These lists have no storage of their own. The API server computes them or converts them from core Events. */
 const computedPaths = ['/api/v1/componentstatuses', '/apis/events.k8s.io/v1/events']
-/** Definitions are stored as v1beta1 JSON. The API server converts them, but etcdscope shows them as stored. */
+/** CRDs are stored as v1beta1 JSON. The API server converts them to v1, but etcdscope shows them as stored. */
 const convertedPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 const events = readRecordedHistory()

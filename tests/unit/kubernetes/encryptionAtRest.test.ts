@@ -2,7 +2,7 @@ import { createCipheriv, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 
-/** These mirror the transformers in Kubernetes (apiserver/pkg/storage/value/encrypt). */
+/** Each writer encodes a value like the Kubernetes provider of that name (apiserver/pkg/storage/value/encrypt). */
 const writers = {
   identity: (content: Buffer) => content,
   aescbc: (content: Buffer, key: string) => {
@@ -16,10 +16,10 @@ const writers = {
     const data = Buffer.concat([cipher.update(content), cipher.final()])
     return Buffer.concat([Buffer.from(`k8s:enc:aesgcm:v1:${key}:`), nonce, data, cipher.getAuthTag()])
   },
-  /** Adds a 24-byte nonce and a 16-byte tag. */
+  /** Random bytes stand in for the 24-byte nonce, the 16-byte tag and the encrypted content. */
   secretbox: (content: Buffer, key: string) =>
     Buffer.concat([Buffer.from(`k8s:enc:secretbox:v1:${key}:`), randomBytes(24 + 16 + content.length)]),
-  /** The value contains the ID of the plugin's key. */
+  /** `key` is stored inside the value as the ID of the KMS plugin's key, and not in the header. */
   kms: (content: Buffer, key: string) => {
     const field = (tag: number, bytes: Buffer) => Buffer.concat([Buffer.from([tag, ...varint(bytes.length)]), bytes])
     const data = randomBytes(32 + 12 + content.length + 16)

@@ -106,7 +106,7 @@ describe(`decoding every kind with every field set (seed ${seed})`, () => {
     const shown = new Set(leaves(decoded.object))
     // Every generated string must appear in the result, including `selfLink` and `resourceVersion`.
     const missing = leaves(written).filter((text) => text.startsWith('s') && text.endsWith('é') && !shown.has(text))
-    // A JSON schema shows only one of its two forms, so the other form's strings are absent.
+    // CRDs are exempt. Some of their schema fields have two alternative forms, and only one is decoded.
     if (kind !== 'CustomResourceDefinition') expect(missing).toEqual([])
   })
 })

@@ -86,7 +86,7 @@ describe('redaction of Secrets', () => {
         }),
       )
       const data = (decodeObject(value).object?.data ?? {}) as Record<string, string>
-      // Short values, such as a user named after the shop, also occur in object names.
+      // Short values are skipped, because they can also occur in object names, such as a user named after the shop.
       for (const text of Object.values(data).filter((t) => t.length >= 16)) {
         entries++
         expect(shown).not.toContain(text)
@@ -128,7 +128,7 @@ describe('fingerprint comparison', () => {
     })
   })
 
-  it('gives equal content the same first half in any Secret, unless the fingerprint key differs', () => {
+  it('gives equal content the same first fingerprint half in any Secret, unless the fingerprint key differs', () => {
     const half = (d: Described) =>
       Buffer.from(d.fingerprint ?? [])
         .toString('hex')

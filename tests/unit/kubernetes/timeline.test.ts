@@ -3,7 +3,7 @@ import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'
 import { readRecordedHistory, readRecordedTimeline } from '../../support/history/recordedHistory'
 
-/** The recording's driver logged each action and its manager. The description of that revision must agree. */
+/** The recording comes with a log of each action and its manager. Each description must agree with that log. */
 
 const events = readRecordedHistory()
 const described = new Map<string, Described>()
@@ -42,7 +42,7 @@ describe('descriptions of the recorded history', () => {
       `manager: ${right.length} of ${writes.length} right, ${wrong.length} wrong, the rest not identified by managedFields`,
     )
     expect(right.length / writes.length).toBeGreaterThanOrEqual(0.97)
-    // 8966: helm's patch of a PodDisruptionBudget is listed with the revision of the status write that followed it.
+    // The log gives helm's patch of a PodDisruptionBudget revision 8966, which belongs to the next status write.
     expect(wrong.map(({ entry }) => entry.resourceVersionAfter)).toEqual(['8966'])
   })
 

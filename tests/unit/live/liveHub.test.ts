@@ -128,7 +128,7 @@ describe('LiveHub', () => {
     await clock.advance(20)
     const second = frames.at(-1)
     expect(second?.data).toMatchObject({ topic: 'changes', cursor: '1:3' })
-    // A client that reconnects with this ID must still get the second members write.
+    // The ID stays at 1, so a client that reconnects with it still gets the throttled `members` update.
     expect(second?.id).toBe(1)
     await clock.advance(600)
     expect(frames.at(-1)).toMatchObject({ id: 3, data: { topic: 'members', cursor: '1:2' } })

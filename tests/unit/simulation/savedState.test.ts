@@ -43,7 +43,7 @@ describe('saved member state', () => {
     const [state, log] = [path.join(folder, 'a/state'), path.join(folder, 'a/log')]
     await until('the first state', () => existsSync(state))
 
-    // Simulates a kill before any entry reached the state file.
+    // This early copy simulates a member that was killed before any entry reached its state file.
     const killed = emptyFolder()
     mkdirSync(path.join(killed, 'a'))
     copyFileSync(state, path.join(killed, 'a/state'))
@@ -69,7 +69,7 @@ describe('saved member state', () => {
     await put('key/0', 'after the compaction')
     await Promise.all(disks.map((disk) => disk.close()))
     expect(failures).toEqual([])
-    // The member that was killed earlier is behind, so the state of the most advanced member is used.
+    // The killed member is behind, so the state of member b is used.
     const best = await readSavedState([path.join(killed, 'a'), path.join(folder, 'b')])
     expect(best?.keyspace).toMatchObject({ revision: 32n, compactRevision: 20n })
     expect(best?.keyspace.hash(0n)).toBe(keyspace.hash(0n))

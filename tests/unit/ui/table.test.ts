@@ -30,11 +30,11 @@ describe('new rows while the pointer is over the table', () => {
     expect(hideNewRows(['e', 'd', 'c', 'b'], key, 'c')).toEqual({ shown: ['c', 'b'], waiting: 2 })
   })
 
-  it('shows all rows if none is held', () => {
+  it('shows all rows if there is no first visible row to keep in place', () => {
     expect(hideNewRows(['e', 'd'], key, null)).toEqual({ shown: ['e', 'd'], waiting: 0 })
   })
 
-  it('shows all rows if the held row no longer exists', () => {
+  it('shows all rows if the first visible row no longer exists', () => {
     expect(hideNewRows(['x', 'y'], key, 'c')).toEqual({ shown: ['x', 'y'], waiting: 0 })
   })
 })

@@ -11,7 +11,7 @@ import { openTables } from '../../support/history/databaseTables'
 import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { change, deployment, node, pod, replicaSet, running, type TestObject, timeOf, waiting } from './testObjects'
 
-/** Tests the derivation on synthetic histories. */
+/** Tests how workload states, rollouts and insights are derived from synthetic histories. */
 
 let record: WorkloadDatabase | null = null
 afterEach(async () => {
@@ -199,7 +199,7 @@ describe('a gap in the history', () => {
     ])
   })
 
-  it('keeps the initial templates if it precedes the history, so a return to one is a rollback', async () => {
+  it('before the history keeps the initial Pod templates, so a return to one is a rollback', async () => {
     record = await openWorkloadDatabase()
     const { writer, cluster, ownership } = record
     await writer.appendResync({

@@ -68,7 +68,7 @@ async function recorded(changes, healthRules = []) {
 
 describe('the health of one object', () => {
   const widget = (status: object, spec = {}) => object('example.com/v1', 'Widget', { spec, status })
-  // The statuses of named operators follow their API references.
+  // The cases for real operators use the status fields from each operator's API reference.
   it.each([
     ['Healthy', null, widget(conditions('Ready True'))],
     ['Degraded', 'NoQuorum', widget(conditions('Ready False NoQuorum'))],
@@ -279,7 +279,7 @@ describe('a change of the health rules', () => {
   ]
   const rules = [{ group: 'example.com', checks: [{ field: 'status.phase', in: ['purple'], health: 'Degraded' }] }]
 
-  it('applies to the stored history, and workload alerts wait for it', async () => {
+  it('applies to the stored history, and workload alerts wait until it is reprocessed', async () => {
     const { list, alerting, derive, writer } = await recorded(purple)
     expect((await list()).map(({ health }) => health)).toEqual(['Unknown', 'Healthy'])
     expect(await alerting()).toEqual([])
@@ -294,7 +294,7 @@ describe('a change of the health rules', () => {
     expect(await alerting()).toHaveLength(1)
   })
 
-  it('is assumed after an upgrade from a version without health', async () => {
+  it('is assumed after an upgrade from an etcdscope version that stored no health', async () => {
     const { list, derive, databaseUrl } = await recorded(purple)
     const tables = openTables(databaseUrl)
     onTestFinished(tables.close)

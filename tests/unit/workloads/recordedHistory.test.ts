@@ -10,7 +10,7 @@ import type { ChangeInput, RolloutRow } from '@/lib/store'
 import { readRecordedTimeline } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 
-/** Checks the derived state against the recording driver's log (timeline.json) and a reference model. */
+/** Checks the derived state against the log of the recorded actions (timeline.json) and a reference model. */
 
 let record: WorkloadDatabase
 let changes: ChangeInput[]

@@ -138,7 +138,7 @@ describe('branchId', () => {
 describe('branches to fetch', () => {
   it.each([
     [['/registry/', '/registry/pods/'], '/', ['/registry/', '/registry/pods/']],
-    // Its parent is closed, so it is not visible.
+    // This open branch is not visible, because its parent is closed.
     [['/registry/pods/'], '/', []],
     // Ancestors at or above the base need not be open.
     [['/registry/pods/'], '/registry/', ['/registry/pods/']],

@@ -172,7 +172,7 @@ describe('value tabs', () => {
     ['encrypted', 'raw', 'raw'],
     ['json', 'nonsense', 'decoded'],
     ['kubernetes', 'json', 'json'],
-    // Tab names from links of earlier versions.
+    // Links from earlier etcdscope versions use these tab names.
     ['kubernetes', 'yaml', 'decoded'],
     ['kubernetes', 'text', 'raw'],
     ['json', 'json', 'decoded'],
