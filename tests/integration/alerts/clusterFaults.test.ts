@@ -140,8 +140,8 @@ async function expectTopCause(change: LeaderChangeInput, expected: string): Prom
 }
 
 /**
- * Waits for the churn alert to reference the leader change. A change only counts after a few seconds, when it is known
- * whether the old leader's process exited.
+ * Waits until the Churn alert refers to the given leader change. The rule counts a change only after a few seconds,
+ * when it is known whether the old leader's process exited.
  */
 async function waitForChurnAlert(change: LeaderChangeInput): Promise<void> {
   const isNamed = async () => {
@@ -181,7 +181,7 @@ describe('alerts on a real cluster', () => {
       await member.start()
       await waitUntilHealthy()
     }
-    // An overloaded machine can cause a real election as well, which is rightly reported.
+    // Only the terms of the transfers are checked, because an overloaded machine can also cause a real election.
     const reportedTerms = (await alerts.steps()).map(({ alert }) => alert.leaderChangeTerm)
     expect(movedTerms).not.toEqual([])
     expect(movedTerms.filter((term) => reportedTerms.includes(term))).toEqual([])
@@ -209,7 +209,7 @@ describe('alerts on a real cluster', () => {
     let change: LeaderChangeInput
     try {
       change = await waitForLeaderChange(fromMs)
-      // If the member resumed before its scrape timed out, it would only count as slow.
+      // The member stays frozen until the alert fires. Resumed before its scrape times out, it would count as slow.
       await alerts.step('MemberDown', 'firing', fromMs, (alert) => alert.labels.member === name)
     } finally {
       memberOf(name).kill('SIGCONT')

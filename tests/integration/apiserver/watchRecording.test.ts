@@ -58,7 +58,7 @@ const inGap = (cluster: ClusterRow, revision: bigint, key: string) =>
 
 const opOf = { ADDED: 'create', MODIFIED: 'update', DELETED: 'delete' } as const
 
-/** Expects every served version to be stored exactly once or covered by a gap, and nothing else to be stored. */
+/** Expects each change in the model to be stored exactly once or covered by a gap, and nothing else to be stored. */
 async function expectEqualsModel(recording: ApiRecording, model: ApiserverModel): Promise<ClusterRow> {
   const cluster = await recordedCluster(recording.reader, testClusterName)
   const rows = await allChanges(recording.reader, cluster, 1)
@@ -106,7 +106,7 @@ describe('replaying the captured streams', () => {
     const { server, recording } = await startRecording(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
     await waitForAllResources(server, recording, 300n)
-    // The objects' timestamps are days old, so the events are delivered as backfill after a restart.
+    // The objects' timestamps are days old, so the test restarts the collector to deliver the events as backfill.
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
     server.publishThrough(model.head)
@@ -119,7 +119,7 @@ describe('replaying the captured streams', () => {
   })
 })
 
-/** Records the same history through the etcd source, and compares the two row by row. */
+/** Records the same history through the etcd source, and compares both recordings row by row. */
 async function expectEqualsEtcdSource(recording: ApiRecording, cluster: ClusterRow, model: ApiserverModel) {
   const { writer, reader } = recording
   const other = await writer.ensureCluster('through-etcd', 'etcd', false)
@@ -223,7 +223,7 @@ describe('an unreliable API server connection', () => {
         try {
           fault?.()
         } catch {
-          // The path has no further event to truncate.
+          // `cutMidEvent` throws if the chosen resource has no event left to truncate.
         }
         if (random() < 0.4) await new Promise(setImmediate)
         if (random() < 0.2) await until('the watches to come back', () => server.openWatches.length > 0)

@@ -22,15 +22,15 @@ import { until } from '../../support/until'
 
 /**
  * Records one cluster through its API server and through its etcd, and expects the same workload responses. The etcd
- * history is limited to the kinds in the captured streams. Both sources start after a gap, with the state of the same
- * revision read at the same time.
+ * history is limited to the kinds in the captured streams. Both recordings begin with a gap that ends at
+ * `firstRevision`, and with the same timestamp.
  *
- * All changes are backfilled, so their times are estimated from the objects received so far. The Pods are delayed,
- * which shifts times and durations by seconds. Everything else, including revisions, must be identical.
+ * All changes are backfilled, so their times are estimated from the objects received so far. The test delays the Pod
+ * stream, which shifts times and durations by seconds. Everything else, including revisions, must be identical.
  */
 
 const firstRevision = 300n
-/** Revisions that cover a missed progress deadline, a rollback, a node failure, a crashing release and the end. */
+/** The samples cover a missed progress deadline, a rollback, a node failure, a crashing release and the final state. */
 const sampledRevisions = [
   '301',
   '800',
@@ -155,7 +155,7 @@ async function detailOf(cluster: string, item: { kind: string; namespace: string
   }
   const { eventsCluster, ...detail } = endpoints.workload.response.parse(await workload(scope(), input))
   if (detail.events.length > 0) expect(eventsCluster).toBe(cluster)
-  // The causing change is selected by estimated times, and its size is that of the source's encoding.
+  // The causing change is not compared, because it depends on estimated times and its size differs between sources.
   return { ...detail, cause: detail.cause && { node: detail.cause.node } }
 }
 

@@ -27,7 +27,7 @@ import { recordedCluster } from '../../support/history/readHistory'
 import { auditFile, readAuditText } from '../../support/history/recordedAudit'
 import { until } from '../../support/until'
 
-/** Joins the captured audit log of a control plane to an etcd snapshot of the same period. */
+/** Tests attribution with a control plane's captured audit log and an etcd snapshot of the same period. */
 
 const cluster = 'recorded'
 const range = { from: '2026-12-17T19:00:00Z', to: '2026-12-17T20:00:00Z' }
@@ -117,7 +117,7 @@ describe('attribution', () => {
       }
     }
     expect(counts).toMatchObject({ wrong: 0, open: 0 })
-    // A snapshot has no times, so more requests match each change than in a live recording.
+    // Some changes stay unsure: a snapshot has no times, so more requests match a change than in a live recording.
     expect(counts.right, JSON.stringify(counts)).toBeGreaterThan(2 * counts.unsure)
   })
 

@@ -50,7 +50,6 @@ async function waitForRevision(revision: number) {
   })
 }
 
-/** Returns the options for running the CLI as a child process. */
 const processOptions = (env: Record<string, string>) => ({
   env: { ...env, PATH: process.env.PATH ?? '', NODE_ENV: 'production' as const },
   cwd: tmpdir(),
@@ -153,7 +152,7 @@ it('creates a consistent backup during writes, which can be verified and restore
 it('stops --follow when its output pipe is closed', async () => {
   const line = `'${process.execPath}' '${program}' changes --follow load/ | head -n 2; echo "\${PIPESTATUS[0]}"`
   const following = run('bash', ['--norc', '-c', line], processOptions(sources.record.env))
-  // The closed pipe is detected at the next change.
+  // The CLI notices the closed pipe only when it prints a change, so the test keeps writing.
   const writing = setInterval(() => void etcd.etcdctl('put', 'load/more', 'x').catch(() => {}), 200)
   const { stdout, stderr } = await following.finally(() => clearInterval(writing))
   expect(stdout.trimEnd().split('\n')).toHaveLength(3)

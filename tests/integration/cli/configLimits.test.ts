@@ -4,7 +4,7 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { temporaryFolder } from '../../unit/store/recordFixture'
 
-/** The built CLI reads very large and very deep configuration files with a heap of 384 MB. */
+/** Runs the built CLI's `check-config` on `yaml`. The heap is limited to 384 MB to expose excessive memory use. */
 
 function check(yaml: string) {
   const cwd = temporaryFolder()
@@ -45,7 +45,7 @@ it.each([
     () => `a0: &a0 [x]\n${lines(9, (index) => `a${index + 1}: &a${index + 1} [${`*a${index},`.repeat(9)}]`)}`,
     'aliases expand to more than 1,000,000 values',
   ],
-])('rejects a file with %s in one line', (_name, yaml, reason) => {
+])('prints a one-line error for a file with %s', (_name, yaml, reason) => {
   const { status, stderr } = check(yaml())
   expect(stderr).toContain(reason)
   expect({ status, lines: stderr.trim().split('\n').length }).toEqual({ status: 1, lines: 1 })

@@ -78,7 +78,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
         const cluster = await reader.cluster(testClusterName)
         return cluster === null ? [] : await reader.leaderChanges(cluster, 0, Date.now())
       }
-      // The first change is a planned transfer. The second follows when the leader is stopped.
+      // The first leader change is a planned transfer. The second happens when the demo stops the leader.
       await until('two recorded leader changes', async () => (await changes()).length >= 2)
       await expectSameState(harness, reader, first.endpoints)
       await first.stop()

@@ -33,7 +33,7 @@ it('passes helm lint and has the version of the package', async () => {
 })
 
 describe('the chart and the Kustomize manifests', { tags: ['kubectl'] }, () => {
-  /** Extracts the fields to compare. Names, labels and the delivery of settings and the volume may differ. */
+  /** Extracts the fields to compare. It omits names, labels and how settings and the data volume reach the Pod. */
   function essentials(manifests: Manifest[]) {
     const ofKind = <T>(...kinds: string[]) => manifests.filter(({ kind }) => kinds.includes(kind)) as T[]
     const [workload] = ofKind<V1StatefulSet>('StatefulSet', 'Deployment')
@@ -44,10 +44,10 @@ describe('the chart and the Kustomize manifests', { tags: ['kubectl'] }, () => {
     return {
       replicas: workload?.spec?.replicas,
       pod,
-      // HTTP is the default scheme of a probe.
+      // An explicit HTTP scheme is removed, because it is the default for a probe.
       container: JSON.parse(JSON.stringify(container).replaceAll(',"scheme":"HTTP"', '')),
       mounts: volumeMounts?.filter(({ name }) => name !== 'config').sort((a, b) => a.name.localeCompare(b.name)),
-      // File modes are not compared, because Kustomize passes `0440` through and Kubernetes reads it as octal.
+      // File modes are not compared. Kustomize leaves `0440` as written, and only Kubernetes reads it as octal.
       secrets: volumes.flatMap(({ secret }) => secret?.secretName ?? []),
       claims: claims.map(({ spec }) => spec),
       policy,

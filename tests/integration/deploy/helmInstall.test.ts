@@ -192,7 +192,7 @@ describe('recorded Helm releases', () => {
 
     const folder = path.dirname(product.databaseUrl.slice('file:'.length))
     for (const { name } of readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())) {
-      // Every release payload is gzip data in base64, so it starts with these characters.
+      // `canary-` is in the chart's Secret. `H4sIAAAA` starts every Helm release payload, which is base64 gzip.
       expect(readFileSync(path.join(folder, name), 'latin1'), name).not.toMatch(/canary-\d|H4sIAAAA/)
     }
   })
@@ -254,7 +254,7 @@ describe('the etcdscope chart', { tags: ['mount'] }, () => {
     expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
   })
 
-  // The short run starts fewer Pods.
+  // The short run skips the `view` case to start fewer Pods.
   for (const [name, rbac] of Object.entries(
     byRun<object>({ role: {} }, { role: {}, view: { existingClusterRole: 'view' } }),
   ))
@@ -270,7 +270,7 @@ describe('the etcdscope chart', { tags: ['mount'] }, () => {
       expect(keys.filter((key) => !key.includes(`/${name}-team/`))).toEqual([])
     })
 
-  it('is rejected by Pod Security if it allows privilege escalation', async () => {
+  it('is rejected by Pod Security if its values allow privilege escalation', async () => {
     const namespace = await createNamespace('privileged')
     const values = { securityContext: { allowPrivilegeEscalation: true } }
     await expect(namespace.helm('install', values)).rejects.toThrow(/would violate PodSecurity/)

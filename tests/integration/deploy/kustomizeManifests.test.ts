@@ -132,7 +132,7 @@ describe('the ClusterRole', () => {
     recording.start()
     await recording.recorded(server.model.head)
     const requests = server.requests.map((request) => new URL(request, server.url))
-    // Every account can read discovery and the version.
+    // Discovery and version requests are left out, because every account may make them.
     const resourceRequests = requests.filter(({ pathname }) => /^\/(api|apis\/[^/]+)\/[^/]+\/./.test(pathname))
     expect(resourceRequests.length).toBeGreaterThan(5)
     for (const { pathname, searchParams } of resourceRequests) {

@@ -74,7 +74,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     expect(await historyTooLarge(connection, settings, { after, compacted })).toBeNull()
     const limitBytes = 2_000_000
     const found = await historyTooLarge(connection, settings, { after, compacted }, limitBytes)
-    // The size is estimated from the size of the database.
+    // `bytes` is only an estimate from the database size, so the bound is below the 4 MB that were written.
     expect(found?.bytes).toBeGreaterThan(3_500_000)
     const left = Number(head - (found?.through ?? 0n))
     expect(left * 100_000).toBeLessThanOrEqual(limitBytes / 2)
@@ -306,7 +306,7 @@ describeNewestEtcd('authentication with etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  /** The idle time is the injected fault. It cannot be polled, because a request with the token extends its life. */
+  /** Waits for the token's TTL to pass. Polling would not work, because each request extends the token's life. */
   const letTokenExpire = () => sleep(2_500)
 
   it('renews a token that expired or was lost in a member restart', async () => {

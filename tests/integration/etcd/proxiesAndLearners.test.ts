@@ -80,7 +80,7 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     await expectComplete(first, cluster, version)
     const head = await headRevision(cluster)
     await cluster.etcdctl('compact', String(head))
-    // A busy proxy sometimes fails to report a canceled watch, even twice in a row. The idle timeout detects that.
+    // A busy proxy can fail to report a canceled watch, even twice in a row. The short idle timeout detects that.
     const late = watch({ settings, limits: { idleMs: 2_000 } })
     expect(await late.end()).toBeNull()
     expect([late.events, late.items.at(-1)]).toEqual([[], { kind: 'compacted', compactRevision: head }])

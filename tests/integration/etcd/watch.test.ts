@@ -15,7 +15,7 @@ import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
 const seed = 4711
-/** With small segments, a short history needs many watchers, and etcd sends events beyond the end of each segment. */
+/** Splits a short backfill into many segments (revision ranges), so watchers get events beyond their segment's end. */
 const smallSegments = {
   segmentRevisions: 150n,
   staggerAboveRevisions: 300n,
@@ -33,8 +33,8 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     cluster = await startEtcd({ version })
     await writeSeededLoad(cluster.endpoints, { seed, operations: 600, leases: false })
     await writeLargeValues(cluster.endpoints)
-    // This keeps the large values and the large revision in separate batches. etcd takes quadratic time to fragment a
-    // batch that is large and also has many events.
+    // These writes keep the large values and the revision of 10,000 events in separate batches. etcd takes quadratic
+    // time to fragment a batch that has both many bytes and many events.
     await writeSeededLoad(cluster.endpoints, { seed: seed + 1, operations: 1_400, leases: false })
     await writeManyAtOnce(cluster.endpoints)
     head = await headRevision(cluster)

@@ -32,7 +32,7 @@ describe('member failure', () => {
     it('continues the watch on another member when the watched leader is killed', async () => {
       cluster = await startEtcd({ version, members: 3 })
       const { members } = cluster
-      // The session prefers the first endpoint, so the leader is listed first.
+      // The watch prefers the first endpoint, so the leader is listed first.
       const leader = await leaderOf(cluster)
       const endpoints = [leader.endpoint, ...members.filter((m) => m !== leader).map((m) => m.endpoint)]
       watch = startWatch({ settings: clusterSettings(endpoints) })
@@ -180,8 +180,8 @@ describe('a slow consumer', () => {
       if (proxy.bytesDown !== settledAt.bytes) settledAt = { bytes: proxy.bytesDown, sinceMs: Date.now() }
       return Date.now() - settledAt.sinceMs > 1_500
     })
-    // The member has 120 MB to send. Only the queue, sixteen 2 MiB messages and two 8 MiB flow control windows may have
-    // passed the proxy.
+    // The member has 120 MB to send. No more may pass the proxy than fits in the watch's queue, sixteen 2 MiB messages
+    // and two 8 MiB flow control windows.
     expect(proxy.bytesDown).toBeLessThan(70_000_000)
     release()
     await watch.through(head)

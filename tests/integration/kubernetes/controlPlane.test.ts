@@ -23,9 +23,7 @@ import { type ControlPlane, startControlPlane } from '../../support/kubernetes/c
 import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
 
-/**
- * Records a real Kubernetes control plane through etcd and the API server, and applies the rollback manifests to it.
- */
+/** Records a real Kubernetes control plane through both sources, and applies exported rollback manifests to it. */
 
 let plane: ControlPlane
 let etcd: CollectorHarness
@@ -184,7 +182,7 @@ const generatedFields = new Set([
 async function waitForHead(): Promise<string> {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
-  // The API server does not report keys that it does not serve, so its head revision is taken from a list.
+  // Some revisions change only keys that the API server does not serve, so a list gives that source's head revision.
   const list = JSON.parse(await plane.kubectl(['get', '--raw', '/api/v1/namespaces?limit=1']))
   await apiserver.recorded(BigInt(list.metadata.resourceVersion))
   return String(header.revision)
@@ -308,7 +306,7 @@ describe('a real control plane', () => {
       await recordedCluster(await etcd.reader(), testClusterName),
       await recordedCluster(apiserver.reader, testClusterName),
     ]
-    // The API server keeps renewing its Lease, so both must be read at one revision.
+    // The API server keeps renewing its Lease, so both recordings must be read at the same revision.
     const head = apiserverCluster.epochs.at(-1)?.storedRevision ?? 0n
     await etcd.recorded(head)
     const states = await Promise.all([
@@ -318,7 +316,7 @@ describe('a real control plane', () => {
     const [throughEtcd, throughApiserver] = states.map(objectsOf)
     expect(throughApiserver?.size).toBeGreaterThan(150)
     for (const [key, object] of throughApiserver ?? []) {
-      // The API server returns each object in its preferred version, and defaults the phase of a claim.
+      // The API server sets each object's preferred `apiVersion` and a claim's default phase, so these are ignored.
       const served = { apiVersion: null, ...(key.includes('claims/') ? { status: null } : {}) }
       const stored = throughEtcd?.get(key) ?? {}
       expect({ ...asServed(stored).object, ...served }, key).toEqual({ ...object, ...served })
@@ -411,7 +409,7 @@ function objectsOf(state: Map<string, [string, bigint]>): Map<string, JsonObject
   return objects
 }
 
-/** Uses a client library, because etcdctl does not accept binary values. */
+/** Writes a value directly to etcd. It uses a client library, because etcdctl does not accept binary values. */
 async function putRaw(key: string, value: Buffer): Promise<void> {
   const { certificates, endpoints } = plane.etcd
   const credentials = { rootCertificate: certificates?.ca ?? Buffer.alloc(0) }

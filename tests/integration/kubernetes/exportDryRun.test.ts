@@ -50,7 +50,7 @@ describe('an API server with the captured cluster', () => {
   })
 })
 
-/** kubectl prints either consecutive objects or one list. */
+/** Returns `kind/namespace/name` for each object in kubectl's output, which is consecutive objects or one list. */
 function namesIn(out: string): string[] {
   const objects = out.split(/\n(?=\{)/).flatMap((text) => (text.trim() === '' ? [] : [JSON.parse(text)]))
   return objects

@@ -33,7 +33,7 @@ it("identifies the divergent member by its revision, and reports etcd's CORRUPT 
   await until('the difference', () => watching.member('m1').agrees === false)
   await expect.poll(() => watching.view().members.map((member) => member.agrees)).toEqual([false, true, true])
   expect(watching.member('m1').difference).toMatch(/^After the same raft entries it is at revision 4, and m[23] at 7$/)
-  // etcd's corruption check compares hashes at the leader's revision. Only m1's revision exists on all members.
+  // etcd compares hashes at the leader's revision. m1 must lead, because only its revision exists on all members.
   const leading = cluster.members.find(({ name }) => name === watching.view().leader?.name)
   if (leading?.name !== 'm1') {
     await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)

@@ -39,7 +39,7 @@ describeEachEtcd('shutdown of an etcd %s member', (version) => {
     onTestFinished(() => watch.stop())
     await cluster.etcdctl('put', 'before', '1')
     await watch.through(2n)
-    // An open stream would delay the handover by the whole period. etcd does not log whether that happened.
+    // An open stream would delay the handover by `drainMs`. etcd does not log that wait, so the test measures it.
     expect(await stopLeader()).toBeLessThan(drainMs)
     await cluster.etcdctl('put', 'after', '1', `--endpoints=${others.join(',')}`)
     await watch.through(3n)

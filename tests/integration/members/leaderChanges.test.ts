@@ -32,12 +32,12 @@ async function startWatchedCluster(version: EtcdVersion) {
   watchedFromMs = Date.now()
   watching = watchMembers(cluster)
   await watching.settled()
-  // The idle connection to the leader is opened after the first poll.
+  // A shutdown is detected through an idle connection to the leader, which is only opened after the first poll.
   const polls = watching.views.length
   await until('another poll', () => watching.views.length > polls)
 }
 
-// The versions close the connection to a stopping leader differently.
+// These tests run on each etcd version, because the versions close a stopping leader's connections differently.
 describeEachEtcd('a stopped leader of etcd %s', (version) => {
   beforeEach(() => startWatchedCluster(version))
 
@@ -52,7 +52,7 @@ describeEachEtcd('a stopped leader of etcd %s', (version) => {
     const change = watching.writer.changes[0]
     expect(change).toMatchObject({ fromName: old, toName: leaderName(), planned: false })
     expect(change?.leaderlessMs).toBeGreaterThan(500)
-    // The leaderless time starts at a poll that saw the old leader.
+    // The leaderless time starts at a poll that saw the old leader, so it cannot exceed the time spent polling.
     expect(change?.leaderlessMs).toBeLessThanOrEqual((change?.atMs ?? 0) - watchedFromMs)
     expect(BigInt(change?.elections ?? 0)).toBe((change?.term ?? 0n) - BigInt(termBefore ?? '0'))
     await expect.poll(() => statesOf(old).at(-1)).toBe('down')

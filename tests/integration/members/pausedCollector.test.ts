@@ -16,11 +16,11 @@ import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 
-/** The collector is paused this long, as on a suspended or swapping machine, while etcd stays healthy. */
+/** How long the collector is paused, as on a suspended or swapping machine. etcd stays healthy meanwhile. */
 
 const pauseMs = 8_000
 const rounds = byRun(1, 2)
-/** The rules about members and leadership. Without their pending periods, one wrong sample would fire them. */
+/** The rules about members and leadership. The test removes their pending periods, so one wrong sample fires them. */
 const rules = [
   'etcdMembersDown',
   'etcdInsufficientMembers',
@@ -71,7 +71,7 @@ it('records a pause as unobserved time, without a member failure, leader change 
     pausedAtMs.push(Date.now())
     await sleep(pauseMs / 2)
     child.kill('SIGCONT')
-    // A wrong conclusion could take several polls, so this waits for three more writes of the member states.
+    // A false member failure could take several polls to appear, so the test waits for three more state writes.
     let seenMs = Date.now()
     for (let write = 0; write < 3; write++) {
       await until('polls after the pause', async () => (await seenThrough()) > seenMs)

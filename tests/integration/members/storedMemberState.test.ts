@@ -62,7 +62,7 @@ it('stores the leader change, member states, `up` samples and non-negative rates
   expect(states[0]).toBe('leader')
   const series = (metric: string, agg: 'min' | 'rate' | 'p99') =>
     reader.series(ref, { metric, fromMs, toMs: Date.now(), stepMs: 1_000, agg })
-  // The step of the kill or the restart can contain both values. A later step shows the member as up.
+  // Steps around the kill and the restart may be 0 or 1. The last step must show the member as up again.
   const up = async () => (await series('up', 'min')).find((s) => s.labels.member === before.name)?.points ?? []
   await expect.poll(async () => (await up()).map(([, value]) => value).join('')).toMatch(/^1*0[01]*1$/)
   for (const metric of ['etcd_mvcc_put_total', 'etcd_server_proposals_committed_total']) {
@@ -86,7 +86,7 @@ it('records no leader change when the collector restarts', async () => {
   const before = await count()
   await harness.stop()
   await harness.start()
-  // A leader change is recorded once two polls agree on it.
+  // A leader change is recorded only once two polls agree on it, so the test waits for two polls.
   for (let poll = 0; poll < 2; poll++) {
     const fromMs = Date.now()
     await until('a poll of the new collector', async () => {

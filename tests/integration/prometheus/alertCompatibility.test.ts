@@ -28,7 +28,7 @@ import { type RunningProgram, startPrometheusProgram } from '../../support/prome
 import { until } from '../../support/until'
 import { fakeChannel } from '../../unit/alerts/notify/notifyFixture'
 
-/** Runs the rules in etcdscope and their export in Prometheus on one cluster. Both must fire for the same members. */
+/** Runs rules in etcdscope and, exported, in Prometheus against one cluster. Both must fire for the same members. */
 
 const metric = (name: string, given: object = {}) => ({ kind: 'metric', metric: name, agg: 'last', ...given })
 const isZero = { comparison: '==', thresholds: [{ severity: 'critical', value: 0 }] }
@@ -217,7 +217,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
       await until('its message', () => receiver.requests.length > 0)
       await running.stop()
       running = await start()
-      // etcdscope resends all firing alerts every minute.
+      // This call stands for etcdscope's resend of all firing alerts, which happens every minute.
       expect(await deliver(channel, delivery())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
       expect(await deliver(channel, delivery({ firing: false, endsMs: Date.now() }))).toMatchObject({ ok: true })

@@ -33,7 +33,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-/** Runs a range query with the variables that Grafana substitutes. Its only step is later than the newest scrape. */
+/** Fills in Grafana's variables and runs `expr` as a range query with one step, which is after the newest scrape. */
 async function queryRange(expr: string, stepSeconds: number) {
   const query = expr.replaceAll('$cluster', 'prod').replaceAll(/\$__(rate_)?interval/g, `${stepSeconds}s`)
   const end = String(Date.now() / 1000 + stepSeconds / 2)
@@ -76,7 +76,7 @@ it('marks a leader change once, at its time', async () => {
   expect(found[0]?.text).toMatch(new RegExp(`^Term ${term}, planned: (true|false)$`))
   const { items } = await getJson(`${product.address}/api/v1/clusters/prod/leader-changes`)
   expect(Math.round(found[0]?.timeMs ?? 0)).toBe(Date.parse(items[0].at))
-  // A dashboard that shows months uses steps that are much longer than the lifetime of the series.
+  // The annotation must also appear in a dashboard that shows months, whose steps far outlast the series.
   expect(await annotations('Leader changes', 6 * 3600)).toEqual(found)
 })
 

@@ -34,7 +34,7 @@ async function elect(...holders: string[]) {
 
 async function recordLive() {
   await harness.start()
-  // A write that is seen live ends the backfill.
+  // The backfill is over once a write is recorded with an observed time.
   await until('a live change', async () => {
     await etcd.etcdctl('put', 'tick', '1')
     await harness.recorded(await headRevision(etcd))

@@ -61,7 +61,7 @@ describe('a collector that is killed', () => {
     const stored = async () => (await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? 0n
     for (let kill = 0; kill < kills; kill++) {
       const exited = new Promise((resolve) => child?.once('exit', resolve))
-      // Every third kill is aimed at startup. The others hit a collector that is recording, on a machine of any speed.
+      // Every third kill is aimed at startup. The others first wait until the collector records, however slow it is.
       if (kill % 3 !== 2) {
         const before = await stored()
         await until('the collector to record', async () => (await stored()) > before)

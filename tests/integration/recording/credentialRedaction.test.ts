@@ -88,7 +88,7 @@ it('stores no planted credential, and purges one that a later rule covers while 
     env,
     cwd: etcd.folder,
   })
-  // The purge reads every stored value, and finds nothing to remove.
+  // The purge reads every stored value, so an empty result shows that the import applied the redaction rules.
   expect(await run('purge --cluster archive')).toContain('No stored change')
   const imported = await api('clusters/archive/changes/export?format=ndjson')
   expect([imported.includes('/apisix/ssls/1'), hasCanary(imported), imported.includes(late)]).toEqual([

@@ -13,7 +13,7 @@ import { startWatch } from '../../support/etcd/watchSession'
 import { startLatencyProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
-/** Starts an etcd with the given number of thousands of keys under `many/`. */
+/** Starts an etcd with `thousands` × 1,000 keys under `many/`. */
 async function startFilledEtcd(version: EtcdVersion, thousands: number, valueBytes: number) {
   const etcd = await startEtcd({ version, args: ['--max-txn-ops=1000', '--max-request-bytes=4000000'] })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })

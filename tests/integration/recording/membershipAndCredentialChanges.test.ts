@@ -216,7 +216,7 @@ it('logs in once for all calls, and once more after the password file changes', 
 })
 
 it.each(['TLS1.2', 'TLS1.3'])(
-  'reports expiry of the CA, client, server and a %s peer that rejects us',
+  'reports the expiry dates of the CA, the client, the server and a %s peer that rejects the connection',
   async (version) => {
     const { etcd, first } = await setUp({ tls: 'mutual' })
     const own = present(etcd.certificates)

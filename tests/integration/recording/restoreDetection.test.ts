@@ -15,7 +15,7 @@ import { until } from '../../support/until'
 
 /**
  * A restore with the same names, addresses and token keeps the cluster ID, and new writes can pass the last stored
- * revision before the collector reconnects. That must start a new epoch. Other events during an outage must not.
+ * revision before the collector reconnects. It must still start a new epoch, unlike a restart or a compaction.
  */
 
 let etcd: EtcdCluster | null = null
@@ -28,7 +28,7 @@ afterEach(async () => {
   etcd = null
 })
 
-/** Writes the same keys before and after the restore. `label` distinguishes the values. */
+/** Writes `count` values to three fixed keys. `label` tells the values before and after a restore apart. */
 async function write(cluster: EtcdCluster, label: string, count: number) {
   for (let i = 0; i < count; i++) await cluster.etcdctl('put', `app/${i % 3}`, `${label} ${i}`)
 }

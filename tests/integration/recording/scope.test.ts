@@ -59,7 +59,7 @@ describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
     await etcd?.stop()
   })
 
-  it('names the setting if there is no scope', async () => {
+  it('records nothing and suggests scope.include if no scope is configured', async () => {
     await harness.start({ auth })
     await until('the error', () => harness.log.some((line) => line.includes('list them in scope.include')))
     await harness.stop()
@@ -128,7 +128,7 @@ describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
     expect((await reader.verify(row)).firstBad).toBeNull()
     const earlier = await value(scope, { cluster: testClusterName, key: '/a/old', at: '6' })
     expect(earlier.modRevision).toBe('4')
-    // Keys that entered or left the scope were neither created nor deleted.
+    // Keys that entered or left the scope must not appear as created or deleted.
     const input = { cluster: testClusterName, prefix: '', epoch: 1, from: String(ended), limit: 100 }
     const { items } = await compare(scope, { ...input, to: new Date().toISOString() })
     expect(items.map(({ op, key }) => `${op} ${key}`)).toEqual(['update /a/2'])
@@ -143,7 +143,7 @@ describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
     })
     await behindProxy.start({ auth, scope: scoped({ include: ['/a/', '/b/'] }) })
     await behindProxy.recorded(await headRevision(etcd))
-    // The other watch learns of this revision only from its next progress response.
+    // The watch of `/a/` gets ahead, because the watch of `/b/` only advances with its next progress response.
     await etcd.etcdctl('put', '/a/ahead', '1')
     proxy.refuse(true)
     proxy.cut()
@@ -180,7 +180,7 @@ describe('excluded keys', () => {
       await Promise.all([put(`/noise/${n}`), systemClock.sleep(20)])
       cursors.add((await recordedCluster(reader, testClusterName)).epochs.at(-1)?.storedRevision)
     }
-    // The interval does not apply until the watch has caught up.
+    // A few commits are allowed, because the interval does not apply until the watch has caught up.
     expect(cursors.size).toBeLessThan(5)
   })
 

@@ -133,7 +133,7 @@ describe('collectors that share one PostgreSQL database', () => {
     const cut = () => {
       insert.run('before')
       const [pid] = db.prepare('SELECT pg_backend_pid()').get() ?? []
-      // With a timeout, the function waits until the backend has exited.
+      // Given a timeout, `pg_terminate_backend` waits until the backend has exited.
       other.exec(`SELECT pg_terminate_backend(${pid}, 120000)`)
       insert.run('behind')
     }
@@ -227,7 +227,7 @@ describe('failover to a standby that lacks the latest transactions', () => {
     await server.kill()
     await standby.promote()
     proxy.switch()
-    // The failover must also be detected while etcd is idle.
+    // One of the two cases waits before it writes, to check that a failover is also detected while etcd is idle.
     if (hasBothHosts) await reached()
     await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 200, leases: false })
     const head = await reached()

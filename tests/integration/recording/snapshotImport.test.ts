@@ -59,7 +59,7 @@ async function importFile(file: string, version: EtcdVersion, cluster = name) {
     writer,
     reader,
     fingerprintKey: Buffer.alloc(32, 7),
-    // A bare program name is resolved through PATH, which is the default without ETCD_BIN.
+    // An empty ETCD_BIN makes the import look for etcd on the PATH.
     env: { ...process.env, ETCD_BIN: path.isAbsolute(etcd) ? etcd : '' },
     clock: systemClock,
     signal: new AbortController().signal,

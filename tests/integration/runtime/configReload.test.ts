@@ -250,7 +250,7 @@ if (isLongRun)
       await product.start()
       await stateIs('b', 'archived')
       await stateIs('c', 'stopped')
-      // After a start, retention and workload derivation briefly hold the leases of clusters that no collector records.
+      // Retries the request, because retention and workload derivation briefly lease unrecorded clusters after a start.
       const whenUnused = (route: string, method: string) =>
         until(`${route} to be accepted`, async () => (await api(route, method)).http === 200)
       await whenUnused('/clusters/c/archive', 'POST')

@@ -118,7 +118,7 @@ it('reports a frozen database, and afterwards records what happened during the f
     body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
   })
   expect(created.status).toBeLessThan(300)
-  // The storage check reads the channels ten seconds after its previous run has ended, and gives no sign of it.
+  // Waits for the storage check to load the new channel, which it does silently 10 s after its previous run ends.
   await sleep(12_500)
   const before = (await leaderChanges()).length
   proxy.stall(true)
@@ -133,7 +133,7 @@ it('reports a frozen database, and afterwards records what happened during the f
   await until('a notification', () => notified().length > 0)
   expect(notified()[0]).toContain('The database is not responding.')
 
-  // The long run outlasts the timeouts of the database connections.
+  // In the long run, the freeze outlasts the timeouts of the database connections.
   if (isLongRun) await sleep(frozenMs + 120_000 - Date.now())
   expect((await get('/livez')).status).toBe(200)
   const thawedMs = Date.now()

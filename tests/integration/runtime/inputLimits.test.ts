@@ -180,7 +180,7 @@ describe('importing rules', () => {
     ['alerts.rules[0] is invalid at name', 'alerts: {rules: [{name: {toString: 1}}]}'],
     ['line 1: remove the Markdown code fence', '```yaml\nalerts:\n  rules: []\n```'],
     ['line 2: the line contains a non-breaking', 'alerts:\n\u00a0\u00a0rules: []'],
-  ])('responds "%s"', async (message, yaml) => {
+  ])('rejects an invalid file with "%s"', async (message, yaml) => {
     expect(await send(yaml)).toEqual({ status: 400, body: expect.stringContaining(message) })
   })
 })

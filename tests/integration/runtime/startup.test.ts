@@ -185,7 +185,7 @@ const withChildren = (product: Product) =>
     return pids.length >= 2 && pids
   })
 
-/** Uses `node:http`, because `fetch` cannot set the Host header. */
+/** Returns the status of a request with the given Host header. It uses `node:http`, as `fetch` cannot set Host. */
 function statusWithHost(address: string, target: string, host: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const outgoing = request(`${address}${target}`, { headers: { Host: host } }, (response) => {

@@ -69,7 +69,7 @@ it('writes JSON logs and exports OTLP spans when configured, without keys, value
 
   const request = await waitForSpan('web', 'GET /api/v1/clusters/{cluster}/value')
   expect(request).toMatchObject({ traceId, parentSpanId: 'b7ad6b7169203331' })
-  // The request was repeated until the value was recorded, so the query can belong to any of its spans.
+  // The request was repeated until the value was recorded, so any attempt's span can be the query's parent.
   await until('a query span within a request span', () => {
     const spans = spansOf('web')
     const requests = spans.filter(({ name }) => name === request.name).map(({ spanId }) => spanId)
