@@ -183,7 +183,7 @@ describe('a silence', () => {
   })
 })
 
-// These tests run last, because the channel above must not be notified of their alerts while it is tested.
+// The rule editor tests run last, because their alerts would reach the channel that the earlier tests inspect.
 describe('the rule editor', () => {
   it('backtests a rule on recorded samples, and moves its threshold by keyboard', async () => {
     const { page, errors } = await openPage('/c/default/alerts/rules/new?for=slow-disk&back=1h')
@@ -193,7 +193,7 @@ describe('the rule editor', () => {
     const threshold = page.getByRole('textbox', { name: 'Threshold', exact: true })
     await threshold.fill('100000')
     await page.getByText('Would not have fired in the last hour').waitFor()
-    // Every key count exceeds this threshold, so the rule fires as soon as there are samples.
+    // Every key count exceeds a threshold of -1, so the rule fires as soon as there are samples.
     await page.getByRole('textbox', { name: 'Pending period' }).fill('0')
     await threshold.fill('-1')
     await page.getByText(/Would have fired .* in the last hour/).waitFor()
@@ -203,7 +203,7 @@ describe('the rule editor', () => {
     await handle.focus()
     await handle.press('Shift+ArrowUp')
     await expect.poll(() => threshold.inputValue()).not.toBe(before)
-    // While it was edited, the rule briefly requested a quantile of a gauge, which the API rejects.
+    // A 400 is expected, because the half-edited rule briefly asked for a quantile of a gauge.
     expect(errors.filter((error) => !error.includes('400 (Bad Request)'))).toEqual([])
     await page.close()
   })

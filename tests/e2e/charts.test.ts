@@ -14,10 +14,7 @@ import { type Product, startProduct } from '../support/product/product'
 import { type PrometheusServer, startPrometheus } from '../support/prometheus/prometheusServer'
 import { until } from '../support/until'
 
-/**
- * Both etcdscope and Prometheus scrape one etcd under load. The tests compare their values and use the charts in
- * Chromium.
- */
+/** Compares what etcdscope and Prometheus scrape from one etcd under load, and tests the charts in Chromium. */
 
 let [etcd, product, prometheus, browser] = [] as unknown as [EtcdCluster, Product, PrometheusServer, Browser]
 let clients: Etcd3[] = []
@@ -47,7 +44,8 @@ beforeAll(async () => {
   })
   browser = await launchBrowser()
 
-  // Steps start at multiples of their length. This selects the candidate step that ends first.
+  // The load must fit in one chart step, and a step starts at a multiple of its length. Any length from 38 to 57 s will
+  // do, so the test picks the one whose next step ends first, which shortens the wait.
   const steps = Array.from({ length: 20 }, (_, index) => (38 + index) * 1000)
   const windows = steps.map((ms) => ({
     fromMs: Math.ceil(Date.now() / ms) * ms,
@@ -118,8 +116,8 @@ describe('metrics compared with the PromQL of the standard etcd dashboard', () =
   }
 
   /**
-   * etcdscope scrapes every 5 s, so its step can start and end that much earlier. A value must be within 15 % of what
-   * Prometheus computes for such a window.
+   * etcdscope scrapes every 5 s, so its step can start and end up to 5 s early. Prometheus is therefore queried with
+   * several shifted windows, and etcdscope's value must be within 15 % of the range of those results.
    */
   it.each(Object.entries(promql))('reports the same %s for each member', async (id, expression) => {
     const { query = { metric: 'etcdscope_revisions_total', agg: 'rate' } } =
@@ -218,7 +216,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await expect.poll(share).toBeCloseTo(0.3, 1)
     const zoomed = await page.locator('.range-btn').innerText()
     await page.getByRole('button', { name: 'Zoom out' }).click()
-    // The URL changes before the page does.
+    // The URL changes before the page does, so the test also waits for the range button.
     await expect.poll(() => page.locator('.range-btn').innerText()).not.toBe(zoomed)
     await expect.poll(share).toBeCloseTo(0.6, 1)
     await page.getByRole('button', { name: 'Reset zoom' }).click()

@@ -23,8 +23,8 @@ import { type StartedProgram, startProgram } from '../support/product/startedPro
 import { until } from '../support/until'
 
 /**
- * Runs etcdscope behind nginx, with SSO and notifications through a proxy. The long version builds the web UI for a
- * sub-path and runs the demo. The short version runs the same steps at the root, with one etcd member.
+ * Runs etcdscope behind nginx, with SSO and notifications through a proxy. The long run (`test:acceptance`) builds the
+ * web UI for a sub-path and runs the demo. The short run takes the same steps at the root, with one etcd member.
  */
 
 const basePath = byRun('', '/etcdscope')
@@ -56,7 +56,7 @@ beforeAll(async () => {
     PORT: String(upstreamPort),
     DATABASE_URL: `file:${path.join(folder, 'data/etcdscope.db')}`,
     NODE_EXTRA_CA_CERTS: certificates.caFile,
-    // grpc-js reads only the lower-case names.
+    // grpc-js reads only the lower-case names, so these also test that etcd connections bypass the proxy.
     https_proxy: proxy.url,
     http_proxy: proxy.url,
     ETCDSCOPE_EXTERNAL_URL: base,
@@ -125,7 +125,7 @@ it('signs in with SSO through the proxy, and returns to the requested page', asy
 })
 
 it('records etcd without the proxy, and streams the changes through nginx', async () => {
-  // The browser performs this redirect after the page has loaded.
+  // The browser redirects to the overview only after the page has loaded.
   await page.goto(`${base}/c/demo`, { waitUntil: 'commit' })
   await page.waitForURL(`${base}/c/demo/overview`)
   const stream = page.waitForResponse((response) => response.url().startsWith(`${base}/api/v1/stream`))

@@ -90,7 +90,7 @@ describe.each(screens)('the page $path', ({ path, title, readyText: words }) => 
     expect(errors).toEqual([])
   })
 
-  // The test above resizes a loaded page. The short run loads only the overview at the size of a phone.
+  // The test above only resizes a page, and this one loads it at phone size. The short run covers only the overview.
   if (isLongRun || path === '/') {
     it('loads in the light theme on a phone without errors or horizontal scrolling', async () => {
       const { page, errors } = await load('light', 360)
@@ -222,7 +222,7 @@ describe('the history of a value', () => {
     await page.getByRole('tree', { name: 'Keys' }).press('End')
     const exportLink = page.getByRole('group', { name: 'Export' }).first().getByRole('link', { name: 'NDJSON' })
     await expect.poll(() => exportLink.getAttribute('href')).toContain('registry')
-    // A key that is not in the tree does not select another row.
+    // A URL with a key that is not in the tree must not select some other row.
     await page.goto(`${product.address}/c/default/keys?key=%2Fapp%2Fnone`)
     await page.getByRole('treeitem').first().waitFor()
     await expect.poll(() => exportLink.getAttribute('href')).not.toContain('anybody')

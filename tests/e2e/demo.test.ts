@@ -8,7 +8,6 @@ import { useDemo } from './demo/fixture'
 useDemo()
 
 describe('workloads', async () => void (await import('./demo/workloads')))
-// This suite has a long version. See support/longRun.ts.
 describe('journeys', async () => void (await import('./demo/journeys')))
-// This suite ends with a restart of the product.
+// This suite runs last, because it ends with a restart of the product.
 describe('UI consistency', async () => void (await import('./demo/uiConsistency')))

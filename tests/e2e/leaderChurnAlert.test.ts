@@ -18,7 +18,7 @@ import { until } from '../support/until'
 
 it('notifies a webhook and Alertmanager of leader churn, and links to the changes', async () => {
   const receiver = await startHttpReceiver()
-  // A busy machine must not cause elections in addition to the transfers.
+  // The long election timeout keeps a busy machine from causing elections in addition to the transfers.
   const etcd = await startEtcd({ members: 3, args: ['--election-timeout=3000'] })
   onTestFinished(() => etcd.stop())
   const [alertmanagerPort = 0, port = 0] = await freePorts(2)
@@ -59,7 +59,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
 
   const members = () => list<Member>('clusters/prod/members')
   const changes = () => list<LeaderChange>('clusters/prod/leader-changes')
-  // On a busy machine, etcd may also run elections of its own.
+  // The loop counts recorded changes instead of transfers, because a busy machine can cause extra elections.
   for (let count = (await changes()).length; count < 4; count = (await changes()).length) {
     const target = await until('a follower', async () => (await members()).find(({ isLeader }) => !isLeader))
     await etcd.etcdctl('move-leader', target.id, `--endpoints=${etcd.endpoints.join(',')}`)

@@ -12,8 +12,8 @@ import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
 /**
- * Simulates an incident on a real three-member cluster. A killed leader notifies every kind of channel once, with the
- * cause. The alert is acknowledged, escalates while the receiver fails and etcdscope restarts, and then resolves.
+ * Simulates an incident on a real three-member cluster. The leader is killed, and every kind of channel is notified
+ * once, with the cause. The alert is acknowledged, escalates during a receiver outage and a restart, and resolves.
  */
 
 let etcd: EtcdCluster
@@ -78,7 +78,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
     const fires = (body: string) => /FIRING/.test(body)
     return {
       webhook: bodies(/^\/webhook/, (body) => JSON.parse(body).status === 'firing'),
-      // Alertmanager receives the same alert again every minute.
+      // Alertmanager receives the same alert again every minute, so repeats with one start time count once.
       alertmanager: [
         ...new Map(bodies(/^\/alertmanager/).map((body) => [JSON.parse(body)[0].startsAt, body])).values(),
       ],
@@ -156,7 +156,7 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
 
   expect(counts()).toEqual(each(2))
 
-  // With one member back, the two incident services replace the critical incident with a warning.
+  // With one member back, PagerDuty and Opsgenie each get a warning incident in place of the critical one.
   await first?.start()
   await until('the warning incidents', () => counts().pagerduty === 3 && counts().opsgenie === 3)
   expect(JSON.parse(pages().pagerduty[2] ?? '').payload.severity).toBe('warning')

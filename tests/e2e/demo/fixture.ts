@@ -14,7 +14,7 @@ export function useDemo(): void {
   beforeAll(async () => {
     // etcd 3.5 announces a shutdown, so a crash can be recognized even if the collector polls late.
     product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
-    // An import holds the write lock, and a leader change during that time is recorded as not observed.
+    // The imports come after the leader loss, because their write lock would get it recorded as not observed.
     await waitForLeaderLoss()
     await addRecordedCluster(product)
     await addAuditedCluster(product)

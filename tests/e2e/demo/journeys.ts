@@ -33,7 +33,7 @@ beforeAll(async () => {
 /** Opens the overview and counts the clicks from there. Typing does not count. */
 async function visit() {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
-  // A page that a failed test left open would count as a subscriber in later tests.
+  // Closes the page even if the test fails, because a later test counts the subscribers of the live stream.
   onTestFinished(() => page.close())
   const errors = watchErrors(page)
   await page.goto(product.address)
@@ -67,7 +67,7 @@ const notConvergedLink = (page: Page, cluster: string) =>
 const main = (page: Page) => page.locator('main')
 const shows = (page: Page, text: RegExp | string) => main(page).getByText(text).first().waitFor()
 
-/** The `recorded` cluster is an imported snapshot, so it has no leader, metrics or alerts. */
+/** The clusters for tests that need only history. `recorded` is an imported snapshot without leader or metrics. */
 const clusters = byRun(['recorded'], ['recorded', 'demo'])
 
 describe('a user, within three clicks,', () => {

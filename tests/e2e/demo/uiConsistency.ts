@@ -9,7 +9,7 @@ import { browser, product } from './fixture'
 /** Pages must not show stale or unfounded data while the server is down, while they load, or after many clicks. */
 
 const opened: BrowserContext[] = []
-// A page that a failed test left open would count as a subscriber in later tests.
+// Closes the pages even if a test fails, because a later test counts the subscribers of the live stream.
 afterEach(async () => {
   for (const context of opened.splice(0)) await context.close()
 })

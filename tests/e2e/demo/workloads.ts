@@ -210,7 +210,7 @@ describe('the demo', () => {
       .first()
       .click()
     await page.waitForURL(/workloads\/DaemonSet\//)
-    // During a rollout, the count is shown below the heading.
+    // During a rollout, the count is below the heading instead of in it, so the whole summary is searched.
     await page
       .locator('.verdict')
       .getByText(/\d+ of \d+ available/)
