@@ -45,7 +45,7 @@ describe('stored audit requests', () => {
     const some = requests.slice(0, 200)
     const db = openTables(failed.path)
     onTestFinished(db.close)
-    // Makes the insert of the second client fail.
+    // This index allows only one row in `audit_word`, so storing the second client fails.
     db.exec(`CREATE UNIQUE INDEX one_word ON audit_word ((crc * 0))`)
     await expect(failed.store.append(failed.cluster, some)).rejects.toThrow()
     db.exec('DROP INDEX one_word')

@@ -18,7 +18,7 @@ async function appendToBoth(record: TestRecord, from: number, to: number): Promi
   await record.writer.append({ cluster: other, epoch: 1, ownership, changes, through: BigInt(to - 1) })
 }
 
-/** Counts the rows inserted into each table, and throws after `maxChanges` changes. */
+/** Wraps `db` to count the rows inserted into each table, and to throw after `maxChanges` rows of `change`. */
 function instrumented(db: Database, maxChanges: number) {
   const inserted = new Map<string, number>()
   const to: Database = {
@@ -78,7 +78,7 @@ it('resumes an interrupted copy, even if the source has grown since', async () =
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
   await appendToBoth(record, many, many + 300)
   const inserted = await copied(record.databaseUrl, target)
-  // The first copy had stored all changes of the first cluster and one page of the second.
+  // The first copy stored all changes of one cluster and a page of the other. Those are not inserted again.
   expect(inserted.get('change')).toBeLessThan(many + 700)
   expect(await headsOf(target)).toEqual(await headsOf(record.databaseUrl))
   expect((await headsOf(target)).map(({ checkedChanges }) => checkedChanges)).toEqual([many + 299, many + 299])

@@ -145,7 +145,7 @@ it('counts only the collectors that have the same list of clusters', async () =>
 const namesIn = (tables: readonly OwnedTable[]): string[] =>
   tables.flatMap(({ table, owns = [] }) => [table, ...namesIn(owns)])
 
-it('erases every table that refers to a cluster', async () => {
+it('lists every table that refers to a cluster among the tables to erase', async () => {
   const db = openForWriting(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
   const owned = db
@@ -159,7 +159,7 @@ it('erases a deleted cluster in batches, survives an interruption, and leaves ot
   onTestFinished(record.close)
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
-  // There are more changes than one batch erases.
+  // The cluster gets more changes than one batch can erase.
   const changes = recordedChanges(readRecordedHistory().filter(({ modRevision }) => modRevision < 2_300n))
   expect(changes.length).toBeGreaterThan(2_000)
   const other = await writer.ensureCluster('other', 'etcd', false)
@@ -192,14 +192,14 @@ it('erases a deleted cluster in batches, survives an interruption, and leaves ot
   let steps = 0
   expect(await writer.eraseDeletedClusters(async () => void (++steps === 6 && stop.abort()), stop.signal)).toBe(0)
   expect(await writer.eraseDeletedClusters(async () => {}, new AbortController().signal)).toBe(1)
-  // An emptied row reserves the highest key ID.
+  // On SQLite, the key row with the highest ID is emptied instead of deleted, so that the ID is not reused.
   if (!isPostgres()) expect(tables.rows('SELECT id FROM key WHERE length(key) = 0')).toEqual([{ id: highestKeyId }])
   tables.run('DELETE FROM key WHERE length(key) = 0')
   const others = ([table]: unknown[]) => table !== 'epoch' && table !== 'chain_link' && table !== 'lease'
   expect(counts().filter(others)).toEqual(before.filter(others))
   expect(tables.column('SELECT DISTINCT cluster_id FROM chain_link')).toEqual([other.id])
   expect(tables.column('SELECT name FROM cluster')).toEqual(['other'])
-  // The newest value is also kept, to reserve its ID.
+  // The newest value is also kept, so that its ID is not reused.
   expect(valueCount()).toBe(valuesBefore + 1)
   expect(await reader.verify(other)).toMatchObject({ checkedChanges: shared.length, firstBad: null })
   expect(await reader.operatorLog({ limit: 1, beforeSeq: null })).toMatchObject([{ name: 'prod', after: null }])

@@ -64,7 +64,7 @@ describe('a database from before spliced values and summary pages', () => {
       expect(read === null ? null : Buffer.compare(read, value ?? Buffer.of(0))).toBe(value === null ? null : 0)
     }
     const described = await expectedSummaries(events)
-    // Stored summaries never change, and the fixture is older than the summaries that name RBAC grants.
+    // Old RBAC summaries are skipped. The fixture predates their current wording, and stored summaries never change.
     const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
     expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
     expect((await reader.verify(cluster)).firstBad).toBeNull()

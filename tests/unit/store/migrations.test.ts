@@ -103,7 +103,7 @@ describe('errors for an unusable database', () => {
     chmodSync(folder, 0o500)
     onTestFinished(() => chmodSync(folder, 0o700))
     if (process.geteuid?.() === 0) {
-      // Permissions do not apply to root.
+      // Root ignores file permissions, so the test switches to the user `nobody`.
       chownSync(folder, 65_534, 65_534)
       process.seteuid?.(65_534)
       onTestFinished(() => process.seteuid?.(0))

@@ -12,7 +12,7 @@ import { openTables } from '../../support/history/databaseTables'
 import { releasedDatabases, unpackDatabase } from '../../support/history/releasedDatabase'
 import { change, temporaryFolder } from './recordFixture'
 
-/** The databases of later formats continue this one. */
+/** The expected content of the fixture for database format 3. The fixtures of later formats build on it. */
 const third = {
   changes: 2_754,
   values: 2_531,
@@ -37,7 +37,7 @@ const sixth = {
   samples: 1_440,
 }
 
-/** The expected content of each format version's database. Each head was saved when the database was created. */
+/** The expected content of each database format's fixture. `head` is its hash chain head, saved when it was created. */
 const known = {
   1: {
     changes: 13_149,

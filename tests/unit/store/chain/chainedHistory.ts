@@ -8,8 +8,8 @@ import { bytes, change, type TestRecord, testRecord } from '../recordFixture'
 const clock = { ...(await import('@/lib/core/clock')).systemClock, nowMs: () => 1_700_000_000_000 }
 
 /**
- * A seeded history that exercises the chain. It has appends, a progress-only batch, a named epoch, a resync with a gap
- * and a late change, a changed key description, a restarted writer and a second epoch.
+ * Writes a seeded history that exercises the hash chain: appends, an empty batch, an etcd cluster ID, a gap, a resync
+ * with a late change (below the cursor), a key whose resource changes, a restarted writer and a second epoch.
  */
 export async function chainedHistory(seed: number): Promise<TestRecord> {
   const record = await testRecord(clock)

@@ -7,7 +7,7 @@ import { testRecord } from '../recordFixture'
 
 const all = { role: 'viewer', clusters: null, namespaces: null } as const
 
-/** Performs each kind of operator change on existing objects. */
+/** Creates, changes and deletes objects of each kind that the operator log covers, and returns the database. */
 async function changeAll() {
   const record = await testRecord()
   const writer = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })

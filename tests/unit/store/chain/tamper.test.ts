@@ -25,7 +25,7 @@ interface Row {
   value_id: number
 }
 
-/** A change in the middle of the first epoch whose value is not shared or used as a source. */
+/** Picks a change in the middle of the first epoch whose value no other change shares and no delta builds on. */
 function victim(db: DatabaseTables): Row {
   const [row] = db.rows<Row>(
     `SELECT c.revision, c.ordinal, cast(k.key AS TEXT) AS key, c.value_id FROM change AS c JOIN key AS k ON k.id = c.key_id

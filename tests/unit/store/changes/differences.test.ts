@@ -58,7 +58,7 @@ describe.each(seeds)('differences compared with an in-memory model (seed %i)', (
     let found = 0
     for (let probe = 0; probe < 120; probe++) {
       const from = some()
-      // Close revisions take their candidates from the changes, and distant ones from the keys.
+      // Covers both strategies: the store scans the changes between close revisions, and the keys for distant ones.
       const to = random() < 0.5 ? some() : from + BigInt(Math.floor(random() * 12))
       const prefix = prefixes[Math.floor(random() * prefixes.length)] ?? ''
       const query = { from, to, prefix, limit: 1 + Math.floor(random() * 40) }

@@ -5,10 +5,10 @@ import { type ChangeFilter, openReader, openWriter, type StoreReader } from '@/l
 import { copyDatabase } from '@/lib/store/sql/copyDatabase'
 import { change, freshDatabase, noEnd, temporaryFolder, testRecord } from '../recordFixture'
 
-/** PostgreSQL compresses index entries, so the bytes must not be compressible. */
+/** Returns incompressible bytes, because PostgreSQL would compress other long keys until they fit an index entry. */
 const noise = (seed: string, length: number) => createHash('shake256', { outputLength: length }).update(seed).digest()
 const join = (...parts: (string | Uint8Array)[]) => Buffer.concat(parts.map((part) => Buffer.from(part)))
-/** Keeps failure messages short. */
+/** Identifies a key by its length and hash, which keeps failure messages short. */
 const nameOf = (key: Uint8Array) => `${key.byteLength} ${createHash('sha1').update(key).digest('hex')}`
 const names = (rows: readonly { key: Uint8Array }[]) => rows.map(({ key }) => nameOf(key))
 
@@ -17,7 +17,7 @@ const keys = [
   ...[...'hcfadgbe'].map((letter) => join(shared, letter, noise(letter, 2_000))),
   join(shared, '\0'),
   join('/long/', noise('largest', 1_500_000)),
-  // PostgreSQL indexes the first 2,048 bytes.
+  // These lengths lie around the 2,048 bytes of a key that are indexed on PostgreSQL.
   ...[2_049, 2_047, 2_048, shared.length].map((length) => shared.subarray(0, length)),
   join('/z'),
   join('/a'),

@@ -5,7 +5,7 @@ import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../reco
 const everything = { order: 'asc', limit: 1000, after: null } as const
 const gap = { fromRevision: 11n, toRevision: 30n, reason: 'compacted', atMs: 9000 }
 
-/** A history in which a and b exist, c is deleted, and the cursor is at 10. */
+/** Creates a history in which the keys `a` and `b` exist, `c` is deleted, and the cursor is at revision 10. */
 async function beforeTheGap(): Promise<TestRecord> {
   const record = await testRecord()
   await record.append(
@@ -59,7 +59,7 @@ describe('resync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('records the key prefixes of a gap, and widens it to all keys if a repeat has other prefixes', async () => {
+  it('records the key prefixes of a gap, and widens it to all keys if it recurs with other prefixes', async () => {
     const record = await beforeTheGap()
     const declare = (toRevision: bigint, keyPrefixes: readonly string[]) =>
       record.writer.finishResync(record.cluster, 1, record.ownership, {
@@ -150,7 +150,7 @@ describe('resync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('allows other writes while it finishes, including links of the same chain', async () => {
+  it('allows other writes while it finishes, including writes that extend the same hash chain', async () => {
     const record = await beforeTheGap()
     const large = (seed: number) => Buffer.alloc(400_000, `${seed} of a value that takes long to prove `)
     const stagedChanges = Array.from({ length: 200 }, (_, i) =>

@@ -130,7 +130,7 @@ async function found({ reader, cluster }: TestRecord, filter: ChangeFilter, orde
 }
 
 describe(`stored summaries (seed ${seed})`, () => {
-  it('returns the summary of each change from pages and fresh rows, and searches like a linear scan', async () => {
+  it('returns the summary of each change, packed into a page or not, and searches like a linear scan', async () => {
     const random = seededRandom(seed)
     const record = await testRecord()
     const changes = randomChanges(random, 4_000)

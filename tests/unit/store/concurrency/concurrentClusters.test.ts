@@ -17,7 +17,7 @@ function startWriter(databaseUrl: string, name: string, seed: number): ChildProc
   return child
 }
 
-/** Returns the counter updates that committed with a sequence number that the reader had already passed. */
+/** Polls the `pulse` counters, and returns updates that a reader would miss because it had passed their `seq`. */
 async function missedUpdates(reader: StoreReader, isOver: () => boolean): Promise<string[]> {
   const missed: string[] = []
   const cursors = new Map<string, string>()
@@ -56,7 +56,7 @@ it('keeps values, labels and IDs consistent when several processes write differe
   }
 })
 
-it('succeeds on retry after an older version has taken the next IDs', async () => {
+it('appends on retry after an older etcdscope version has used the next value IDs', async () => {
   const { databaseUrl, reader, cluster, append } = await testRecord()
   await append([sharedChange(1, 1n)])
   const other = openForWriting(databasePath(databaseUrl))
@@ -71,7 +71,7 @@ it('succeeds on retry after an older version has taken the next IDs', async () =
   expect(text(found?.value ?? noEnd)).toBe(text(sharedChange(1, 2n).value ?? noEnd))
 })
 
-it('blocks only its own cluster in a scoped transaction, and all clusters in an unscoped one', async () => {
+it('locks only one cluster in a transaction for that cluster on PostgreSQL, and all clusters otherwise', async () => {
   const databaseUrl = await freshDatabase()
   const isServer = !databaseUrl.startsWith('file:')
   const [one, other] = [openForWriting(databasePath(databaseUrl)), openForWriting(databasePath(databaseUrl))]
@@ -89,7 +89,7 @@ it('blocks only its own cluster in a scoped transaction, and all clusters in an 
     }
   }
   const seen = one.writeTransaction(() => {
-    // A query waits for the pipelined statements, so the locks are taken after it.
+    // Statements are pipelined. This query waits for them, so the transaction holds its locks afterwards.
     one.prepare('SELECT 1').get()
     return [isFree(1), isFree(2), isFree()]
   }, 1)

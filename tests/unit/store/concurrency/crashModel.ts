@@ -1,7 +1,7 @@
 import type { ChangeInput } from '@/lib/store'
 import { bytes, change } from '../recordFixture'
 
-/** One to five changes, which are deterministic for a revision. Each key is written once. */
+/** Returns one to five changes, always the same ones for a given revision. No key is written twice. */
 export function changesOfRevision(revision: bigint): ChangeInput[] {
   return Array.from({ length: Number(revision % 5n) + 1 }, (_, ordinal) =>
     change({

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs'
 import { systemClock } from '@/lib/core/clock'
-// Avoids the store's index, which imports Prisma. Loading that would take most of this process's short life.
+// The store's index file is not imported, because loading its Prisma client would use up most of this short process.
 import { openWriter } from '@/lib/store/sql/writer'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { changesOfRevision } from './crashModel'

@@ -3,7 +3,7 @@ import { readText, storedText } from '@/lib/store/sql/engine/postgresql/messages
 import { translate } from '@/lib/store/sql/engine/postgresql/placeholders'
 import { seededRandom } from '../../../support/generators/seededRandom'
 
-/** Tests the conversion of SQL and values for PostgreSQL. They need no server. */
+/** Tests how SQL and values are converted for PostgreSQL. No server is needed. */
 
 describe('placeholder translation', () => {
   it.each([

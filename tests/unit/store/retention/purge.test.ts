@@ -23,7 +23,7 @@ const redact = redactOf(
 const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact }]
 const text = 'The values resemble each other, so that they are stored as deltas. '.repeat(3)
 
-/** A history without redaction. It has sealed and fresh summaries, and clean values that are deltas of secret ones. */
+/** Stores credentials unredacted: in values, in packed and unpacked summaries, and in clean values' delta bases. */
 async function unredactedHistory() {
   const record = await testRecord()
   const versions = new Map<string, { createRevision: bigint; version: bigint }>()
@@ -124,12 +124,12 @@ it('hides credentials on read, and a purge stores exactly what was shown', async
   })
   expect(countOf(await record.purge(true))).toBe(0)
 
-  // The collector still has the removed values and summaries in its caches.
+  // Appending must still work, although the writer's caches still hold the purged values and summaries.
   await record.append([record.put('/app/db', JSON.stringify({ text }), `pin unset → ${canary}`)])
   expect((await reader.verify(cluster)).firstBad).toBeNull()
 })
 
-it('finds no difference between a value from before a rule and the same value stored redacted', async () => {
+it('finds no difference between a value from before a redaction rule and its redacted form', async () => {
   const { reader, cluster, append } = await testRecord()
   const describer = createDescriber({ prefixes: [], redact, fingerprintKey })
   const version = (revision: bigint, key: string, text: string, isRedacted: boolean) => {

@@ -59,7 +59,7 @@ describe('retention', () => {
       const random = seededRandom(seed + 100)
       const timeAt = (share: number) => model.changes[Math.floor(share * (model.changes.length - 1))]?.atMs ?? 0
       let last: Partial<Cutoffs> = {}
-      // Three successive runs. A change that was current at one horizon is pruned at a later one.
+      // Each run moves the horizon (the revision it prunes up to), so it can prune changes that the last run kept.
       for (const share of [0.3, 0.45, 0.6]) {
         last = { heartbeats: timeAt(share + 0.2), status: timeAt(share), configuration: timeAt(share - random() * 0.3) }
         const result = await retain(record, last)
@@ -74,7 +74,7 @@ describe('retention', () => {
       for (const one of gone) {
         const horizon = horizons.get(classOf(one)) ?? -1n
         const next = model.changes.find((later) => later.revision > one.revision && text(later.key) === text(one.key))
-        // A change that is current at its class's horizon, or is the newest of a live key, is never removed.
+        // A change is never removed if it is still current at its retention class's horizon, or is a live key's newest.
         expect(one.revision <= horizon && (next === undefined ? one.op === 'delete' : next.revision <= horizon)).toBe(
           true,
         )

@@ -9,7 +9,7 @@ const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configu
 const noPause = async () => {}
 
 describe('value sweeps', () => {
-  /** The contents are similar, so that they are encoded against each other, and few, so that they recur. */
+  /** The values are similar, so they are stored as deltas of each other. There are few of them, so they recur. */
   const contents = Array.from({ length: 12 }, (_, at) => {
     const random = seededRandom(at)
     const part = () => Array.from({ length: 60 }, () => random().toString(36)).join('')

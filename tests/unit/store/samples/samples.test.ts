@@ -138,7 +138,7 @@ describe('rollups', () => {
     const record = await testRecord()
     const random = seededRandom(11)
     for (let at = 0; at < durationMs; at += 20_000) {
-      // A pause of several minutes must remain a gap.
+      // Scraping pauses for several minutes here, and the rollups must not fill that gap.
       if (at > 17 * minute && at < 25 * minute) continue
       const counts = bounds.map(() => Math.floor(random() * 50))
       await record.writer.writeSamples(record.cluster, start + at, [
@@ -165,7 +165,7 @@ describe('rollups', () => {
     expect((await record.writer.maintainSamples(end + minute)).rolledUp).toBe(0)
   })
 
-  it('replaces raw samples that expire after a day, until the rollups expire too', async () => {
+  it('serves rollups after the raw samples expire, until the rollups expire too', async () => {
     const record = await scrapedFor(hour)
     const end = start + hour
     const before = await results(record, 10 * minute, start, end)

@@ -7,7 +7,7 @@ const uid = '22cd3bb6-9ae6-4897-a1e2-0da57de791aa'
 const digest = '6e15d75d4adb8450aa32c40502d8af32fff845286ae80a8b55c7196bd4cff6fa'
 const prose = 'a stretch that both of them have, '
 
-describe('splice encoding', () => {
+describe('splice encoding, which copies from two earlier values: the base and the aid', () => {
   it.each([
     ['an empty value', '', '', null, 0],
     ['a value equal to its base', prose, prose, null, 2],
