@@ -17,6 +17,6 @@ export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   }
   // On macOS the temporary folder is behind a symbolic link, so paths in messages would differ from the expected ones.
   env.TMPDIR = realpathSync(tmpdir())
-  // The collector lowers its own priority to this level. Tests at a higher one would starve it of CPU.
+  // The collector lowers its own priority to nice 10. Tests with a higher priority would starve it of CPU.
   setPriority(Math.max(10, getPriority()))
 }

@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os'
 import { etcdTag, installedEtcd, supportedEtcdVersions } from './etcd/etcdBinaries.ts'
 import { isInstalled, outputOf } from './processes/programs.ts'
 
-/** What a test can need besides Node.js and git. Each entry is a Vitest tag that skips its tests if it is not met. */
+/** Lists what a test can need besides Node.js and git. Each need is a Vitest tag, which skips its tests when unmet. */
 
 const succeeds = (command: string, ...args: string[]) => outputOf(command, ...args) !== null
 const install = (debian: string, homebrew = debian) =>
@@ -67,9 +67,9 @@ const requirements = (): Requirement[] => [
   ],
 ]
 
-/** scripts/testResults.mjs lists the `missing` messages at the end of a run. */
+/** Returns the Vitest tag definitions. scripts/testResults.mjs prints their `missing` messages after a run. */
 export function requirementTags() {
-  // Vitest loads its configuration once per project, and looking for the programs takes about a second.
+  // The result is cached, because Vitest loads its configuration once per project and each search takes a second.
   process.env.ETCDSCOPE_TEST_REQUIREMENTS ??= JSON.stringify(requirements())
   const found: Requirement[] = JSON.parse(process.env.ETCDSCOPE_TEST_REQUIREMENTS)
   return found.map(([name, needs, isMet, enable]) => ({

@@ -1,4 +1,4 @@
-/** Polls until the condition returns a value other than false, null or undefined. The deadline only stops a hung test. */
+/** Polls until the condition returns a value other than false, null or undefined. Throws after `deadlineMs`. */
 export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,

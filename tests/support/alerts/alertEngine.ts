@@ -8,7 +8,7 @@ import { type AlertTransitionRow, openAlertStore, openReader } from '../../../li
 import { testClusterName } from '../collector/collectorHarness'
 import { until } from '../until'
 
-/** An in-process alert engine on a collector's database, composed as in the product. */
+/** An alert engine that runs in the test process on a collector's database. It is wired up as in the product. */
 export interface RunningAlerts {
   readonly log: readonly string[]
   /** Returns all alert transitions so far, oldest first. */

@@ -12,7 +12,7 @@ export interface SmtpSink {
   readonly greetings: string[]
 }
 
-/** With a certificate, the server offers STARTTLS, or uses TLS from the start if `implicit` is set. */
+/** Starts the server. With a certificate it offers STARTTLS, or uses TLS from the start if `implicit` is set. */
 export async function startSmtpSink(certificate?: { cert: Buffer; key: Buffer }, implicit = false): Promise<SmtpSink> {
   const mails: SmtpSink['mails'] = []
   const refusals: SmtpSink['refusals'] = new Map()

@@ -14,7 +14,7 @@ import { type ClusterRef, openReader, openWriter, type StoreReader, type StoreWr
 import { clusterSettings, testClusterName } from '../collector/collectorHarness'
 import { until } from '../until'
 
-/** Records one API server into a temporary store, composed as in the collector. */
+/** Records one API server into a temporary store, with the same components that the collector uses. */
 export interface ApiRecording {
   readonly folder: string
   readonly databaseUrl: string

@@ -1,4 +1,4 @@
-/** The data of the fake API server. It contains every version of every object, ordered by revision. */
+/** A Kubernetes resource that the fake API server serves. */
 
 export interface ServedKind {
   readonly path: string
@@ -24,9 +24,9 @@ interface Meta {
   metadata: { name: string; namespace?: string; resourceVersion: string }
 }
 
+/** The data of the fake API server: every version of every object, ordered by revision. */
 export class ApiserverModel {
   readonly kinds = new Map<string, ServedKind>()
-  /** Ascending by revision. */
   readonly changes: ServedChange[] = []
   head = 1n
 

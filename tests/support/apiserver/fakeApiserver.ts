@@ -27,7 +27,7 @@ export interface Refusal {
 export interface FakeApiserver {
   readonly url: string
   readonly model: ApiserverModel
-  /** Makes the model's changes up to `revision` visible, and sends them to the open watches. */
+  /** Makes the model's changes up to `revision` visible to clients, and sends them to the open watches. */
   publishThrough(revision: bigint): void
   publishedRevision(): bigint
   bookmark(): void

@@ -33,8 +33,8 @@ export function recordedModel(streams: ReadonlyMap<string, readonly string[]>): 
 }
 
 /**
- * Waits until every resource is recorded through `revision`. It sends a bookmark once all watches are open, which
- * confirms that no delayed event is outstanding.
+ * Waits until every resource is recorded up to `revision`. Once all watches are open, the server sends a bookmark. The
+ * bookmark tells the collector that no delayed event is still to come.
  */
 export async function waitForAllResources(server: FakeApiserver, { writer, cluster }: ApiRecording, revision: bigint) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)

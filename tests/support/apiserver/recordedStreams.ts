@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import { brotliDecompressSync } from 'node:zlib'
 
 /**
- * Returns the captured watch streams of eight resources by API path. They come from the same cluster as
- * `recordedHistory.ts`. The file is Brotli-compressed, and has a path, the stream's lines and an empty line for each
- * resource.
+ * Returns the captured watch streams of eight resources, keyed by API path. They come from the same cluster as
+ * `recordedHistory.ts`. The fixture is Brotli-compressed. For each resource it contains the path, the lines of the
+ * stream and an empty line.
  */
 export function readRecordedStreams(): ReadonlyMap<string, readonly string[]> {
   const file = new URL('../../fixtures/kubernetes/watch.br', import.meta.url)

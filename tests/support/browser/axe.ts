@@ -18,7 +18,7 @@ export async function seriousFindings(page: Page): Promise<string[]> {
     const { axe } = window as unknown as {
       axe: { run(options: object): Promise<{ violations: readonly Violation[] }> }
     }
-    // Describing every element that passed takes much of axe's time.
+    // Only violations are requested, because axe is slow when it also describes every element that passed.
     const { violations } = await axe.run({ resultTypes: ['violations'] })
     return violations
       .filter(({ impact }) => impact === 'serious' || impact === 'critical')

@@ -14,7 +14,7 @@ export async function launchBrowser(): Promise<Browser> {
       '--disable-sync',
     ],
   })
-  // A timeout only stops a test that hangs, and Playwright's 30 s can pass on a busy machine. `newPage` calls this too.
+  // A busy machine can exceed Playwright's default timeout of 30 s. `newPage` also goes through `newContext`.
   const newContext = browser.newContext.bind(browser)
   browser.newContext = async (options) => {
     const context = await newContext(options)

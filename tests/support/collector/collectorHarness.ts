@@ -30,11 +30,11 @@ export function clusterSettings(
   }
 }
 
-/** An in-process collector with a store in a temporary folder, composed as in the product. */
+/** A collector that runs in the test process, wired up as in the product. Its store is in a temporary folder. */
 export interface CollectorHarness {
   readonly databaseUrl: string
   readonly log: readonly string[]
-  /** Starts a collector on the harness's store. Only one can run at a time. */
+  /** Starts a collector on the harness's store. Only one collector can run at a time. */
   start(overrides?: Partial<ClusterSettings>): Promise<void>
   stop(): Promise<void>
   reader(): Promise<StoreReader>

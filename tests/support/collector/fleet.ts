@@ -16,7 +16,7 @@ export interface Fleet {
   readonly clusters: ReadonlyMap<string, EtcdCluster>
   /** The running collectors, oldest first. */
   readonly collectors: ReadonlySet<ChildProcess>
-  /** Starts a collector. `through` overrides the database URL, and `aheadMs` sets its clock ahead. */
+  /** Starts a collector. `through` overrides the database URL. The collector's clock runs `aheadMs` fast. */
   startCollector(through?: string, aheadMs?: number): ChildProcess
   /** Kills a collector with SIGKILL. */
   end(collector: ChildProcess): Promise<void>

@@ -14,8 +14,8 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 
 /**
- * Builds a Dockerfile without a container engine. Each stage is a folder that serves as the root file system. The base
- * images are emulated with this machine's files: one has its programs, and the other only Node and its libraries.
+ * Builds a Dockerfile without a container engine. Each stage is a folder that serves as the root file system. This
+ * machine's files emulate the base images: `node` gets all programs, and distroless only Node and its libraries.
  */
 
 const run = promisify(execFile)
@@ -97,7 +97,7 @@ function applyInstruction(stage: Stage, instruction: string, text: string): void
   }
 }
 
-/** The host directories that are mounted into the base image that has a shell. */
+/** The host directories that are mounted into the emulated `node` base image, to give it a shell and programs. */
 const hostDirectories = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc', '/dev', '/proc']
 
 async function baseOf(name: string, root: string): Promise<Stage> {

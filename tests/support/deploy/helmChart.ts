@@ -6,7 +6,7 @@ import type { Manifest } from './kubernetesManifests'
 
 export const chart = path.resolve(import.meta.dirname, '../../../deploy/helm/etcdscope')
 
-/** Runs Helm with `values` as a values file. It also rejects on warnings, which include Pod Security violations. */
+/** Runs Helm with `values` as a values file. Rejects on errors and on warnings, such as Pod Security violations. */
 export function helm(args: readonly string[], values?: object, kubeconfig = '/dev/null'): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(

@@ -19,16 +19,16 @@ const run = promisify(execFile)
 
 export async function renderManifests(folder: string): Promise<Manifest[]> {
   const { stdout, stderr } = await run(program('kubectl'), ['kustomize', folder])
-  // Kustomize warns about features that a later version will reject.
+  // A warning counts as a failure, because Kustomize warns about features that a later version will reject.
   if (stderr !== '') throw new Error(stderr)
   return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
 }
 
 export const kustomizeFolder = path.resolve(import.meta.dirname, '../../../deploy/kubernetes')
 
-/** Renders the base with these components, as a user's overlay would. */
+/** Renders the Kustomize base with the named components, as a user's overlay would. */
 export async function renderOverlay(...components: readonly string[]): Promise<Manifest[]> {
-  // Kustomize does not accept absolute paths.
+  // The overlay is created next to the base, because Kustomize does not accept absolute paths.
   const folder = mkdtempSync(path.join(kustomizeFolder, '.test-'))
   const overlay = {
     namespace: 'etcdscope',
@@ -42,7 +42,7 @@ export async function renderOverlay(...components: readonly string[]): Promise<M
 export function find<T>(manifests: readonly Manifest[], kind: string): T {
   const found = manifests.find((manifest) => manifest.kind === kind)
   if (found === undefined) throw new Error(`There is no ${kind}.`)
-  // Other tests check each manifest against the schema of its kind.
+  // The cast is safe, because other tests check each manifest against the schema of its kind.
   return found as T
 }
 
@@ -53,7 +53,7 @@ export function schemaErrors(manifests: readonly Manifest[]): string[] {
   const file = path.join(library, 'manifests.check.ts')
   const lines = manifests.map((manifest, i) => {
     const type = typeOf(manifest)
-    // The library's generator renames `from`, which it treats as a reserved word.
+    // The client's generated types call the field `_from`, because their generator treats `from` as a reserved word.
     const literal = JSON.stringify(manifest).replaceAll('"from":', '"_from":')
     return `export const manifest${i}: ${type} = ${literal}`
   })

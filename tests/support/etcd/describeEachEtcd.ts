@@ -2,7 +2,7 @@ import { describe } from 'vitest'
 import { byRun } from '../longRun'
 import { type EtcdVersion, etcdTag, installedEtcd } from './etcdBinaries'
 
-/** CI has these versions, so a run without one of them reports the tests as skipped. */
+/** The etcd versions that CI installs. If one is missing locally, its tests are reported as skipped. */
 const expected: EtcdVersion[] = ['3.4', '3.5']
 
 /** Defines a suite once for each version of etcd. The version replaces `%s` in the name. */
@@ -10,7 +10,7 @@ export function describeEachEtcd(name: string, define: (version: EtcdVersion) =>
   describeVersions(allVersions(), name, define)
 }
 
-/** For slow suites: `npm test` runs only the newest installed version, and `npm run test:acceptance` runs each. */
+/** Defines a slow suite. `npm test` runs it on the newest installed etcd, and `npm run test:acceptance` on all. */
 export function describeNewestEtcd(name: string, define: (version: EtcdVersion) => void): void {
   const newest = [...installedEtcd().keys()].sort().at(-1) ?? '3.5'
   describeVersions(byRun([newest], allVersions()), name, define)

@@ -40,5 +40,5 @@ export async function etcdBinary(preferred: EtcdVersion): Promise<EtcdBinaries> 
   return binaries
 }
 
-/** Vitest does not allow a dot in a module tag. */
+/** Returns the test tag of an etcd version, such as `etcd-3-5`. Vitest does not allow a dot in a module tag. */
 export const etcdTag = (version: EtcdVersion) => `etcd-${version.replace('.', '-')}`

@@ -12,7 +12,7 @@ import { type PeerLinks, startPeerLinks } from './peerLinks'
 /** Starts real etcd clusters of one or three members on free loopback ports. */
 
 const run = promisify(execFile)
-/** Every etcdctl call logs in, and the default bcrypt cost takes 64 times as much CPU. */
+/** Lowers the bcrypt cost, because every etcdctl call logs in and the default cost takes 64 times as much CPU. */
 const cheapPasswordHashes = ['--bcrypt-cost', '4']
 
 export interface StartEtcdOptions {
@@ -32,7 +32,7 @@ export interface StartEtcdOptions {
 
 interface RestoreOptions {
   readonly token?: string
-  /** A different snapshot for the first member, which makes its data diverge. */
+  /** A different snapshot file for the first member, so that its data diverges from that of the other members. */
   readonly first?: string
 }
 
@@ -41,11 +41,11 @@ export interface EtcdCluster {
   readonly endpoints: readonly string[]
   readonly members: readonly EtcdMember[]
   readonly certificates: Certificates | null
-  /** Null unless `peerLinks` is set. */
+  /** The proxies that can cut the links between members. Null unless the `peerLinks` option is set. */
   readonly links: PeerLinks | null
   /** The folder with the cluster's files. `stop` removes it. */
   readonly folder: string
-  /** Runs the matching etcdctl against all members, unless `--endpoints` is given, and returns its stdout. */
+  /** Runs the cluster's own etcdctl and returns its stdout. It uses all members unless `--endpoints` is given. */
   etcdctl(...args: readonly string[]): Promise<string>
   /** Restores every member from the snapshot. A new token changes the cluster ID. */
   restoreSnapshot(file: string, options?: RestoreOptions): Promise<void>

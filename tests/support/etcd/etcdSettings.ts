@@ -1,7 +1,6 @@
 import type { ClusterSettings, TlsSettings } from '../../../lib/config/settings'
 import type { EtcdCluster } from './etcdServer'
 
-/** Returns cluster settings for these endpoints. */
 export function clusterSettings(
   endpoints: readonly string[],
   parts: { readonly tls?: TlsSettings; readonly auth?: { readonly user: string; readonly password: string } } = {},

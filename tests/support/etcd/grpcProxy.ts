@@ -10,12 +10,12 @@ export interface GrpcProxy {
   stop(): Promise<void>
 }
 
-/** Starts etcd's gRPC proxy in front of a cluster without TLS. It is killed when the test process exits. */
+/** Starts etcd's gRPC proxy for a cluster that does not use TLS. The proxy is killed when the test process exits. */
 export async function startGrpcProxy(binary: string, cluster: EtcdCluster): Promise<GrpcProxy> {
   const [port] = await freePorts(1)
   const members = cluster.endpoints.map((url) => new URL(url).host).join(',')
   const flags = ['grpc-proxy', 'start', `--endpoints=${members}`, `--listen-addr=127.0.0.1:${port}`]
-  // The proxy dials its advertised address, which defaults to port 23790.
+  // The proxy connects to its own advertised address, which would otherwise be on port 23790.
   flags.push(`--advertise-client-url=127.0.0.1:${port}`)
   const child = spawn(binary, flags, { stdio: 'ignore' })
   const killAtExit = () => child.kill('SIGKILL')

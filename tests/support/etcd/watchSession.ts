@@ -14,7 +14,7 @@ import type { WitnessEvent } from './etcdOracle'
 export interface WatchSession {
   readonly items: readonly WatchItem[]
   readonly events: readonly KeyEvent[]
-  /** Null while the session is running. */
+  /** How the session ended, or null while it is running. `error` is null if it ended normally. */
   readonly ended: { readonly error: unknown } | null
   /** Resolves once the revision has been delivered. Rejects if the session ends first. */
   through(revision: bigint, deadlineMs?: number): Promise<void>
@@ -30,7 +30,7 @@ export interface WatchSessionOptions {
   readonly limits?: Partial<WatchLimits>
   readonly headRevision?: () => bigint | null
   readonly continues?: NonNullable<WatchKeyspaceOptions['continues']>
-  /** Called with each item. The next item is not read until it resolves. */
+  /** Called with each item. The session waits for the returned promise before it reads the next item. */
   readonly consume?: (item: WatchItem) => Promise<void>
 }
 

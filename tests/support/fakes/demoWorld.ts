@@ -12,7 +12,7 @@ export interface RecordedWrite {
   readonly atMs: number
 }
 
-/** Creates the demo's world without etcd. Time advances manually, and all writes are kept in memory. */
+/** Creates the `World` that the demo workload acts on, without etcd. Time is manual, and writes stay in memory. */
 export function createDemoWorld(
   seed: number,
   onWritten: (write: ObjectWrite, ...written: Parameters<OnWritten>) => void = () => {},
@@ -38,7 +38,6 @@ export function createDemoWorld(
   return {
     world,
     writes,
-    /** Advances the time. */
     pass(ms: number) {
       atMs += ms
     },

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../lib/core/clock'
 
-/** A clock that the test advances manually. Pending promises settle before each sleeper wakes. */
+/** A clock that the test advances manually. Pending promise callbacks run before each `sleep` call resolves. */
 export class FakeClock implements Clock {
   #nowMs = 1_000_000
   readonly #sleeping = new Set<{ untilMs: number; wake: () => void }>()
@@ -25,7 +25,7 @@ export class FakeClock implements Clock {
     })
   }
 
-  /** Simulates a paused process. Time passes, but no sleeper wakes until the next `advance`. */
+  /** Simulates a paused process. Time passes, but no `sleep` call resolves until the next `advance`. */
   standStill(ms: number): void {
     this.#nowMs += ms
   }

@@ -5,7 +5,7 @@ import type { NotifyAccess } from '../../../lib/query/common/scope'
 import type { AccessStore } from '../../../lib/store'
 import type { OperatorWriter } from '../../../lib/store/interfaces/operator'
 
-/** An operator for tests that only read. Every method rejects. */
+/** Returns an `OperatorWriter` whose methods all reject, for tests that must not write. */
 export function fakeOperator(): OperatorWriter {
   return rejectingStore as OperatorWriter
 }
@@ -33,7 +33,7 @@ export function accessSettings(overrides: Partial<AccessSettings> = {}): AccessS
   }
 }
 
-/** Access control without sign-in, as on loopback. */
+/** Access control that requires no sign-in, as when etcdscope listens on loopback. */
 export const openToAll: Access = createAccess({
   store: rejectingStore,
   operator: rejectingStore,

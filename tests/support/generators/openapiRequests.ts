@@ -96,8 +96,8 @@ export interface RequestMaker {
 }
 
 /**
- * `known` lists existing values by parameter or field name, so that requests get past validation. IDs are listed by
- * collection, such as `silences.id`.
+ * Creates a generator of random requests. `known` lists existing values by parameter or field name, so that requests
+ * get past validation. IDs are listed by collection, such as `silences.id`.
  */
 export function createRequestMaker(
   random: () => number,

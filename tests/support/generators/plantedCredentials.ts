@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import protobuf from 'protobufjs'
 import descriptors from '@/lib/kubernetes/decode/tables/descriptors.json'
 
-/** Builds values with a canary in every field that the default rules redact. protobufjs encodes the protobuf. */
+/** Builds values with a canary, a fake secret that tests search for, in every field that the default rules redact. */
 
 const root = protobuf.Root.fromJSON(descriptors as protobuf.INamespace)
 
@@ -48,11 +48,11 @@ const plain = (key: string, value: unknown, kept: string | null): Planted => ({
   value: Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)),
   kept,
 })
-/** APISIX escapes slashes. */
+/** Builds a JSON value with escaped slashes, as APISIX writes it. */
 const apisix = (path: string, value: object) =>
   plain(path, JSON.stringify({ ...value, desc: 'kept', update_time: 1 }).replaceAll('/', '\\/'), 'kept')
 
-/** An object as etcd stores it, and as the API server source stores it. */
+/** Returns an OpenShift object twice: as protobuf from etcd, and as JSON recorded from the API server. */
 function openShift(
   path: string,
   group: string,

@@ -5,17 +5,17 @@ export interface EventOptions {
   readonly user: string
   readonly verb: string
   readonly atMs: number
-  /** Empty for a `generateName` request. */
+  /** The object's name. Pass an empty string for a `generateName` request. */
   readonly name?: string
-  /** Defaults to `USER-cli`, which is also the field manager. */
+  /** The user agent, which is also the field manager. It defaults to the user's name followed by `-cli`. */
   readonly agent?: string
   readonly subresource?: string
   readonly code?: number
   /** The resourceVersion that an update specifies. */
   readonly replaces?: number
-  /** The resourceVersion in the response, at the RequestResponse level. */
+  /** The resourceVersion in the response. Setting it raises the audit level to RequestResponse. */
   readonly returns?: number
-  /** The body of a deletion, at the Request level. */
+  /** The body of a delete request. Setting it raises the audit level to Request. */
   readonly deleteOptions?: object
 }
 

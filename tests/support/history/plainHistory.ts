@@ -29,7 +29,7 @@ export const patroniEvents = (): PlainEvent[] =>
 
 export const startMs = Date.parse('2026-01-01T00:00:00Z')
 
-/** Numbers the writes as etcd would, one revision and one second each. A null value deletes the key. */
+/** Turns writes into etcd events, each one revision and one second after the last. A null value deletes the key. */
 export function eventsOf(writes: readonly (readonly [key: string, value: unknown, lease?: number])[]): PlainEvent[] {
   const live = new Map()
   return writes.map(([key, written, lease = 0], at) => {

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { requestOf } from '../../../lib/audit/requestOf'
 import type { AuditRequest } from '../../../lib/store'
 
-/** The audit log fixture of a real control plane, with the ground truth of which request wrote which revision. */
+/** Reads the audit log fixture from a real control plane. The fixture also says which request wrote each revision. */
 
 const folder = new URL('../../fixtures/audit/', import.meta.url)
 

@@ -1,5 +1,5 @@
 /**
- * An event of the Kubernetes history fixture, which tests read without starting etcd. `extractHistory.ts` writes it.
+ * An event of the Kubernetes history fixture, which tests read without etcd. `extractHistory.ts` writes the fixture.
  *
  * The file is Brotli-compressed. Each event has an op byte (0 put, 1 delete), varints for modRevision, createRevision
  * and version, an eight-byte lease ID, and a length-prefixed key and value.

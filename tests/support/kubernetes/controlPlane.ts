@@ -16,7 +16,7 @@ export interface ControlPlane {
   readonly kubeconfig: string
   /** Returns kubectl's output, or rejects with its errors. `input` is written to its standard input. */
   kubectl(args: readonly string[], input?: string): Promise<string>
-  /** Like `kubectl`, but does not reject on failure. `create` continues with the rest of a list after an error. */
+  /** Like `kubectl`, but resolves on failure too. `kubectl create` can fail on one list item and create the rest. */
   tryKubectl(args: readonly string[], input?: string): Promise<KubectlResult>
   /** Restarts the API server with these additional flags. */
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
@@ -32,8 +32,8 @@ export interface KubectlResult {
 const token = 'token-of-the-test-administrator'
 
 /**
- * `snapshot` is an etcd snapshot to restore. The controllers are then not started, because they would change its
- * objects. `users` are administrators with the tokens `token-of-NAME`.
+ * Starts a control plane. If the etcd snapshot `snapshot` is given, it is restored and the controllers stay off,
+ * because they would change its objects. Each name in `users` becomes an administrator with the token `token-of-NAME`.
  */
 export async function startControlPlane(
   options: { readonly snapshot?: string; readonly users?: readonly string[] } = {},
@@ -80,7 +80,7 @@ export async function startControlPlane(
   }
   process.on('exit', killAll)
 
-  /** Polling with kubectl would take CPU from the programs that are starting. */
+  /** Checks a route over HTTPS directly. Polling with kubectl would take CPU from the programs that are starting. */
   const responds = (route: string) =>
     new Promise<boolean>((resolve) => {
       const headers = { authorization: `Bearer ${token}` }

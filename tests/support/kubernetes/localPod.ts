@@ -9,9 +9,9 @@ import { until } from '../until'
 import type { ControlPlane } from './controlPlane'
 
 /**
- * Runs a Pod in place of the kubelet, for a control plane without nodes. The built product runs as the image's user on
- * a read-only root file system, with the Pod's environment, volumes and service account token. It needs the `mount`
- * tag.
+ * A Pod that runs on this machine without a kubelet, for a control plane that has no nodes. The built product runs as
+ * the image's user on a read-only root file system, with the Pod's environment, volumes and service account token. A
+ * test that uses it needs the `mount` tag.
  */
 
 export interface LocalPod {
@@ -27,7 +27,7 @@ const projectDir = path.resolve(import.meta.dirname, '../../..')
 const packageFiles = ['.next', 'dist', 'next.config.js', 'node_modules', 'package.json', 'prisma']
 const systemFolders = ['/usr', '/bin', '/lib', '/lib64', '/etc', '/dev', '/proc']
 
-/** PersistentVolumeClaims are directories in `claimsFolder`. */
+/** Starts the Pod. Each PersistentVolumeClaim becomes a directory in `claimsFolder`. */
 export async function runPod(plane: ControlPlane, pod: V1Pod, claimsFolder: string): Promise<LocalPod> {
   const [container] = pod.spec?.containers ?? []
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-pod-'))
@@ -75,7 +75,7 @@ export async function runPod(plane: ControlPlane, pod: V1Pod, claimsFolder: stri
     const value = await variableValue(plane, pod, variable)
     env[variable.name] = value.replaceAll(/\$\((\w+)\)/g, (reference, name) => env[name] ?? reference)
   }
-  // The Pod shares this machine's network, so it listens on loopback, where sign-in is not required by default.
+  // The Pod listens on this machine's loopback, where sign-in is off by default, so ETCDSCOPE_SIGN_IN turns it on.
   const [port = 0] = await freePorts(1)
   const child = spawn('unshare', ['--mount', 'sh', '-ec', script.join('\n')], {
     env: { ...env, NODE_ENV: 'production', HOST: '127.0.0.1', PORT: String(port), ETCDSCOPE_SIGN_IN: '1' },
@@ -118,7 +118,7 @@ async function filesOf(plane: ControlPlane, pod: V1Pod, volume: V1Volume): Promi
   if (volume.configMap) return read(plane, pod, 'configmap', volume.configMap.name)
   if (volume.secret) return read(plane, pod, 'secret', volume.secret.secretName)
   if (!volume.projected) return null
-  // The volume that admission adds for the service account.
+  // A projected volume is assumed to be the service account volume, which the API server adds on admission.
   const namespace = pod.metadata?.namespace ?? ''
   const token = await plane.kubectl(['create', 'token', pod.spec?.serviceAccountName ?? '', `--namespace=${namespace}`])
   return { ...(await read(plane, pod, 'configmap', 'kube-root-ca.crt')), token: token.trim(), namespace }

@@ -25,7 +25,7 @@ export interface ProviderShape {
   readonly doesNotDecodeBasic?: boolean
   /** The claims of each scope. */
   readonly claims?: Configuration['claims']
-  /** By default, only the UserInfo response has the claims. */
+  /** Puts the claims in the ID token. By default, only the UserInfo response has them. */
   readonly claimsInIdToken?: boolean
 }
 

@@ -12,7 +12,7 @@ interface NginxOptions {
   readonly certificates: Certificates
 }
 
-/** Starts nginx with TLS and the manual's `location` block for the base path. Only the upstream port is changed. */
+/** Starts nginx with TLS and the `location` block from docs/operations/network.md. Only the upstream port differs. */
 export function startNginx({ folder, port, upstreamPort, basePath, certificates }: NginxOptions) {
   const manual = readFileSync(path.resolve(import.meta.dirname, '../../../docs/operations/network.md'), 'utf8')
   const location = new RegExp(`^location ${basePath}/ \\{[^}]+\\}`, 'm').exec(manual)?.[0]

@@ -13,7 +13,7 @@ export interface TcpProxy {
   readonly bytesDown: number
   /** Resets every open connection now. */
   cut(): void
-  /** Resets the connection that raises `bytesDown` to this total. */
+  /** Schedules one reset. When the `bytesDown` counter reaches this total, the connection that is sending is reset. */
   cutAfter(bytesDown: number): void
   /** Pauses or resumes traffic in both directions. Connections stay open. */
   stall(on: boolean): void

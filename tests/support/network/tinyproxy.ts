@@ -24,7 +24,7 @@ export async function startTinyproxy(folder: string) {
     origin: `http://127.0.0.1:${port}`,
     url: `http://scope:${password}@127.0.0.1:${port}`,
     password,
-    /** The request lines in its log, such as `CONNECT 127.0.0.1:443`. */
+    /** Returns the request lines in the proxy's log, such as `CONNECT 127.0.0.1:443`. */
     requests: () =>
       [...readFileSync(log, 'utf8').matchAll(/Request \(.*?\): (\S+ \S+)/g)].map(([, line]) => line ?? ''),
     stop,

@@ -8,7 +8,7 @@ import { childrenOf } from '../processes/processTable'
 import { program } from '../processes/programs'
 import { until } from '../until'
 
-/** Two real Patroni nodes, alder and birch, in the scope `orders`. alder starts as the primary. */
+/** Prepares two real Patroni nodes, `alder` and `birch`, in the Patroni cluster `orders`. `alder` starts as primary. */
 export async function startPatroni(etcdUrl: string) {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-patroni-'))
   // PostgreSQL refuses to run as root.

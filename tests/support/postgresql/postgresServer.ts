@@ -157,7 +157,7 @@ export async function createDatabase(server: string, template = 'template1'): Pr
   const name = `test_${randomUUID().replaceAll('-', '')}`
   const sql = postgres(server, { max: 1, onnotice: () => undefined })
   try {
-    // Citus runs a worker in each database, and a database that is in use cannot be copied.
+    // Disconnects the template's sessions, such as the Citus worker, because a database in use cannot be copied.
     await sql`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${template}`
     await sql.unsafe(`CREATE DATABASE ${name} TEMPLATE ${template}`)
   } finally {

@@ -14,7 +14,7 @@ const searchPath = [
   // `.ci/install` unpacks programs here.
   ...subfolders(path.resolve(import.meta.dirname, '../../../.cache'), 'bin', 'usr/bin'),
   ...(process.env.PATH ?? '').split(path.delimiter).filter(Boolean),
-  // These installations are not added to PATH.
+  // Installers put programs in these folders without adding the folders to PATH.
   '/usr/sbin',
   ...subfolders('/usr/lib/postgresql', 'bin'),
   ...['/usr', '/opt/homebrew/opt', '/usr/local/opt']
@@ -42,7 +42,7 @@ const finders = {
   chromium: () =>
     process.env.CHROMIUM_BIN ||
     withVersion(
-      // The headless shell needs a fraction of the CPU, because it draws no browser window around each page.
+      // The headless shell comes first. It draws no browser window, so it needs only a fraction of the CPU.
       findAll('chromium-headless-shell', 'chromium', 'google-chrome', 'chromium-browser', 'Chromium', 'Google Chrome'),
       /Chrom\w+ \d{3}/,
     ),

@@ -23,7 +23,7 @@ export interface Product {
   dispose(): Promise<void>
 }
 
-/** With `ownGroup`, the product leads a process group, so that a test can signal all of its processes at once. */
+/** Starts the product. With `ownGroup` it gets its own process group, so a test can signal all its processes. */
 export async function startProduct(
   env: Readonly<Record<string, string>>,
   { ownGroup = false, node = process.execPath } = {},
@@ -36,7 +36,7 @@ export async function startProduct(
 
   const start = async () => {
     const started = spawn(node, [path.join(projectDir, 'dist/etcdscope.js'), 'serve'], {
-      // The checkout may have a `.env` file that names a real cluster.
+      // The product runs outside the checkout, where a `.env` file might name a real cluster.
       cwd: folder,
       env: {
         PATH: process.env.PATH ?? '',
@@ -62,7 +62,7 @@ export async function startProduct(
       return address as string | null
     })
     ;({ protocol: scheme, port } = new URL(found))
-    // A test that configures HTTPS uses its own client.
+    // With HTTPS, the test must wait for readiness itself, using a client that trusts its certificate.
     if (scheme === 'http:') await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok)
   }
   const stop = async () => {

@@ -4,7 +4,6 @@ import { painter } from '../../../lib/cli/terminal/terminal'
 export interface CliResult {
   readonly code: number
   readonly out: string
-  /** The output on standard error. */
   readonly err: string
 }
 

@@ -23,7 +23,7 @@ export interface StartOptions {
   readonly withinMs?: number
 }
 
-/** Resolves once the first page is served. The environment is that of the user's shell plus `env`. */
+/** Runs the command and resolves once it serves a page. `env` is added to the user's shell environment. */
 export async function startProgram(command: readonly string[], options: StartOptions): Promise<StartedProgram> {
   const { newcomer, cwd, env = {}, withinMs } = options
   const [program = '', ...args] = command

@@ -3,9 +3,9 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'n
 import { homedir } from 'node:os'
 import path from 'node:path'
 
-/** A user who has Node and git, but no etcd or package manager. The user is not root, even if the tests run as root. */
+/** A user who has Node and git, but neither etcd nor `apt-get`. The user is not root, even if the tests run as root. */
 export interface UnprivilegedUser {
-  /** The user options for `spawn`. */
+  /** The `uid` and `gid` options that make `spawn` run a command as this user. */
   readonly identity: { readonly uid?: number; readonly gid?: number }
   readonly env: { readonly PATH: string; readonly HOME: string }
 }
