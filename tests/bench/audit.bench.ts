@@ -12,8 +12,8 @@ import { auditFile } from '../support/history/recordedAudit'
 import { report } from './measure'
 
 /**
- * Imports a million audit events that are generated from the fixture, and measures peak memory and the time relative to
- * gzip. It also compares the stored bytes per event of the fixture with its gzip size.
+ * Imports a million audit events generated from the fixture. It measures peak memory, and compares the import time with
+ * the time that gzip takes on the same log. It also compares the fixture's size in the database with its gzipped size.
  */
 
 const eventCount = Number(process.env.ETCDSCOPE_BENCH_EVENTS ?? 1_000_000)

@@ -35,7 +35,7 @@ export const discardLoad = (): Promise<void> => discardProgram(load)
 export interface LoadResult {
   readonly puts: number
   readonly seconds: number
-  /** In paced mode, each acknowledgement's revision and Unix time. Processes share only the wall clock. */
+  /** The revision and Unix time of each acknowledged put, in `paced` mode. Unix time is comparable across processes. */
   readonly acknowledged?: [revision: number, atMs: number][]
 }
 

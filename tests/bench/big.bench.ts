@@ -21,7 +21,7 @@ type Write = (etcd: EtcdCluster, size: number) => Promise<unknown>
 interface Load {
   readonly name: string
   readonly size: number
-  /** Written and compacted before etcdscope starts. The initial keyspace read is timed, unless `live` is set. */
+  /** Writes data that is compacted before etcdscope starts. Without `live`, the initial keyspace read is timed. */
   readonly before?: Write
   readonly live?: Write
 }
@@ -42,7 +42,7 @@ const loads: readonly Load[] = [
     live: (etcd) => etcd.etcdctl('del', 'bulk/', '--prefix'),
   },
 ]
-/** A factor of ten, plus a margin for the variation between runs. */
+/** The full load is ten times as large, so it may take ten times as long, plus a margin for variation between runs. */
 const growthGoal = {
   bound: 13,
   sense: 'at most',
@@ -78,7 +78,7 @@ async function measure({ before, live }: Load, size: number): Promise<{ seconds:
     cleanups.push(() => etcd.stop())
     await before?.(etcd, size)
     await etcd.etcdctl('put', 'last', 'one')
-    // This waits for the compaction to finish, because an 8 GiB etcd may not respond for minutes during it.
+    // `--physical` waits for the compaction to finish. An 8 GiB etcd may not respond for minutes while it compacts.
     await etcd.etcdctl('compact', '--physical', '--command-timeout=10m', String(await headRevision(etcd)))
     const postgresEnv = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
     const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...postgresEnv })
@@ -96,7 +96,7 @@ async function measure({ before, live }: Load, size: number): Promise<{ seconds:
       await until('all of it to be stored', async () => (await storedRevision(reader)) >= head, deadlineMs)
     }
     await stored()
-    // The program's startup is not measured.
+    // Timing starts when the first epoch begins, which excludes the program's startup.
     let fromMs = (await reader.clusters())[0]?.epochs[0]?.startedMs ?? Number.NaN
     if (live !== undefined) {
       fromMs = Date.now()

@@ -83,7 +83,7 @@ async function budget(name: string, write: (endpoint: string, seconds: number) =
     const writing = write(endpoint, warmSeconds + 2 * profiledSeconds + 2)
     await new Promise((resolve) => setTimeout(resolve, warmSeconds * 1000))
     const pids = processesUnder(product.serverPid() ?? 0).slice(1)
-    // The total is measured without the profiler, which adds overhead. The profile provides only the shares.
+    // The total CPU time is measured before the profiler starts, to avoid its overhead. The profile gives only shares.
     const headFrom = await headRevision(etcd)
     const from = pids.map((pid) => cpuSeconds([pid]))
     await new Promise((resolve) => setTimeout(resolve, profiledSeconds * 1000))

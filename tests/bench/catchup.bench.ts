@@ -71,7 +71,7 @@ try {
   await discardLoad()
 }
 
-/** Returns the seconds from the first output to the last event. As for etcdscope, startup is not counted. */
+/** Returns the seconds from etcdctl's first output to its last event. Startup is excluded, as it is for etcdscope. */
 async function drainWithEtcdctl(endpoint: string): Promise<number> {
   const child = spawn(etcdctl, [`--endpoints=${endpoint}`, 'watch', '', '--prefix', '--rev=1'], {
     env: { ...process.env, ETCDCTL_API: '3' },

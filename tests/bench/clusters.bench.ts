@@ -1,6 +1,6 @@
 /**
- * 200 clusters on one PostgreSQL, shared by two instances. It measures whether all stay recorded and evaluated, and how
- * long queries over all of them take. Members are polled every 10 s and scraped every minute.
+ * Two instances record 200 clusters in one PostgreSQL. The benchmark checks that recording and rule evaluation keep up,
+ * and times queries that span all clusters. Members are polled every 10 s and scraped every minute.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -64,7 +64,7 @@ try {
     if (!response.ok) throw new Error(`${route}: ${response.status} ${text}`)
   }
   await recordedEverywhere()
-  // Waits for the instances to divide the clusters.
+  // Waits for the two instances to divide the clusters between them.
   await passed(15_000)
   const pids = [first, second].flatMap((one) => processesUnder(one.serverPid() ?? 0))
   const usedBefore = cpuSeconds(pids)

@@ -1,4 +1,4 @@
-/** Compares 16 readers with one at 4 ms of PostgreSQL latency, and times `/livez` while a query waits for a lock. */
+/** Compares the throughput of 16 readers and 1 at 4 ms PostgreSQL latency. Also times `/livez` during a lock wait. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import postgres from 'postgres'
 import { median } from '../../lib/core/median'
@@ -35,7 +35,7 @@ async function perSecond(readers: number): Promise<number> {
 
 try {
   const idleMiB = residentMiB(product.serverPid())
-  // These rounds start the threads and compile the code.
+  // These warm-up rounds start the store's threads and let V8 compile the code.
   for (let i = 0; i < rounds; i++) await perSecond(16)
   const [one, sixteen] = [[], []]
   for (let i = 0; i < rounds; i++) {

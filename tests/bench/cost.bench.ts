@@ -15,8 +15,8 @@ import { cpuSeconds, processesUnder, programOf, report, residentMiB, storedRevis
 import { size, startSizedEtcd } from './size'
 
 /**
- * Measures the CPU time of all processes per event relative to `etcdctl watch`, and the idle CPU and resident memory.
- * `bareRecorder.ts`, which only polls, receives and writes, is a second baseline.
+ * Measures the CPU time per event of all etcdscope processes, relative to `etcdctl watch`. It also measures idle CPU
+ * and resident memory. `bareRecorder.ts`, which only polls, receives and writes, is a second baseline.
  */
 
 const puts = 60_000

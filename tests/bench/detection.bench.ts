@@ -14,8 +14,8 @@ import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { quantile, report } from './measure'
 
 /**
- * Compares the time from a fault to a firing alert with Prometheus, using the same intervals and an equivalent rule. It
- * also measures the time from an acknowledged put to the receipt of its webhook notification.
+ * Measures how soon etcdscope and Prometheus each fire an alert after a fault, with the same intervals and equivalent
+ * rules. It also measures the time from an acknowledged put to the receipt of its webhook notification.
  */
 
 const intervalSeconds = 5
@@ -171,7 +171,7 @@ async function pollUntil(condition: () => Promise<boolean>): Promise<void> {
   }
 }
 
-/** `first` is the number of the first key, so that each run uses its own keys. */
+/** Times the webhook notifications of a series of puts. Keys are numbered from `first`, so runs do not share keys. */
 async function notification(how: string, first: number): Promise<boolean> {
   const client = new Etcd3({ hosts: [...cluster.endpoints] })
   const put = new Map<string, number>()

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { etcdBinary } from '../support/etcd/etcdBinaries'
 import { startSizedEtcd } from './size'
 
-/** Runs `use` with the baseline for live recording, which is `etcdctl watch` on all keys of a new one-member etcd. */
+/** Calls `use` while `etcdctl watch` follows all keys of a new etcd. This is the baseline for live recording. */
 export async function withEtcdctlWatch<T>(
   use: (watched: { readonly endpoint: string; readonly pid: number }) => Promise<T>,
 ): Promise<T> {

@@ -8,7 +8,7 @@ import { openWriter } from '../../lib/store'
 import { put } from '../unit/api/recordedStore'
 import { report, watchMemory } from './measure'
 
-/** Exports a million ConfigMap changes with the CLI. Memory is compared with a tenth of them, and time with gzip. */
+/** Times a CLI export of a million changes against gzip, and compares its memory with an export a tenth as large. */
 
 const changes = Number(process.env.ETCDSCOPE_BENCH_CHANGES ?? 1_000_000)
 const objects = 10_000

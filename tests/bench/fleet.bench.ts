@@ -16,7 +16,7 @@ import { report } from './measure'
 const durationMs = 10 * 60_000
 const seed = 1_216
 const pollMs = 250
-/** Requests are not counted for this long after a database restart, because they cannot succeed without it. */
+/** After a database restart, requests are not counted for this long, because the database is still coming back. */
 const databaseBackMs = 5_000
 
 const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-fleet-'))
@@ -58,7 +58,7 @@ const polling = (async () => {
       () => true,
       () => false,
     )
-    // The database was killed during this request.
+    // The request does not count if the database was killed while it ran.
     if (Date.now() < databaseDownUntilMs) continue
     polls.sent++
     polls.silentMs = hasSucceeded ? 0 : polls.silentMs + (Date.now() - startedMs) + pollMs

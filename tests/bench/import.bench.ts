@@ -8,8 +8,8 @@ import { report } from './measure'
 import { openMetrics } from './openMetrics'
 
 /**
- * Compares `import-metrics` with `promtool tsdb create-blocks-from openmetrics` on one day of metrics of three members.
- * The programs run alternately, and their startup is included.
+ * Compares `import-metrics` with `promtool tsdb create-blocks-from openmetrics` on a day of metrics from three members.
+ * The programs run alternately, and the times include their startup.
  */
 
 const rounds = 3

@@ -122,7 +122,7 @@ async function painted(): Promise<void> {
         return at > 0 ? at : null
       })
       latenciesMs.push(shownMs - ackMs)
-      // Each put follows an idle period, so it is committed immediately.
+      // The pause lets the collector go idle, so that it commits the next put immediately instead of batching it.
       await new Promise((resolve) => setTimeout(resolve, 520 + (i % 7) * 60))
     }
   } finally {

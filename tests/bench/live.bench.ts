@@ -8,7 +8,7 @@ import { quantile, report, storedRevision, watchMemory } from './measure'
 import { size, startSizedEtcd } from './size'
 
 /**
- * Compares etcd's maximum put rate with etcdscope attached to the rate with `etcdctl watch --prefix ''` attached. The
+ * Compares etcd's maximum put rate in two setups: with etcdscope attached, and with `etcdctl watch --prefix ''`. The
  * runs alternate on new etcd instances, so that machine noise affects both.
  */
 

@@ -15,8 +15,8 @@ import { type AlertInput, openAlertStore, openNotifyStore, openReader, openWrite
 import { quantile, report } from './measure'
 
 /**
- * Measures the time from storing an alert to its receipt, both alone and with channels that are down, hang, are slow or
- * return errors. The two cases alternate, so that machine noise affects both.
+ * Measures the time from storing an alert to its receipt on a healthy channel. That channel runs alone, and then next
+ * to channels that are down, hang, are slow or fail. The two cases alternate, so that machine noise affects both.
  */
 
 const rounds = 3

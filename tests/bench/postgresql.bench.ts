@@ -45,7 +45,7 @@ try {
     if (!databaseUrl.startsWith('file:')) tables.exec('VACUUM ANALYZE')
     tables.close()
     const reader = await openReader({ databaseUrl })
-    // This warms up the JIT compiler, which would otherwise penalize the first engine.
+    // This warms up the JIT compiler. Otherwise the database that is measured first would look slower.
     await timeReads(reader, 'long', { times: 20, random: seededRandom(3) })
     const found = await timeReads(reader, 'long', { times, random: seededRandom(4) })
     await reader.close()

@@ -13,7 +13,7 @@ import { Client, credentials } from '@grpc/grpc-js'
  * - `random <puts> <clients> <valueBytes>`: like `count`, with incompressible values.
  */
 
-/** PutRequest {1: key, 2: value}. */
+/** Encodes the protobuf message PutRequest {1: key, 2: value}. */
 function encodePut(request: { key: Buffer; value: Buffer }): Buffer {
   return Buffer.concat([field(1, request.key), field(2, request.value)])
 }
@@ -29,12 +29,12 @@ function field(id: number, bytes: Buffer): Buffer {
   return Buffer.concat([Buffer.from(head), bytes])
 }
 
-/** TxnRequest {2: RequestOp {2: PutRequest}} for each put. */
+/** Encodes the protobuf message TxnRequest {2: RequestOp {2: PutRequest}}, with one RequestOp per put. */
 function encodeTransaction(puts: { key: Buffer; value: Buffer }[]): Buffer {
   return Buffer.concat(puts.map((request) => field(2, field(2, encodePut(request)))))
 }
 
-/** PutResponse and TxnResponse {1: header {3: revision}}. Every field before the revision is a varint. */
+/** Reads the revision of a PutResponse or TxnResponse {1: header {3: revision}}. Earlier header fields are varints. */
 function decodeRevision(response: Buffer): number {
   let at = 2
   for (;;) {

@@ -11,7 +11,7 @@ import { report } from './measure'
 
 /**
  * Measures the CPU time that the default redaction rules add to describing and storing the Kubernetes fixture. The
- * rules are timed separately, because the variance of the total exceeds their cost.
+ * rules are timed separately, because the total time varies between runs by more than the rules cost.
  */
 
 const rounds = 7

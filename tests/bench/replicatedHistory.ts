@@ -1,8 +1,8 @@
 /**
- * Extends the Kubernetes history fixture to any length by repeating it. No replica repeats another's bytes:
+ * Extends the Kubernetes history fixture to any length by repeating it. Each repetition (replica) has different bytes:
  *
  * - UIDs and generated name suffixes (of Pods, Events, ReplicaSets and Jobs) are replaced in keys and values, so each
- * replica creates new objects.
+ *   replica creates new objects.
  * - Timestamps, in protobuf or text, advance by the duration of the fixture.
  * - Objects with user-chosen names keep their keys, so their versions keep increasing.
  *

@@ -1,6 +1,6 @@
 /**
- * Fits the resource model of docs/operations/sizing-and-retention.md, which depends on the number of members and the
- * change rate, and checks it on three other sizes. The changes come from replicatedHistory.ts.
+ * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts usage from the number of members
+ * and the change rate. It then checks the model on three other sizes. The changes come from replicatedHistory.ts.
  *
  *   npm run bench scale      takes about nine minutes and needs an idle machine
  */
@@ -47,7 +47,7 @@ async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Pro
   }
 }
 
-/** Configures one new etcd under several names. etcdscope treats each as a separate cluster. */
+/** Measures resource usage at one size. A single new etcd is configured under several names to act as many clusters. */
 async function measureUsage({ clusters, changesPerSecond }: Size): Promise<Usage> {
   const etcd = await startEtcd({ version: '3.5', members })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })

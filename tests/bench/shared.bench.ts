@@ -66,7 +66,7 @@ async function recordedPerSecond(collectors: number, databaseUrl: string): Promi
   for (const endpoint of endpoints) await runLoad(endpoint, 'count', puts, clients, 1024)
   for (let i = 0; i < collectors; i++) fleet.startCollector(databaseUrl)
   const recorded = async () => (await stored()).map((revision, at) => revision - (before[at] ?? 0))
-  // This skips startup and the division of the clusters.
+  // Timing starts at a tenth of the backlog, after the collectors have started and divided the clusters.
   await until('each cluster to be recorded', async () => Math.min(...(await recorded())) >= puts / 10, 120_000)
   const [from, fromMs, busyFromMs] = [await recorded(), performance.now(), busyMs()]
   await until('the first to be done', async () => Math.max(...(await recorded())) >= puts, 300_000)

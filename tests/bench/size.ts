@@ -6,7 +6,7 @@ import { runLoad } from './benchProcess'
 
 const sizes = {
   usual: { keysBefore: 0, valueBytes: 1024, catchUp: ['count', 200_000, 400, 1024] },
-  // The total history size stays the same. With ten times as many bytes, the backfill would read only the newest part.
+  // The values to catch up on shrink to keep the total size. With ten times the bytes, backfill would skip older ones.
   keys: { keysBefore: 540_000, valueBytes: 1024, catchUp: ['bulk', 2_000_000, 0, 100] },
   values: { keysBefore: 0, valueBytes: 10_240, catchUp: ['count', 20_000, 400, 10_240] },
 } as const
@@ -15,7 +15,7 @@ const wanted = process.env.BENCH_SIZE ?? 'usual'
 if (!Object.hasOwn(sizes, wanted)) throw new Error(`BENCH_SIZE is one of ${Object.keys(sizes).join(', ')}`)
 export const size = sizes[wanted as keyof typeof sizes]
 
-/** Starts one member with the initial keys and no earlier history. */
+/** Starts a one-member etcd with the initial keys of `BENCH_SIZE`. The history of those keys is compacted away. */
 export async function startSizedEtcd(): Promise<{ etcd: EtcdCluster; endpoint: string; head: number }> {
   const etcd = await startEtcd({ version: '3.5', members: 1, args: [`--quota-backend-bytes=${8 * 1024 ** 3}`] })
   const endpoint = etcd.endpoints[0] ?? ''

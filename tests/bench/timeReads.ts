@@ -20,7 +20,7 @@ export interface TimedRead {
 }
 
 interface Options {
-  /** The number of runs per query. Slow queries run fewer times. */
+  /** The number of runs per query. Slow queries are run a half or a quarter as often. */
   readonly times: number
   readonly random: () => number
 }
@@ -84,7 +84,7 @@ export async function timeReads(
   return found
 }
 
-/** Returns the wall-clock p95 of the query from `prepare`. The CPU time is included to reveal a busy machine. */
+/** Times the queries that `prepare` returns, and reports their p95. The CPU time is added to reveal a busy machine. */
 async function timed(
   name: string,
   goalMs: number,

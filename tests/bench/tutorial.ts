@@ -50,7 +50,7 @@ async function followTutorial(page: Page): Promise<void> {
     .getByRole('rowgroup')
     .getByRole('row')
   await changes.nth(1).waitFor({ timeout: secondLeaderChangeTimeoutMs })
-  // The rule preview includes this change only from its next evaluation step.
+  // The rule preview includes this leader change only from its next evaluation step on, so the script waits.
   await page.waitForTimeout(2 * backtestStepMs)
   await changes.getByText(label('unplanned')).first().click()
   await select('Open incident')
@@ -92,7 +92,7 @@ async function followTutorial(page: Page): Promise<void> {
   await page.waitForURL(/history\/object/)
 
   await navigate('Main', 'Workloads')
-  // The README's picture starts after the burst of writes that fills the demo.
+  // The 2-minute range keeps the demo's initial burst of writes out of the README's screenshot.
   await page.goto(`${product.address}/?range=2m`)
   // The demo stops a follower at about this time. Waiting for that avoids a screenshot of a half-updated page.
   await main.getByText('2 of 3 members healthy').first().waitFor()

@@ -54,7 +54,7 @@ const product = await startProduct({ ETCDSCOPE_DEMO: '1' })
 const browser = await launchBrowser()
 try {
   await writeHistory({ databaseUrl: product.databaseUrl, cluster: 'long', changes: rows })
-  // This runs first, because retention soon removes heartbeats of this age.
+  // Scrolling is measured first, because retention soon removes the old heartbeats in this history.
   await waitForIdleCpu()
   const frames = await scrollFrameRate()
   results.push(

@@ -16,7 +16,7 @@ interface HistoryOptions {
   readonly each?: (count: number, flush: () => Promise<void>) => Promise<void> | void
 }
 
-/** Writes a history of the requested length with the collector's describer and writer. */
+/** Writes replicated Kubernetes history of the requested length, with the collector's describer and writer. */
 export async function writeHistory(options: HistoryOptions): Promise<{ rawBytes: number; appendMs: number }> {
   const { databaseUrl, cluster: name, changes, each } = options
   const writer = await openWriter({ databaseUrl, clock: systemClock })
