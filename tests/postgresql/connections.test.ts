@@ -18,7 +18,7 @@ import { put } from '../unit/api/recordedStore'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-connections-'))
 const [cert, key] = [path.join(folder, 'tls.crt'), path.join(folder, 'tls.key')]
-/** Neither PostgreSQL nor PgBouncer runs as root. */
+/** PostgreSQL and PgBouncer refuse to run as root, so they run as `nobody` if the tests run as root. */
 const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {}
 let server: PostgresServer
 

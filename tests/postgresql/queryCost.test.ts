@@ -11,9 +11,7 @@ import { usePostgresql } from './usePostgresql'
 
 usePostgresql()
 
-/**
- * Counts the database round trips of `work`. These tests count round trips and scanned rows instead of measuring time.
- */
+/** Counts the database round trips of `work`. These tests count round trips and scanned rows, and measure no times. */
 
 async function countRoundTrips<T>(work: () => Promise<T>): Promise<[roundTrips: number, result: T]> {
   const posted = vi.spyOn(MessagePort.prototype, 'postMessage')
@@ -133,7 +131,7 @@ it('uses indexes for a cluster that was added after the last ANALYZE', async () 
   const cluster = await writer.ensureCluster('later', 'etcd', false)
   const ownership = (await writer.acquire(cluster, 'test', 60_000, Date.now())) ?? expect.unreachable()
   await writer.append({ cluster, epoch: 1, ownership, changes: rounds(10), through: 2_000n })
-  /** A connection reports its counters when it ends. */
+  /** Closes the connections before it counts index reads, because PostgreSQL updates the counters when they end. */
   const indexReadsAfterClosing = async (...closed: Pick<StoreReader, 'close'>[]) => {
     for (const one of closed) await one.close()
     const open = 'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
@@ -167,7 +165,7 @@ it.each(['before', 'after'])(
     await append(Array.from({ length: 19_980 }, (_, at) => put(at + 21, at + 20)))
     if (when === 'after') tables.exec('ANALYZE')
     const indexes = "('key_cluster_id_key_key', 'key_kind', 'label_text_key')"
-    /** A connection reports its counters when it ends. */
+    /** Closes the connections before it counts index reads, because PostgreSQL updates the counters when they end. */
     const indexReadsAfterClosing = async (...closed: Pick<StoreReader, 'close'>[]) => {
       for (const one of closed) await one.close()
       const open =
@@ -188,7 +186,7 @@ it.each(['before', 'after'])(
       value: [300, (reader) => reader.valueAt(cluster, 1, numbered(7), 20_000n)],
       history: [300, (reader) => reader.changes(cluster, { key: numbered(7) }, page)],
       range: [300, (reader) => reader.keysAt(cluster, 1, 20_000n, range, { limit: 10, afterKey: null })],
-      // One scan step reads 4,000 keys.
+      // These limits are higher, because a key listing scans 4,000 keys per step.
       prefix: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, prefix, { limit: 10, afterKey: null })],
       firstPage: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, everyKey, { limit: 10, afterKey: null })],
     }

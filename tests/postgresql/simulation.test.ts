@@ -47,7 +47,7 @@ async function runWithFaults(shelf: SharedDatabase, seed: number, databaseFaults
     { breakWriter: (writer) => beforeWrites(writer, before) },
     (world) => runSchedule(world, chosen),
   )
-  // A reader fails once after a failover, and discards its caches.
+  // After a failover, the reader's first query fails and clears its caches. This query absorbs that failure.
   await shelf.reader
     .clusters()
     .catch((error) => expect(error.message).toBe('the connection switched to a different server'))

@@ -35,7 +35,7 @@ it("does not let a cluster's long transaction delay its own lease and samples, o
     await transaction`SELECT FROM epoch WHERE cluster_id = ${slow.cluster.id} FOR NO KEY UPDATE`
     blocked.push(slow.append())
     await until('the append to wait', async () => (await waiting()) > 0)
-    // This write needs every lock, and must not make other writes queue behind it.
+    // `ensureCluster` needs every lock. While it waits, other writes must not queue behind it.
     blocked.push(writer.ensureCluster('third', 'etcd', false))
     await until('the exclusive write to wait', async () => (await waiting()) > 1)
     expect(await writer.renew(slow.cluster, slow.ownership, 600_000, Date.now())).toBe(true)

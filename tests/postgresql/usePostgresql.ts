@@ -7,8 +7,8 @@ import { createDatabase, startPostgres } from '../support/postgresql/postgresSer
 export function usePostgresql(): void {
   beforeAll(async () => {
     const given = process.env.POSTGRESQL_UNDER_TEST
-    // These tests do not simulate a power loss, and each creates a database with hundreds of files.
-    // Autovacuum would keep visiting the databases of finished tests.
+    // Durability is off for speed: each test creates a database with hundreds of files, and none simulates a power
+    // loss. Autovacuum is postponed, because it would keep visiting the databases of finished tests.
     const server = given
       ? { url: given, dispose: async () => undefined }
       : await startPostgres(

@@ -30,7 +30,7 @@ const table: readonly BrokenRecorder[] = [
         const head = cluster.leader?.state.keyspace.revision ?? 0n
         return cursor.revision === 0n ? cursor : { ...cursor, revision: head }
       },
-      // Drops `after`, because the store would otherwise reject the batch itself.
+      // Drops the batch's `after` revision. The store would otherwise notice the skipped revisions and reject it.
       append: ({ after: _, ...batch }) => writer.append(batch),
     }),
   },
@@ -42,7 +42,7 @@ const table: readonly BrokenRecorder[] = [
     breakWriter: (writer) => ({
       ...writer,
       append(batch) {
-        // The store would itself reject a change that is missing from the middle.
+        // Picks a transaction's last change, because the store would reject one that is missing from the middle.
         const split = batch.changes.findIndex(
           ({ ordinal, revision }, i, all) => ordinal > 0 && all[i + 1]?.revision !== revision,
         )
@@ -100,7 +100,7 @@ const table: readonly BrokenRecorder[] = [
 ]
 
 it.each(table)('detects a recorder that $what', async ({ seed, fault, found, breakWriter }) => {
-  // A single compaction may remove nothing, and any change to the recorder's timing changes what a seed does.
+  // The fault is injected six times, because one may have no effect, depending on the seed and the recorder's timing.
   const injected = Array.from({ length: 6 }, () => fault)
   const world = await runWorld(database, seed, { breakWriter }, (played) => runSchedule(played, injected))
   const { violations } = await checkWorld(database, world)

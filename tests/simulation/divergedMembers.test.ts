@@ -6,7 +6,7 @@ import { recordedCluster, recordedState } from '../support/history/readHistory'
 import { byRun } from '../support/longRun'
 import { openSharedDatabase, runWorld, type SharedDatabase, type World } from './support/runWorld'
 
-/** Tests members that misreport the cluster's data. The history must be exact or have a gap. */
+/** Tests members that misreport the cluster's data. The recorded history must be exact or show a gap. */
 
 let database: SharedDatabase
 beforeAll(async () => {
@@ -163,7 +163,7 @@ describe('one member has extra revisions', () => {
   it.each([
     { seed: 3_100_020, memberIndex: 1, afterMs: 0 },
     ...byRun([], [{ seed: 3_100_021, memberIndex: 0, afterMs: 0 }]),
-    // The majority is up long enough to identify the diverged member.
+    // The third member stays up long enough for the majority to reveal which member diverged.
     { seed: 3_100_022, memberIndex: 0, afterMs: 4_500 },
     ...byRun([], [{ seed: 3_100_023, memberIndex: 0, afterMs: 6_000 }]),
   ])(
@@ -195,7 +195,7 @@ describe('one member has extra revisions', () => {
     { seed: 3_100_010, everyMs: 20_000 },
     { seed: 3_100_011, everyMs: 500 },
   ])(
-    'starts a new epoch with the majority if that member was being watched (seed $seed)',
+    'starts a new epoch with the majority if the diverged member was being watched (seed $seed)',
     async ({ seed, everyMs }) => {
       const { result, cluster } = await runWorld(database, seed, {}, async (world) => {
         const [watched, healthy] = world.etcd.cluster.members

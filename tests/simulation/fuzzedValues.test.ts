@@ -54,11 +54,11 @@ it(`handles ${inputs} mutated values without throwing, hanging or exhausting mem
     if ((described.summary?.length ?? 0) > 300) throw new Error(`summary too long: ${described.summary}`)
     encodings.set(presented.encoding, (encodings.get(presented.encoding) ?? 0) + 1)
   }
-  // Both valid and invalid values occurred, and none was slow. CPU time does not depend on the load of the machine.
+  // Both valid and invalid values must occur, and none may be slow. CPU time is used, so machine load does not matter.
   expect(encodings.get('kubernetes')).toBeGreaterThan(inputs / 10)
   expect(encodings.get('binary')).toBeGreaterThan(inputs / 10)
   expect(slowestCpuMs).toBeLessThan(2_000)
-  // Freed memory is reused, so this would catch a decoder that allocates whatever length a value claims.
+  // This limit catches a decoder that allocates whatever length a value claims. Normal use only reuses freed memory.
   expect(peakBytes).toBeLessThan(512 * 1024 * 1024)
 })
 

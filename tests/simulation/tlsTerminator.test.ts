@@ -13,7 +13,7 @@ import { recordedCluster, recordedState } from '../support/history/readHistory'
 import { type Certificates, makeCertificates } from '../support/network/certificates'
 import { startTcpProxy } from '../support/network/tcpProxy'
 
-/** Tests a plaintext etcd behind a TLS-terminating ingress and a load balancer, in real time. */
+/** Tests a plaintext etcd behind a TLS-terminating ingress and a load balancer. It uses real time, not virtual time. */
 
 const stops: (() => Promise<unknown>)[] = []
 afterEach(async () => {

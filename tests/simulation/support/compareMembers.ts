@@ -4,8 +4,8 @@ import { recordedCluster } from '../../support/history/readHistory'
 import type { GroundTruth } from './groundTruth'
 
 /**
- * Compares the recorded member states and leader changes with the ground truth. A responding member is never down, and
- * a long outage is always recorded. Every recorded leader change happened, and the latest leader is known.
+ * Compares the recorded member states and leader changes with the ground truth. A responding member must never be down,
+ * and a long outage must be recorded. Each recorded leader change must be real, and the last leader correct.
  */
 
 /** A poll that started during an outage may end this much later. */

@@ -6,7 +6,7 @@ import type { GroundTruth, Incarnation } from './groundTruth'
 /**
  * Compares the recorded history with the ground truth, and returns one message per violation. Every event must be
  * recorded once and in order, unless it is in a gap. A gap must run from the last recorded revision to a compaction,
- * and the state after it must be exact. Each incarnation of the cluster must have one epoch.
+ * and the keyspace after it must be exact. The cluster must have one epoch at the start and one more for each restore.
  */
 export async function compareRecord(
   reader: StoreReader,
@@ -35,7 +35,7 @@ export async function compareRecord(
   return violations
 }
 
-/** The maximum delay of an event whose time is marked as observed. */
+/** If a change's time is marked as `observed`, it may be at most this long after the actual write. */
 const observedWithinMs = 5_000
 
 async function compareEpoch(

@@ -2,10 +2,10 @@ import { hexOfId } from '@/lib/core/int64'
 import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/simulation'
 import type { WitnessEvent } from '../../support/etcd/etcdOracle'
 
-/** The ground truth of one incarnation of the cluster, including compacted events. A restore starts a new one. */
+/** What really happened in one life of the cluster, including compacted events. A restore starts a new incarnation. */
 export interface Incarnation {
   readonly clusterId: string
-  /** After a restore, it includes the events in the backup, with their original revisions. */
+  /** All events in order. After a restore, they include the events in the backup, with their original revisions. */
   readonly events: WitnessEvent[]
   readonly compactions: bigint[]
   /** When each revision was written. Revisions that the recorder cannot date correctly are omitted. */
@@ -17,7 +17,7 @@ interface Outage {
   readonly memberId: string
   readonly fromMs: number
   toMs: number
-  /** Only this member was down, so the recorder must detect it. */
+  /** True if only this member was down. The recorder must then detect the outage. */
   readonly mustBeDetected: boolean
 }
 
@@ -60,10 +60,10 @@ export class GroundTruth {
     }
   }
 
-  /** Stops recording write times until the returned function is called. Used for a wrong clock or delayed events. */
+  /** Stops noting write times until the returned function is called. Faults that distort times use this. */
   timesInDoubt(): () => void {
     this.#areTimesInDoubt = true
-    // The latest writes may also be observed with the wrong clock.
+    // The times of the last second are dropped too, because the recorder may see those writes during the fault.
     const { times } = this.incarnation
     for (const [revision, atMs] of times) if (Date.now() - atMs < 1_000) times.delete(revision)
     return () => {
@@ -71,7 +71,7 @@ export class GroundTruth {
     }
   }
 
-  /** Starts a new incarnation, from `backup` after a restore. */
+  /** Starts a new incarnation. After a restore, `backup` is the restored keyspace. Otherwise it is null. */
   begin(backup: Keyspace | null): void {
     const before = this.incarnations.at(-1)
     this.#seen = backup?.revision ?? 1n

@@ -18,7 +18,7 @@ export interface World {
   readonly etcd: SimulatedEtcd
   readonly time: VirtualTime
   readonly random: () => number
-  /** Keyed by member name. */
+  /** The fault injector of each member, keyed by member name. */
   readonly faultInjectors: ReadonlyMap<string, FaultInjector>
   readonly recorder: Recorder
   readonly store: StoreFaults
@@ -29,17 +29,17 @@ export interface World {
 export interface Recorder {
   start(): void
   stop(): Promise<void>
-  /** Resolves once the cursor has reached `revision`, in `epoch` or a later one. */
+  /** Resolves once the collector's stored cursor has reached `revision`, in `epoch` or a later one. */
   recorded(revision: bigint, epoch: number): Promise<void>
 }
 
-/** The configuration of a simulation. Omitted fields have their defaults. */
+/** The configuration of a simulation. `runWorld` supplies a default for each omitted field. */
 export interface WorldPlan {
   readonly version?: string
   readonly isProxy?: boolean
   readonly fragmentBytes?: number
   readonly user?: 'reader' | 'root'
-  /** The names of the members whose endpoints are configured. */
+  /** The names of the members whose endpoints the collector is given. By default it is given all of them. */
   readonly configured?: readonly string[]
   readonly settings?: Partial<ClusterSettings>
   /** Injects a bug into the recorder, to verify that the checks detect it. */
@@ -53,7 +53,7 @@ export interface WorldResult<T> {
   readonly log: readonly string[]
 }
 
-/** A database that many simulations share, one cluster each, because opening one takes longer than a simulation. */
+/** A database that simulations share, because opening one is slower than a simulation. Each has its own cluster. */
 export interface SharedDatabase {
   readonly writer: StoreWriter
   readonly reader: StoreReader
@@ -197,7 +197,7 @@ function withStoreFaults(writer: StoreWriter, faults: StoreFaults): StoreWriter 
   return beforeWrites(writer, injectFaults)
 }
 
-/** Uses a proxy and not a copy, because the writer is recreated in place after a failover. */
+/** Calls `before` ahead of each history write. It uses a Proxy, because a copied writer is stale after a failover. */
 export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | void): StoreWriter {
   const overrides: Pick<StoreWriter, 'append' | 'appendResync'> = {
     async append(batch) {
@@ -212,7 +212,7 @@ export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | 
   return new Proxy(writer, { get: (_, name) => Reflect.get(overrides, name) ?? Reflect.get(writer, name) })
 }
 
-/** Enables authentication with root and a user who can only read all keys, as the README recommends. */
+/** Enables authentication with two users: `root`, and the read-only `reader` that the README recommends. */
 function enableAuth({ auth }: SimulatedEtcd): void {
   const everything = new Uint8Array(1)
   auth.roles.set('reads', [{ type: 0, key: new Uint8Array(0), rangeEnd: everything }])

@@ -34,22 +34,22 @@ const faults = {
     if (injector === undefined) return
     injector.lateMs = someTimeMs(world, 4_000)
     world.note(`${member.config.name} responds up to ${injector.lateMs.toFixed()} ms late`)
-    // A response that is later than this may be missed. An earlier one must not be.
+    // With a delay above 750 ms, the recorder may show the member as down. With a shorter delay it must not.
     const endOutage = injector.lateMs > 750 ? truth.down(member) : () => undefined
     await writeFor(world, someTimeMs(world, 10_000))
     injector.lateMs = 0
     endOutage()
   },
   async refusedCalls(world, truth) {
-    // If Status requires root, a read-only user sees a member only through reads, so a rejected read looks like an
-    // outage.
+    // The members may be shown as down. If Status requires root, a read-only user polls members with reads, so a
+    // rejected read looks like an outage.
     const endOutage = world.etcd.cluster.members.map((member) => truth.down(member))
     for (const member of world.faultInjectors.values()) member.rejectedShare = 0.5
     await writeFor(world, someTimeMs(world, 5_000))
     for (const member of world.faultInjectors.values()) member.rejectedShare = 0
     for (const done of endOutage) done()
   },
-  /** etcd allows this if the delete is open-ended. */
+  /** Deletes a key and puts it again in one transaction. etcd allows that if the deleted range is open-ended. */
   async deletedAndPutAgain(world) {
     const { leader } = world.etcd.cluster
     if (leader === null) return
@@ -141,7 +141,7 @@ const faults = {
     await writeFor(world, someTimeMs(world, 8_000))
     for (const member of world.faultInjectors.values()) member.repeatedShare = 0
   },
-  /** The backlog is large enough for the watch to catch up with concurrent watchers. */
+  /** Builds a backlog that is large enough to make the recorder catch up with several concurrent watchers. */
   async farBehind(world) {
     await world.recorder.stop()
     for (let n = 0; n < 2_500; n++) await write(world)
@@ -150,7 +150,7 @@ const faults = {
   },
   async pausedObserver(world) {
     const member = world.faultInjectors.get(someMember(world).config.name)
-    // This ensures that requests are in flight when the process stalls.
+    // Late responses ensure that requests are in flight when the process stalls.
     if (member !== undefined) member.lateMs = 300
     for (let n = 0; n < 4; n++) {
       await writeFor(world, someTimeMs(world, 1_500))
@@ -184,7 +184,7 @@ async function whileUnreachable({ etcd }: World, truth: GroundTruth, meanwhile: 
   for (const done of endOutage) done()
 }
 
-/** Restores a backup, with the recorder connected or not. The new head may pass the recorded revision. */
+/** Restores a backup, sometimes while the recorder is cut off. The new head may then overtake the recorded revision. */
 async function restore(world: World, truth: GroundTruth, token: string): Promise<void> {
   const { etcd, recorder, random } = world
   const leader = etcd.cluster.leader
@@ -234,7 +234,7 @@ async function writeFor(world: World, ms: number): Promise<void> {
   }
 }
 
-/** Writes one transaction of puts and deletes. There are few keys, so that they are reused. */
+/** Writes one transaction of puts and deletes. It picks from only 12 keys, so that keys are written repeatedly. */
 async function write({ etcd: { cluster }, random }: World): Promise<void> {
   const { leader } = cluster
   if (leader === null) return
@@ -257,7 +257,6 @@ async function write({ etcd: { cluster }, random }: World): Promise<void> {
   })
 }
 
-/** Generates a seed's schedule. */
 function scheduleOf(random: () => number): Schedule {
   const isProxy = random() < 0.15
   const user: WorldPlan['user'] | null = random() < 0.3 ? (random() < 0.5 ? 'reader' : 'root') : null
