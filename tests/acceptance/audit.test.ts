@@ -45,7 +45,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
       await driver.write(20)
       await product.start()
     },
-    // The short version has only the restart that enables auditing.
+    // The short run restarts the API server only once, during setup, to enable auditing.
     ...(isLongRun ? [cluster.restartApiserver] : []),
   ]
   const steps = Array.from({ length: rounds }, () => disturbances).flat()
@@ -59,7 +59,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
   const query = new URLSearchParams({ format: 'ndjson', fromRevision, toRevision })
   const histories = () =>
     Promise.all(clusters.map(async (name) => parseExport(await api(`clusters/${name}/changes/export?${query}`))))
-  // The API server retries the batches that it could not deliver during the restart for about 90 s.
+  // For about 90 s, the API server retries the audit batches that it could not deliver while etcdscope was down.
   const isComplete = async () => (await histories()).every((history) => score(history, driver).counts.unknown === 0)
   // A few changes may stay without an author. The assertions below limit their number.
   await vi.waitUntil(isComplete, { timeout: 120_000, interval: 1_000 }).catch(() => undefined)
@@ -72,7 +72,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
     expect.soft(wrong.exact, name).toEqual([])
     expect.soft(wrong.likely.length + wrong.oneOf.length, name).toBeLessThan(counts.likely / 100)
     expect.soft(uncontended, name).toBeGreaterThan(writes / 2)
-    // A short run has too few writes to measure one percent on a busy machine.
+    // A short run allows 10 % of writes to be unattributed, because it has too few to measure 1 % on a busy machine.
     expect.soft(1 - unattributed.length / uncontended, name).toBeGreaterThanOrEqual(byRun(0.9, 0.99))
   }
   expect([missingFrom(etcd, apiserver), missingFrom(apiserver, etcd), etcd.gaps]).toEqual([[], [], []])

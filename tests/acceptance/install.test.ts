@@ -89,7 +89,7 @@ it('records the demo from the package of the current build on a machine without 
   const [packed] = JSON.parse(npm(['pack', ...flags], projectDir, {})) as Packed[]
   mkdirSync(unpacked)
   execFileSync('tar', ['xzf', path.join(folder, packed?.filename ?? ''), '-C', unpacked, '--strip-components=1'])
-  // A later test packs to the same path as another user.
+  // The tarball is removed, because a later test writes to the same path as another user.
   rmSync(path.join(folder, packed?.filename ?? ''))
   // Only runtime packages are linked, so an import of a development dependency fails.
   for (const [name, { dev }] of Object.entries(packagesOf('package-lock.json'))) {
@@ -97,7 +97,7 @@ it('records the demo from the package of the current build on a machine without 
     mkdirSync(path.dirname(path.join(unpacked, name)), { recursive: true })
     symlinkSync(path.join(projectDir, name), path.join(unpacked, name))
   }
-  // Another user cannot follow the links into a checkout in root's home directory.
+  // If the checkout is in root's home, the unprivileged user cannot follow the links, so the current user runs it.
   const canRead = spawnSync('ls', [path.join(projectDir, 'node_modules')], newcomer.identity).status === 0
   const program = await start(['node', path.join(unpacked, 'scripts/etcdscope.mjs')], {
     newcomer: canRead ? newcomer : { ...newcomer, identity: {} },
@@ -128,7 +128,7 @@ if (isLongRun)
     await first.interrupt()
     expect(first.output).toContain('etcdscope is shutting down.')
     await until('every process to end', () => processesFrom(clone).length === 0)
-    // Another user owns the clone, which git rejects by default.
+    // `safe.directory` is needed, because git by default rejects a clone that another user owns.
     const status = ['-c', `safe.directory=${clone}`, 'status', '--porcelain']
     expect(execFileSync('git', status, { cwd: clone, encoding: 'utf8' })).toBe('')
 
@@ -157,7 +157,7 @@ interface Packed {
 }
 
 let made: Packed | null = null
-/** Packs the clone on the first call. */
+/** Packs the clone on the first call, and returns the same result on later calls. */
 function pack(): Packed {
   made ??= (JSON.parse(npm(['pack', '--json', '--pack-destination', folder], clone)) as Packed[])[0] ?? null
   if (made === null) throw new Error('npm pack named no file')
@@ -176,7 +176,7 @@ if (isLongRun)
     expect(packed.unpackedSize).toBeLessThan(60_000_000)
 
     const prefix = path.join(folder, 'global')
-    // With a different prefix, npm would look for its global configuration under that prefix.
+    // The global configuration file is named explicitly, because npm would otherwise look for it under the new prefix.
     const config = `--globalconfig=${npm(['config', 'get', 'globalconfig'], folder).trim()}`
     const asRoot = (args: readonly string[]) => npm([...args, '--global', `--prefix=${prefix}`, config], folder, {})
     asRoot(['install', path.join(folder, packed.filename)])
@@ -221,7 +221,7 @@ function newerVersion(packed: string): string {
   const next = path.join(folder, 'next')
   mkdirSync(next)
   execFileSync('tar', ['xzf', packed, '-C', next, '--strip-components=1'])
-  // npm 10 runs `prepare` despite --ignore-scripts, and a package does not contain the build scripts.
+  // `prepare` is deleted, because npm 10 runs it despite --ignore-scripts and the package lacks the build scripts.
   npm(['pkg', 'delete', 'scripts.prepare'], next, {})
   npm(['version', '99.0.0', '--no-git-tag-version', '--ignore-scripts'], next, {})
   const [made] = JSON.parse(
@@ -248,7 +248,7 @@ if (isLongRun)
 
     const [port = 0] = await freePorts(1)
     const env = { PORT: String(port) }
-    // A new volume inherits the owner of the image's /data.
+    // This imitates Docker, which gives a new volume the owner of the image's /data.
     chownSync(data, ...image.user)
     const isHealthy = async () => {
       const check = runImage(image, image.health, data, env)

@@ -11,16 +11,16 @@ import { score } from './operations/score'
 const aftermathMs = isLongRun ? 6 * 60_000 : 0
 
 it(
-  'follows a replacement of every node and certificate without operator action or a page',
+  'follows a replacement of every node and certificate without operator action or a firing alert',
   async () => {
     const driver = await Driver.start('3.5', 3, 1)
     const { cluster, observer } = driver
     await cluster.rotateCa()
     for (let i = 0; i < 3; i++) await driver.run(replaceOldest)
-    // These would reach the threshold of a churn rule that counted planned changes.
+    // These planned leader changes would be enough to fire a leader churn rule that wrongly counted them.
     if (isLongRun) for (let i = 0; i < 4; i++) await driver.run(moveLeader)
     await sleep(aftermathMs)
-    // No configured endpoint exists any more, so only remembered members can be used after a restart.
+    // Every configured endpoint is gone, so after a restart the product must use the members that it remembered.
     await driver.run(restartProduct)
 
     expect((await score(driver)).failures).toEqual([])

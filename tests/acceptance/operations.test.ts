@@ -12,14 +12,14 @@ const seed = Number(ACCEPTANCE_SEED)
 const schedule = isLongRun ? randomSchedule(Number(ACCEPTANCE_OPERATIONS), seed) : shortSchedule
 
 it(
-  `reports health, pages and leader changes correctly through ${schedule.length} operations (seed ${seed})`,
+  `reports health, alerts and leader changes correctly through ${schedule.length} operations (seed ${seed})`,
   async () => {
     const driver = await Driver.start('3.4', Number(ACCEPTANCE_MEMBERS), seed)
     for (const operation of schedule) await driver.run(operation)
     const { failures, accuracy, wrong } = await score(driver)
     expect(failures).toEqual([])
     if (isLongRun) return expect(accuracy).toBeGreaterThanOrEqual(0.95)
-    // A few changes are too few to measure accuracy. A stalled machine may leave one unknown, but none may be wrong.
+    // The short run has too few leader changes for a percentage. One may be `unknown` after a stall, but none wrong.
     expect(wrong.filter(({ change }) => change?.classification !== 'unknown')).toEqual([])
     expect(wrong.length).toBeLessThanOrEqual(1)
   },

@@ -17,7 +17,7 @@ import { until } from '../support/until'
 it('follows a real Patroni through a switchover, a bad configuration and a crash', async () => {
   const etcd = await startEtcd({ version: '3.4' })
   onTestFinished(() => etcd.stop())
-  // The second variable only permits the test's webhook on loopback.
+  // ETCDSCOPE_ALLOW_PRIVATE_TARGETS is set only because the test's webhook is on loopback.
   const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(), ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1' })
   onTestFinished(() => product.dispose())
   const patroni = await startPatroni(etcd.endpoints[0])

@@ -19,7 +19,7 @@ const blockFrom = (firstLine: string) => {
 
 export const users = ['alice', 'bob', 'robot', 'deployer'] as const
 export type User = (typeof users)[number]
-/** The first reads etcd and receives the webhook. The second reads the API server and follows the log file. */
+/** Two recordings of one control plane. `etcd` gets its audit events by webhook, and `apiserver` from the log file. */
 export const clusters = ['etcd', 'apiserver'] as const
 export type AuditedCluster = Awaited<ReturnType<typeof startAuditedCluster>>
 

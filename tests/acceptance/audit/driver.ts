@@ -28,7 +28,7 @@ function targetOf(url: string, body?: { metadata?: { name?: string } }): string 
 
 /** Makes seeded writes, and keeps the ground truth from the API server's responses. */
 export class Driver {
-  /** The writes by resource version. A deletion returns no version, so its key is `delete NAME`. */
+  /** The author of each write, by resource version. A deletion returns no version, so its key is `delete NAME`. */
   readonly truth = new Map<string, Truth>()
   readonly #cluster: AuditedCluster
   readonly #random: () => number
@@ -89,7 +89,7 @@ export class Driver {
     this.#objects.push(`${url}/${plural}`)
   }
 
-  /** Helm does not print resource versions. Only `deployer` writes objects with `helm` in their names. */
+  /** Runs Helm as `deployer`. Helm prints no resource versions, so `score` matches object names containing `helm`. */
   async runHelm(): Promise<void> {
     const { file, plane } = this.#cluster
     mkdirSync(file('chart/templates'), { recursive: true })
@@ -109,7 +109,7 @@ export class Driver {
     const metadata = { name: `o${++this.#counter}` }
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' }
     const [url, content] = this.#pick([
-      // The API server never tracks field managers for an object that was created empty.
+      // An object that is created empty never gets field managers, so they cannot help to attribute its changes.
       [`${core}/configmaps`, {}],
       [`${core}/configmaps`, { data: { mode: 'on' } }],
       [`${core}/secrets`, { stringData: { password: 'c4n4ry' } }],

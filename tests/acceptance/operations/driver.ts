@@ -8,15 +8,15 @@ import { startWriter, type Writer } from './writer'
 
 export interface Operation {
   readonly name: string
-  /** Routine maintenance must not page. */
+  /** True for routine maintenance, which must not fire a warning or critical alert. */
   readonly routine: boolean
   readonly run: (driver: Driver) => Promise<void>
 }
 
-/** The long run measures the product against a time limit. In the short run, a limit only stops a hang. */
+/** Returns `ms` in the long run, which tests reaction times. The short run gets 2 minutes, which only stops a hang. */
 export const timeLimit = (ms: number) => byRun(120_000, ms)
 
-/** A failed member that is still reported as healthy after this time is a false "healthy". */
+/** The product must stop reporting a failed member as healthy within this time. */
 const detectionMs = timeLimit(10_000)
 const recoveryMs = timeLimit(30_000)
 const sampleMs = 250
@@ -75,7 +75,7 @@ export class Driver {
       const hasAll = quorum.voters === nodes.length && nodes.every((node) => shown.includes(hexId(node)))
       return hasAll && state === 'live' && Number(raftTerm) === term && quorum.state === 'available'
     })
-    // Keeps operations out of phase with the product's polls.
+    // A random pause keeps operations from always falling at the same point between the product's polls.
     await sleep(300 + this.random() * 1_000)
   }
 
@@ -91,7 +91,7 @@ export class Driver {
     if (leader === node) this.causes.set(term, cause)
   }
 
-  /** The product must stop reporting the nodes as healthy, and must keep reporting that until `hold` ends. */
+  /** Checks that the product stops reporting the nodes as healthy, and keeps them unhealthy until `hold` ends. */
   async expectUnhealthy(nodes: readonly Node[], hold: () => Promise<unknown>): Promise<void> {
     const isReported = async () => {
       const [members, { quorum }] = await Promise.all([this.observer.members(), this.observer.cluster()])
@@ -105,7 +105,7 @@ export class Driver {
     while (!(await Promise.race([held, sleep(sampleMs, false)]))) await this.expect('falseHealthy', 0, isReported)
   }
 
-  /** Records a failure and continues, so that one run reports all of them. */
+  /** Polls `check` for up to `withinMs`. A timeout is recorded and not thrown, so that one run reports all failures. */
   async expect(
     kind: keyof Driver['failures'],
     withinMs: number,

@@ -8,7 +8,7 @@ import type { TestCluster } from './testCluster'
 
 export const quorumRule = 'etcdInsufficientMembers'
 export const foreignRule = 'etcdClusterIdMismatch'
-/** The default pending periods of these two rules are too long to wait for at every fault. */
+/** Replaces the pending period of the two rules above, whose defaults are too long to wait for at every fault. */
 const pendingMs = 5_000
 
 /** A firing warning or critical alert, as the webhook received it. */

@@ -25,7 +25,7 @@ const restart = (signal: 'SIGTERM' | 'SIGKILL', role: Role) =>
   (signal === 'SIGTERM' ? routine : fault)(`${signal} ${role}`, async (driver) => {
     const node = await driver.pick(role)
     await stop(driver, node, signal)
-    // Half of the time, the member restarts immediately, as under a supervisor. That can fall between two polls.
+    // Half of the time, the member restarts immediately, as under a supervisor. Polls may then miss the outage.
     if (driver.random() < 0.5) await holdOutage(driver, node)
     await driver.cluster.spawn(node)
   })
@@ -37,8 +37,8 @@ const freeze = (role: Role) =>
     await node.process?.kill('SIGSTOP')
     await holdOutage(driver, node)
     await node.process?.kill('SIGCONT')
-    // Only a scrape can show that the process survived, so the next operation must not restart it before the next
-    // scrape.
+    // The product needs a scrape to see that the process survived the freeze. The next operation could restart the
+    // process, so it waits for that scrape.
     if (role === 'leader') await sleep(scrapeIntervalMs)
   })
 
@@ -167,8 +167,8 @@ const weights: readonly (readonly [Operation, number])[] = [
 export const shortSchedule = [moveLeader, upgrade, restart('SIGKILL', 'leader'), loseQuorum]
 
 /**
- * Draws operations from shuffled decks, so that a long run includes every one. The first fifth has only routine
- * operations, during which every page is a false one. The upgrade runs halfway through.
+ * Draws operations from shuffled decks, so that a long run includes every operation. The first fifth has only routine
+ * operations, so any alert that fires during it is false. The upgrade runs halfway through.
  */
 export function randomSchedule(count: number, seed: number): Operation[] {
   const random = seededRandom(seed)

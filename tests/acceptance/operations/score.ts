@@ -25,7 +25,7 @@ const evaluationMs = byRun(Number.POSITIVE_INFINITY, 5_000)
 export async function score(driver: Driver) {
   const lostRevisions = await compareRevisions(driver)
   const elections = readElections(driver)
-  // A change is stored only after a second poll has confirmed it.
+  // The product stores a leader change only after a second poll confirms it, so this waits for the last change.
   const lastTerm = elections.at(-1)?.term ?? 0
   await driver.expect('notRecovered', timeLimit(30_000), async () => {
     const stored = await driver.observer.leaderChanges(driver.startedMs)
@@ -71,7 +71,7 @@ function readElections({ cluster, causes, firstTerm }: Driver): Election[] {
     .sort((a, b) => a.term - b.term)
   return won.map((election, index) => {
     const planned = log.includes(`${election.leaderId} [term ${election.term - 1}] received MsgTimeoutNow`)
-    // If the driver did not disturb the leader, it can only have caused the election by restoring a member.
+    // An election without an expected cause did not follow a fault of the leader, so a returning member caused it.
     const cause = causes.get(won[index - 1]?.term ?? firstTerm) ?? 'member-rejoin'
     return { ...election, planned, cause: cause === 'graceful-stop' && !planned ? 'shutdown-without-handover' : cause }
   })
@@ -82,7 +82,7 @@ function pair(elections: readonly Election[], changes: readonly LeaderChange[]) 
   const reported = new Map(changes.map((one) => [`${one.term} ${one.toMemberId}`, one]))
   return [...new Set([...actual.keys(), ...reported.keys()])].map((key) => {
     const [election, change] = [actual.get(key), reported.get(key)]
-    // A rolling restart is a graceful stop with other restarts nearby, which a dense schedule produces by chance.
+    // A rolling restart counts as a graceful stop, because unrelated restarts in a dense schedule can look like one.
     const cause = change?.causes[0]?.kind.replace('rolling-restart', 'graceful-stop')
     return {
       actual: election ? `${election.planned ? 'planned' : 'unplanned'}/${election.cause}` : 'no election',
@@ -116,7 +116,7 @@ function confusionMatrix(pairs: readonly { actual: string; reported: string }[])
 function isJustified({ labels, startsAt, threshold }: Page, { log }: Driver, elections: readonly Election[]): boolean {
   const atMs = Date.parse(startsAt)
   if (/Leader(Churn|Changes)/.test(labels.alertname)) {
-    // A page that escalates keeps the start time of its first severity.
+    // An alert that escalates to critical keeps its earlier start time, so elections after that time count too.
     const untilMs = labels.severity === 'critical' ? Date.now() : atMs
     return (
       elections.filter((one) => !one.planned && one.atMs > atMs - churnWindowMs && one.atMs <= untilMs).length >=
@@ -131,7 +131,7 @@ function isJustified({ labels, startsAt, threshold }: Page, { log }: Driver, ele
 const pageText = ({ startsAt, labels, annotations }: Page) =>
   `${startsAt} ${labels.severity} ${labels.alertname}: ${annotations.summary}`
 
-/** Every revision up to etcd's head must be stored once, in one epoch, and every acknowledged write at its revision. */
+/** Checks that each revision is stored once, in a single epoch, and that each acknowledged write is at its revision. */
 async function compareRevisions(driver: Driver): Promise<string[]> {
   const { cluster, observer, writer } = driver
   await writer.stop()

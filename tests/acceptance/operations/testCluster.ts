@@ -16,7 +16,7 @@ import { Pki } from './pki'
 export interface Node {
   readonly name: string
   readonly endpoint: string
-  /** Index of its peer port and proxy. */
+  /** The index of the node's peer port, and of the proxy in front of that port. */
   readonly index: number
   /** The member ID in decimal, as in etcd's JSON API. */
   id: string
@@ -74,7 +74,7 @@ export class TestCluster {
     return cluster
   }
 
-  /** Gives clients a certificate from the next CA. A member that starts later rejects the previous one. */
+  /** Gives clients a certificate from a new CA. Members that start after this reject certificates from the old CA. */
   async rotateCa(): Promise<void> {
     const generation = ++this.#generation
     await this.pki.trust('client', [generation - 1, generation])
@@ -90,7 +90,7 @@ export class TestCluster {
     return { name: `m${number}`, endpoint: `https://127.0.0.1:${await freePorts(1)}`, index, id: '0', process: null }
   }
 
-  /** `alone` bootstraps a separate cluster at the node's addresses. */
+  /** Starts the node's etcd process. With `alone`, it forms a separate cluster at the node's addresses. */
   async spawn(node: Node, state: 'new' | 'existing' | 'alone' = 'existing'): Promise<void> {
     const { name, endpoint, index } = node
     await this.pki.issue(name, this.#generation)
@@ -113,7 +113,7 @@ export class TestCluster {
         `--key-file=${this.pki.file(`${name}.key`)}`,
         `--trusted-ca-file=${this.pki.file(`${name}.ca`)}`,
         '--client-cert-auth',
-        // The check delays every membership change by 5 s.
+        // The strict check is off, because it would delay every membership change by 5 s.
         '--strict-reconfig-check=false',
       ],
     })
@@ -187,8 +187,8 @@ export class TestCluster {
 }
 
 /**
- * Prefers tmpfs, so that a busy disk causes no elections. Each member preallocates 128 MB, which may not fit in a
- * container's /dev/shm.
+ * Prefers tmpfs, so that a busy disk causes no elections. It needs 2 GiB free there, because each member preallocates
+ * 128 MB and a container's /dev/shm can be small.
  */
 function scratchFolder(): string {
   const space = existsSync('/dev/shm') ? statfsSync('/dev/shm') : null

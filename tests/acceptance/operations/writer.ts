@@ -7,7 +7,7 @@ export type Writer = ReturnType<typeof startWriter>
 /** A client that writes a new key every 100 ms and moves to the next member after a failure. */
 export function startWriter(cluster: TestCluster) {
   const acknowledged: { key: string; revision: string; sentMs: number }[] = []
-  /** Nodes that currently belong to another cluster. */
+  /** The writer skips these nodes, because they currently belong to another cluster. */
   const avoided = new Set<Node>()
   let isStopped = false
   let failures = 0
