@@ -24,9 +24,7 @@ function revisionQuery(cluster: string, ms: number) {
 
 /** Returns the revisions at the given times as decimal strings. Times that are still loading are omitted. */
 export function useRevisionsAt(cluster: string | null, times: readonly number[]): ReadonlyMap<number, string> {
-  const results = useQueries({
-    queries: cluster === null ? [] : times.map((ms) => revisionQuery(cluster, ms)),
-  })
+  const results = useQueries({ queries: cluster === null ? [] : times.map((ms) => revisionQuery(cluster, ms)) })
   const found = new Map<number, string>()
   times.forEach((ms, index) => {
     const revision = results[index]?.data

@@ -75,10 +75,7 @@ export const workloadCountsQuery = (cluster: string) => ({
   meta: { everyMs: SLOW_REFETCH_MS },
 })
 export const useWorkloadCounts = (cluster: string) =>
-  useQuery({
-    ...workloadCountsQuery(cluster),
-    enabled: (useCluster(cluster).data?.coverage.length ?? 0) > 0,
-  })
+  useQuery({ ...workloadCountsQuery(cluster), enabled: (useCluster(cluster).data?.coverage.length ?? 0) > 0 })
 
 /** Searches the current workloads by kind, namespace, name, reason and insights. */
 export const searchWorkloadsQuery = (cluster: string, params: Query<'workloads'>) => ({

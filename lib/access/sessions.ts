@@ -35,12 +35,7 @@ export function createSessions(options: {
   const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>
-    ({
-      path: basePathOf(request) || '/',
-      httpOnly: true,
-      sameSite: 'lax',
-      secure: isHttps(request),
-    }) as const
+    ({ path: basePathOf(request) || '/', httpOnly: true, sameSite: 'lax', secure: isHttps(request) }) as const
 
   return {
     async start(user, request, maxMs = settings.sessionMaxMs) {

@@ -27,8 +27,4 @@ export type SourceItem =
     }
   /** The revision up to which each resource is complete. It can be saved once all earlier items are stored. */
   | { readonly kind: 'frontiers'; readonly frontiers: ReadonlyMap<string, bigint> }
-  | {
-      readonly kind: 'connection'
-      readonly state: 'open' | 'lost'
-      readonly error: ScopeError | null
-    }
+  | { readonly kind: 'connection'; readonly state: 'open' | 'lost'; readonly error: ScopeError | null }

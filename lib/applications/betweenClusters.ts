@@ -43,10 +43,7 @@ function differenceOf(
   after: ClusterSide | null,
 ): NetDescription | null {
   if (before === null || after === null) {
-    return {
-      summary: `only in ${before === null ? second : first}`,
-      significance: 'spec',
-    }
+    return { summary: `only in ${before === null ? second : first}`, significance: 'spec' }
   }
   if (before.fingerprint !== null || after.fingerprint !== null) return betweenRedacted(before, after)
   if (before.object !== null && after.object !== null) return betweenObjects(before.object, after.object)

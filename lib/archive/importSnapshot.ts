@@ -73,9 +73,7 @@ async function checkNotWatched(name: string, reader: StoreReader): Promise<void>
   throw new ScopeError(
     'BAD_SETTING',
     `--cluster: ${name} is a watched cluster. Choose a different name for the archive.`,
-    {
-      subject: 'cluster',
-    },
+    { subject: 'cluster' },
   )
 }
 

@@ -5,12 +5,7 @@ import type { CommandSpec } from './command'
 import type { Source } from './source/source'
 
 export const clusterOption = {
-  cluster: {
-    short: 'c',
-    value: 'NAME',
-    help: 'cluster name (optional if there is only one)',
-    completes: 'cluster',
-  },
+  cluster: { short: 'c', value: 'NAME', help: 'cluster name (optional if there is only one)', completes: 'cluster' },
 } as const satisfies CommandSpec['options']
 
 /** Returns the named cluster, or the only cluster if no name is given. */

@@ -1,12 +1,7 @@
 import { ScopeError } from '../core/errors'
 
 /** The default exit codes. A command documents other meanings in the `exitCodes` of its spec. */
-export const exitCodes = {
-  done: 0,
-  failure: 1,
-  usageError: 2,
-  notFound: 3,
-} as const
+export const exitCodes = { done: 0, failure: 1, usageError: 2, notFound: 3 } as const
 
 export const exitCodeDescriptions: Readonly<Record<number, string>> = {
   [exitCodes.done]: 'success',

@@ -4,10 +4,7 @@ import type { Source } from './source/source'
 import { visibleJson } from './terminal/visibleText'
 
 export const sourceOptions = {
-  server: {
-    value: 'URL',
-    help: 'query a running etcdscope instead of the database (overrides ETCDSCOPE_URL)',
-  },
+  server: { value: 'URL', help: 'query a running etcdscope instead of the database (overrides ETCDSCOPE_URL)' },
   token: {
     value: 'TOKEN',
     help: 'API token for --server (prefer ETCDSCOPE_TOKEN, which is not visible in the process list)',

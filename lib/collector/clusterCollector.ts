@@ -193,11 +193,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     const { scope = null } = settings
     await superviseRecording(
       scope === null ? source : scopedSource(source, scopeFilter(scope, settings.kubernetesPrefixes)),
-      {
-        ...recording,
-        scope,
-        commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
-      },
+      { ...recording, scope, commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs },
     )
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error

@@ -366,13 +366,7 @@ export interface StoreReader
     checkedChanges: number
     checkedValues: number
     /** `toRevision` differs from `revision` if only a range is known. `key` is set if the exact change is known. */
-    firstBad: {
-      epoch: number
-      revision: bigint
-      toRevision: bigint
-      key: Uint8Array | null
-      reason: string
-    } | null
+    firstBad: { epoch: number; revision: bigint; toRevision: bigint; key: Uint8Array | null; reason: string } | null
     /** Null if nothing was purged. */
     purged: { changes: number; lastMs: number } | null
     /** `head` is the newest link's hash in hex. `holdsKnownHead` is null when none was given. */

@@ -28,10 +28,7 @@ export function prepareMatrix(
   response: SeriesResponse | undefined,
   members: readonly NamedMember[],
 ): readonly MatrixRow[] {
-  return members.map((member) => ({
-    member,
-    cells: members.map((peer) => cellOf(response, member, peer)),
-  }))
+  return members.map((member) => ({ member, cells: members.map((peer) => cellOf(response, member, peer)) }))
 }
 
 function cellOf(response: SeriesResponse | undefined, from: NamedMember, to: NamedMember): MatrixCell {

@@ -18,10 +18,9 @@ export function labelsOf(clusters: readonly Cluster[]): readonly LabelValues[] {
     }
   }
   const byText = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]) => (a < b ? -1 : 1)
-  return [...counts].sort(byText).map(([name, values]) => ({
-    name,
-    values: [...values].sort(byText).map(([value, count]) => ({ value, count })),
-  }))
+  return [...counts]
+    .sort(byText)
+    .map(([name, values]) => ({ name, values: [...values].sort(byText).map(([value, count]) => ({ value, count })) }))
 }
 
 export const withLabels = (clusters: readonly Cluster[], labelFilters: readonly string[]): readonly Cluster[] =>

@@ -16,10 +16,7 @@ export function NoHistoryPanel({ cluster }: { cluster: Cluster }) {
         title="Nothing is stored yet"
         action={
           mayTestConnection
-            ? {
-                label: 'Test the connection',
-                onAct: () => goTo(screenHref(cluster.name, 'settings/connect')),
-              }
+            ? { label: 'Test the connection', onAct: () => goTo(screenHref(cluster.name, 'settings/connect')) }
             : undefined
         }
       >

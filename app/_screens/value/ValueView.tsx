@@ -75,10 +75,7 @@ function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
   const tab = tabOf(value.encoding, tabParam)
   const tabs = tabsOf(value.encoding)
   const fetchesRaw = needsRaw(value, tab)
-  const raw = useQuery({
-    ...valueQuery(cluster, name, { at, epoch, raw: true }),
-    enabled: fetchesRaw,
-  })
+  const raw = useQuery({ ...valueQuery(cluster, name, { at, epoch, raw: true }), enabled: fetchesRaw })
   const shown = fetchesRaw ? raw.data : value
   const choose = (next: ValueTab) => setTabParam(next === tabs[0] ? null : next, 'replace')
   return (

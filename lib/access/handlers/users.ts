@@ -38,9 +38,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
     throw new ScopeError(
       'PERMISSION_DENIED',
       "This user's permissions come from identity provider groups. Change the user's groups there.",
-      {
-        subject: 'id',
-      },
+      { subject: 'id' },
     )
   }
   const changed = { ...row, ...body }
@@ -65,9 +63,7 @@ export async function createUserLink(
   throw new ScopeError(
     'PERMISSION_DENIED',
     'This user signs in through an identity provider and has no etcdscope password.',
-    {
-      subject: 'id',
-    },
+    { subject: 'id' },
   )
 }
 

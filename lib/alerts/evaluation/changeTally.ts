@@ -57,9 +57,7 @@ export class ChangeTally {
       throw new ScopeError(
         'BAD_REQUEST',
         `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
-        {
-          subject: 'measure',
-        },
+        { subject: 'measure' },
       )
     }
     const found = [...this.#counts.values()].map(({ labels, count, details }) => ({ labels, value: count, details }))

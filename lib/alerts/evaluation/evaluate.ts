@@ -26,9 +26,7 @@ export function evaluate(expression: AlertExpression, view: View): readonly Meas
     throw new ScopeError(
       'BAD_REQUEST',
       `The measure returns ${values.length} series, but the limit is ${seriesLimit}.`,
-      {
-        subject: 'measure',
-      },
+      { subject: 'measure' },
     )
   }
   return values

@@ -74,9 +74,7 @@ export class FileScanner {
         throw new ScopeError(
           'BAD_SETTING',
           `${this.#file}, line ${this.#line}: ${error.message}. Nothing was imported.`,
-          {
-            subject: 'FILE',
-          },
+          { subject: 'FILE' },
         )
       }
     }

@@ -20,8 +20,5 @@ export const intersect = (a: Interval, b: Interval): Interval => ({
 export const spanOf = (intervals: readonly Interval[]): Interval =>
   intervals.reduce(
     (span, one) => ({ fromMs: Math.min(span.fromMs, one.fromMs), toMs: Math.max(span.toMs, one.toMs) }),
-    {
-      fromMs: Number.POSITIVE_INFINITY,
-      toMs: Number.NEGATIVE_INFINITY,
-    },
+    { fromMs: Number.POSITIVE_INFINITY, toMs: Number.NEGATIVE_INFINITY },
   )

@@ -67,12 +67,7 @@ function checkTarget(to: string, sourcePath: string, force: boolean): void {
 
 /** The internal command that `backup` and `migrate-store` run in a child process. */
 export const copy = command(
-  {
-    name: '__copy',
-    summary: 'copy a database',
-    examples: [],
-    hidden: true,
-  },
+  { name: '__copy', summary: 'copy a database', examples: [], hidden: true },
   async (_, { env }) => {
     const { copyDatabase: copyRecord } = await import('../../store')
     await copyRecord({ databaseUrl: env.ETCDSCOPE_COPY_FROM ?? '', to: env.ETCDSCOPE_COPY_TO ?? '' })

@@ -38,9 +38,7 @@ export const changes = queryCommand(
     about:
       'Status updates and heartbeats are hidden unless you use --all, --search or a prefix. All clusters are ' +
       'included by default, but --follow works on one cluster. JSON output has one change per line.',
-    arguments: {
-      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
-    },
+    arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       follow: { short: 'f', help: 'stream new changes until you press Ctrl+C' },
       all: { short: 'a', help: 'include status updates and heartbeats' },
@@ -114,12 +112,7 @@ export const changes = queryCommand(
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  {
-    head: 'BY',
-    text: authorOrManager,
-    wideOnly: true,
-    minWidth: 9,
-  },
+  { head: 'BY', text: authorOrManager, wideOnly: true, minWidth: 9 },
   { head: 'OBJECT', text: formatObject, minWidth: 20, cut: 'start' },
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]

@@ -15,9 +15,7 @@ export const compare = queryCommand(
     about:
       'Keys with equal values are omitted, even if they changed in between. Between clusters, fields set by ' +
       'the API server and controllers are ignored. JSON output has one key per line.',
-    arguments: {
-      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
-    },
+    arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       from: {
         value: 'REV|TIME',

@@ -34,9 +34,7 @@ export const get = queryCommand(
       throw new ScopeError(
         'BAD_REQUEST',
         '--raw output can contain terminal control characters. Redirect it to a file or a pipe.',
-        {
-          subject: '--raw',
-        },
+        { subject: '--raw' },
       )
     }
     const { name } = await chosenCluster(source, cluster)

@@ -10,9 +10,7 @@ export const keys = queryCommand(
   {
     name: 'keys',
     summary: 'list current or past keys under a prefix',
-    arguments: {
-      prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
-    },
+    arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       recursive: { short: 'R', help: 'list all keys instead of only the next level' },

@@ -35,10 +35,7 @@ export const status = queryCommand(
   {
     name: 'status',
     summary: 'show cluster health, recording state and firing alerts',
-    options: {
-      ...clusterOption,
-      check: { help: 'exit with code 1 if a cluster needs attention' },
-    },
+    options: { ...clusterOption, check: { help: 'exit with code 1 if a cluster needs attention' } },
     examples: [
       { line: 'etcdscope status', description: 'show the status of all clusters' },
       {

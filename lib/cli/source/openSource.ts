@@ -27,7 +27,5 @@ export async function openSource({ server, token }: SourceFlags, { env, abort }:
 function baseUrlOf(input: string): string {
   const url = /^https?:\/\//i.test(input) ? input : `http://${input}`
   if (URL.canParse(url) && new URL(url).search === '') return url.replace(/\/+$/, '')
-  throw new ScopeError('BAD_REQUEST', '--server must be a URL such as http://localhost:4380.', {
-    subject: '--server',
-  })
+  throw new ScopeError('BAD_REQUEST', '--server must be a URL such as http://localhost:4380.', { subject: '--server' })
 }

@@ -63,12 +63,7 @@ export async function resync(
 
   // If only one revision was missed, the difference contains all of it, so there is no gap.
   const isComplete = pinned === cursor.revision + 1n
-  const gap = {
-    fromRevision: cursor.revision + 1n,
-    toRevision: pinned,
-    reason,
-    atMs: context.nowMs(),
-  }
+  const gap = { fromRevision: cursor.revision + 1n, toRevision: pinned, reason, atMs: context.nowMs() }
   await writer.finishResync(cluster, cursor.epoch, ownership, { through: pinned, gap: isComplete ? null : gap })
   return null
 }

@@ -49,11 +49,7 @@ function readPems(files: TlsFiles, folder: string): Pick<TlsSettings, 'ca' | 'ce
     const subject = files.key?.subject ?? ''
     throw badSetting(subject, `${subject} does not match the certificate.`)
   }
-  return {
-    ca: ca?.pem ?? null,
-    cert: cert?.pem ?? null,
-    key: key?.pem ?? null,
-  }
+  return { ca: ca?.pem ?? null, cert: cert?.pem ?? null, key: key?.pem ?? null }
 }
 
 /** Reads a certificate or a bundle as PEM. DER is converted. */

@@ -25,12 +25,7 @@ export const labelMatcher = z
   .check(({ value: { op, value }, issues }) => {
     const fault = op === '=~' || op === '!~' ? regexError(value) : null
     if (fault === null) return
-    issues.push({
-      code: 'custom',
-      path: ['value'],
-      input: value,
-      message: `invalid regular expression: ${fault}`,
-    })
+    issues.push({ code: 'custom', path: ['value'], input: value, message: `invalid regular expression: ${fault}` })
   })
 export type LabelMatcher = z.infer<typeof labelMatcher>
 

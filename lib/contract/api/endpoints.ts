@@ -425,13 +425,7 @@ export const endpoints = {
     response: ruleCodeResponse,
   },
   grafanaDashboard: textEndpoint(routes.grafanaDashboard, 'Get a Grafana dashboard for /metrics', 'application/json'),
-  alertRule: {
-    ...routes.alertRule,
-    ...json,
-    summary: 'Get an alert rule',
-    params: ruleParams,
-    response: alertRule,
-  },
+  alertRule: { ...routes.alertRule, ...json, summary: 'Get an alert rule', params: ruleParams, response: alertRule },
   changeAlertRule: {
     ...routes.changeAlertRule,
     ...json,
@@ -484,13 +478,7 @@ export const endpoints = {
     body: silenceInput,
     response: silence,
   },
-  silence: {
-    ...routes.silence,
-    ...json,
-    summary: 'Get a silence',
-    params: silenceParams,
-    response: silence,
-  },
+  silence: { ...routes.silence, ...json, summary: 'Get a silence', params: silenceParams, response: silence },
   changeSilence: {
     ...routes.changeSilence,
     ...json,
@@ -515,13 +503,7 @@ export const endpoints = {
     body: channelInput,
     response: channel,
   },
-  channel: {
-    ...routes.channel,
-    ...json,
-    summary: 'Get a channel',
-    params: channelParams,
-    response: channel,
-  },
+  channel: { ...routes.channel, ...json, summary: 'Get a channel', params: channelParams, response: channel },
   changeChannel: {
     ...routes.changeChannel,
     ...json,
@@ -593,13 +575,7 @@ export const endpoints = {
     body: signInInput,
     response: done,
   },
-  signOut: {
-    ...routes.signOut,
-    ...json,
-    summary: 'Sign out of the current session',
-    params: none,
-    response: done,
-  },
+  signOut: { ...routes.signOut, ...json, summary: 'Sign out of the current session', params: none, response: done },
   signInWithLink: {
     ...routes.signInWithLink,
     ...json,

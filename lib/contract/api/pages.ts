@@ -122,10 +122,7 @@ export function causeHref(
   const { kind, namespace, name, prefix, resource, member, application } = alert.labels
   if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), label: 'Leaders' }
   if (kind !== undefined && name !== undefined) {
-    return {
-      href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })),
-      label: kind,
-    }
+    return { href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })), label: kind }
   }
   if (resource !== undefined) {
     return { href: screenHref(cluster, 'history', { resource, namespace, name }), label: 'Changes' }

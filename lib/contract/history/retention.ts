@@ -58,12 +58,7 @@ const classUsage = z.object({
 })
 
 /** Retention has pruned this class up to `revision`. Only the versions still current there are sure to remain. */
-export const retentionHorizon = z.object({
-  epoch: z.number().int(),
-  class: retentionClass,
-  revision: int64,
-  at: time,
-})
+export const retentionHorizon = z.object({ epoch: z.number().int(), class: retentionClass, revision: int64, at: time })
 export type RetentionHorizon = z.infer<typeof retentionHorizon>
 
 /** Tells clients which part of a result retention may have removed. Empty if nothing was pruned. */

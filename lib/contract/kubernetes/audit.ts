@@ -31,10 +31,7 @@ export const certainty = z
       'oneOf: requests from several users fit.',
   )
 
-export const authorQuery = z.object({
-  revision: revisionParam,
-  epoch: z.coerce.number().int().min(1).optional(),
-})
+export const authorQuery = z.object({ revision: revisionParam, epoch: z.coerce.number().int().min(1).optional() })
 
 export const authorResponse = z.object({
   known: z.boolean().describe('Whether any audit events have been ingested for this cluster.'),

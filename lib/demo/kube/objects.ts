@@ -220,11 +220,7 @@ export interface CronJob extends KubeObject {
     successfulJobsHistoryLimit: number
     failedJobsHistoryLimit: number
   }
-  status: {
-    active?: Record<string, unknown>[]
-    lastScheduleTime?: string
-    lastSuccessfulTime?: string
-  }
+  status: { active?: Record<string, unknown>[]; lastScheduleTime?: string; lastSuccessfulTime?: string }
 }
 
 export interface Service extends KubeObject {

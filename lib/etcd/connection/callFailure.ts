@@ -122,9 +122,7 @@ export function explainErrorResponse({
     return new ScopeError(
       'UNAUTHENTICATED',
       `Authentication failed for user ${user} at ${at}: invalid user name or password.`,
-      {
-        subject: 'ETCDCTL_PASSWORD',
-      },
+      { subject: 'ETCDCTL_PASSWORD' },
     )
   }
   if (isStaleToken(error) && !user) {

@@ -14,9 +14,7 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
     throw new ScopeError(
       'BAD_SETTING',
       'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.',
-      {
-        subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT',
-      },
+      { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' },
     )
   }
   try {

@@ -18,9 +18,7 @@ export function parseEndpoint(url: string): Endpoint {
     throw new ScopeError(
       'BAD_SETTING',
       `The endpoint "${url}" is not valid. Use http://host:port or https://host:port.`,
-      {
-        subject: 'ETCDCTL_ENDPOINTS',
-      },
+      { subject: 'ETCDCTL_ENDPOINTS' },
     )
   }
   const secure = parsed.protocol === 'https:'

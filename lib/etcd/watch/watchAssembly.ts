@@ -212,9 +212,7 @@ export class WatchAssembly {
     this.#segments.push(segment)
     this.#byId.set(watchId, segment)
     if (end !== null) this.#frontier = end
-    this.#out.send({
-      create: { ...wholeKeyspace, startRevision: from, progressNotify: false, fragment, watchId },
-    })
+    this.#out.send({ create: { ...wholeKeyspace, startRevision: from, progressNotify: false, fragment, watchId } })
     return segment
   }
 

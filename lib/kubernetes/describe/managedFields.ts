@@ -19,18 +19,20 @@ export interface ManagerEntry {
 export function managersOf(object: JsonObject): ManagerEntry[] {
   const metadata = object.metadata
   if (!isJsonObject(metadata) || !Array.isArray(metadata.managedFields)) return []
-  return metadata.managedFields.filter(isJsonObject).map((entry) => ({
-    manager: textOf(entry.manager),
-    operation: textOf(entry.operation),
-    subresource: textOf(entry.subresource),
-    time: textOf(entry.time),
-    fields:
-      typeof entry.fieldsV1 === 'string'
-        ? entry.fieldsV1
-        : entry.fieldsV1 === undefined
-          ? ''
-          : stringifyExactJson(entry.fieldsV1),
-  }))
+  return metadata.managedFields
+    .filter(isJsonObject)
+    .map((entry) => ({
+      manager: textOf(entry.manager),
+      operation: textOf(entry.operation),
+      subresource: textOf(entry.subresource),
+      time: textOf(entry.time),
+      fields:
+        typeof entry.fieldsV1 === 'string'
+          ? entry.fieldsV1
+          : entry.fieldsV1 === undefined
+            ? ''
+            : stringifyExactJson(entry.fieldsV1),
+    }))
 }
 
 function textOf(value: unknown): string {

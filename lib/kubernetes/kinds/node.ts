@@ -5,7 +5,5 @@ export const node: Kind = {
   resource: 'nodes',
   groups: [''],
   listing: 'never',
-  facts: ({ conditions }) => ({
-    nodeReady: conditions.some((one) => one.type === 'Ready' && one.status === 'True'),
-  }),
+  facts: ({ conditions }) => ({ nodeReady: conditions.some((one) => one.type === 'Ready' && one.status === 'True') }),
 }

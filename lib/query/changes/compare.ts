@@ -27,10 +27,7 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   const cluster = await clusterOf(scope, input.cluster)
   const cursor = readCursor(input.cursor, 'compare', cursorShape)
   const between = cursor
-    ? {
-        from: { epoch: cursor[0], revision: BigInt(cursor[1]) },
-        to: { epoch: cursor[2], revision: BigInt(cursor[3]) },
-      }
+    ? { from: { epoch: cursor[0], revision: BigInt(cursor[1]) }, to: { epoch: cursor[2], revision: BigInt(cursor[3]) } }
     : await resolveEnds(scope, cluster, input)
   const { rows, nextKey } = await scope.reader.differences(cluster, between, prefixRange(prefixOf(input)), {
     limit: input.limit,

@@ -59,10 +59,7 @@ export async function electedLeases(
       { from: all.from, to: nodes.from },
       { from: nodes.to, to: all.to },
     ]) {
-      const keys = await scope.reader.keysAt(cluster, epoch, revision, range, {
-        limit: leasesLimit,
-        afterKey: null,
-      })
+      const keys = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: leasesLimit, afterKey: null })
       const rows = await Promise.all(
         keys.map(({ key, modRevision }) => scope.reader.valueAt(cluster, epoch, key, modRevision)),
       )

@@ -20,13 +20,15 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     fromRevision <= (filter.toRevision ?? fromRevision) &&
     Math.max(atMs, afterMs ?? atMs) >= fromMs &&
     (beforeMs ?? toMs) <= toMs
-  const gaps = cluster.gaps.filter(inRange).map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) => ({
-    epoch,
-    fromRevision: String(fromRevision),
-    toRevision: String(toRevision),
-    reason,
-    keyPrefixes: keyPrefixes ?? null,
-  }))
+  const gaps = cluster.gaps
+    .filter(inRange)
+    .map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) => ({
+      epoch,
+      fromRevision: String(fromRevision),
+      toRevision: String(toRevision),
+      reason,
+      keyPrefixes: keyPrefixes ?? null,
+    }))
 
   const snapshot = snapshotOf(cluster, scope.nowMs)
   const firstMs = cluster.epochs[0]?.firstMs ?? null

@@ -40,9 +40,7 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<Re
     throw new ScopeError(
       'BAD_REQUEST',
       `agg of a ${metric.kind} must be one of ${aggregationsOf[metric.kind].join(', ')}.`,
-      {
-        subject: 'agg',
-      },
+      { subject: 'agg' },
     )
   }
   const query = { metric: input.metric, agg, matches, byMember: input.by === 'member', ...grid }
@@ -64,9 +62,7 @@ async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof cluster
   throw new ScopeError(
     'BAD_REQUEST',
     `metric ${JSON.stringify(name)} is not recorded. The metrics endpoint lists the recorded metrics.`,
-    {
-      subject: 'metric',
-    },
+    { subject: 'metric' },
   )
 }
 

@@ -99,9 +99,7 @@ export async function namespaceSelections(
     throw new ScopeError(
       'NOT_FOUND',
       `No objects are recorded in namespace ${namespace} at revision ${point.revision}.`,
-      {
-        subject: 'namespace',
-      },
+      { subject: 'namespace' },
     )
   }
   const namespaceKey = prefixRange(`${prefix}namespaces/${namespace}`)

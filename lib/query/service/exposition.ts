@@ -234,10 +234,9 @@ function processFamilies(scope: Scope, context: ServerContext): Family[] {
       'counter',
       'API requests by endpoint and HTTP status.',
       [
-        ...context.requests.list().map(({ endpoint, status, count }) => ({
-          labels: { endpoint, status: String(status) },
-          value: count,
-        })),
+        ...context.requests
+          .list()
+          .map(({ endpoint, status, count }) => ({ labels: { endpoint, status: String(status) }, value: count })),
       ],
       ['endpoint', 'status'],
     ),

@@ -67,14 +67,7 @@ export async function workloadItems(
 }
 
 export function identityOf({ kind, group, resource, namespace, name, key }: Omit<TrackedRow, 'step' | 'keyId'>) {
-  return {
-    kind,
-    group,
-    resource: resource ?? '',
-    namespace,
-    name: name ?? '',
-    key: Buffer.from(key).toString('utf8'),
-  }
+  return { kind, group, resource: resource ?? '', namespace, name: name ?? '', key: Buffer.from(key).toString('utf8') }
 }
 
 export function stepReplicaCounts({ desired, current, updated, ready, available }: WorkloadStepRow) {

@@ -36,12 +36,7 @@ export const rangeRequest = {
   minCreateRevision: one(12, 'int64'),
   maxCreateRevision: one(13, 'int64'),
 }
-export const rangeResponse = {
-  ...withHeader,
-  kvs: many(2, keyValue),
-  more: one(3, 'bool'),
-  count: one(4, 'int64'),
-}
+export const rangeResponse = { ...withHeader, kvs: many(2, keyValue), more: one(3, 'bool'), count: one(4, 'int64') }
 export const putRequest = {
   key: one(1, 'bytes'),
   value: one(2, 'bytes'),

@@ -38,10 +38,7 @@ export function packSummaries(texts: readonly (readonly [id: number, text: strin
 
 /** Throws if the bytes are corrupt. */
 export function unpackSummaries(packed: Uint8Array): SummaryPage {
-  const bytes = inflateRawSync(packed, {
-    maxOutputLength: maxPageBytes,
-    chunkSize: 64 + expectedRatio * packed.length,
-  })
+  const bytes = inflateRawSync(packed, { maxOutputLength: maxPageBytes, chunkSize: 64 + expectedRatio * packed.length })
   const count = readVarint(bytes, 0)
   const ids: number[] = []
   /** The start offset of each text, followed by the end of the last one. */

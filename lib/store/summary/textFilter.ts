@@ -50,10 +50,9 @@ export function filterBits(needle: string): FilterBit[] {
     if (at === 1 && needle.length === 2) entries.add(bigramHash(last))
     if (at >= 2) entries.add(trigramHash(last))
   }
-  return [...entries].reverse().map((entry) => ({
-    byte: entry >> 3,
-    among: everyByte.filter((byte) => (byte & (1 << (entry & 7))) !== 0),
-  }))
+  return [...entries]
+    .reverse()
+    .map((entry) => ({ byte: entry >> 3, among: everyByte.filter((byte) => (byte & (1 << (entry & 7))) !== 0) }))
 }
 
 /** These hash the last two or three bytes of a rolling four-byte window. */

@@ -69,12 +69,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
         </div>
       ),
     },
-    {
-      id: 'test',
-      head: 'Test',
-      width: '92px',
-      cell: (channel) => <TestButton channel={channel} compact />,
-    },
+    { id: 'test', head: 'Test', width: '92px', cell: (channel) => <TestButton channel={channel} compact /> },
   ]
 }
 

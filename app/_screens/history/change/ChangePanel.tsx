@@ -76,12 +76,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   const before = String(BigInt(change.revision) - 1n)
-  const diff = useDiff(cluster, {
-    ...keyParams(change),
-    from: before,
-    to: change.revision,
-    epoch: change.epoch,
-  })
+  const diff = useDiff(cluster, { ...keyParams(change), from: before, to: change.revision, epoch: change.epoch })
   const result = diff.isPlaceholderData ? undefined : diff.data
   const { kind, name, where } = objectNameParts(change)
   const from = result?.from.revision ?? null

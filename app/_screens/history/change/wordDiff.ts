@@ -34,10 +34,7 @@ export function lineWordDiff(before: string, after: string): WordDiff {
   }
   const cut = (text: string) => text.slice(start, start + MAX_RENDERED_CHARS)
   const words = wordDiff(cut(before), cut(after))
-  return {
-    before: [...lead, ...words.before, ...tail(before)],
-    after: [...lead, ...words.after, ...tail(after)],
-  }
+  return { before: [...lead, ...words.before, ...tail(before)], after: [...lead, ...words.after, ...tail(after)] }
 }
 
 function commonPrefixLength(a: string, b: string): number {

@@ -44,11 +44,7 @@ export function selectVersionPair(
   // A hand-written link may have the two versions in the wrong order.
   const isReversed = !missing && requested.from < requested.to
   const [to, from] = isReversed ? [requested.from, requested.to] : [requested.to, requested.from]
-  return {
-    to: versions[to] ?? null,
-    from: versions[from] ?? null,
-    missing,
-  }
+  return { to: versions[to] ?? null, from: versions[from] ?? null, missing }
 }
 
 export type End = 'from' | 'to'

@@ -35,9 +35,7 @@ const kubeconfigCommand = 'ETCDSCOPE_KUBECONFIG=~/.kube/config npm start'
 export function ConnectScreen() {
   const refusal = useDenialReason('checkConnection')
   const [draft, setDraft] = useState(empty)
-  const check = useMutation({
-    mutationFn: (body: ConnectionInput) => request('checkConnection', { body }),
-  })
+  const check = useMutation({ mutationFn: (body: ConnectionInput) => request('checkConnection', { body }) })
   const watched = (useClusters().data ?? []).filter(({ source, state }) => source === 'etcd' && state !== 'archived')
   const problem = check.error instanceof ApiProblem ? check.error : null
   const isFormError = check.error !== null && !fields.some(({ name }) => errorForField(problem, name) !== null)

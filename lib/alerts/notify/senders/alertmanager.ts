@@ -24,10 +24,7 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
       {
         url: alertsUrl(url),
         body: JSON.stringify(alerts.slice(from, from + alertsPerRequest)),
-        headers: {
-          'idempotency-key': key,
-          ...authorization(channel.target),
-        },
+        headers: { 'idempotency-key': key, ...authorization(channel.target) },
       },
       network,
     )
@@ -56,10 +53,7 @@ function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
   const runbookUrl = runbookUrlOf(externalUrl, alert)
   return {
     labels: nonEmpty(alert.labels),
-    annotations: nonEmpty({
-      ...annotationsOf(alert),
-      ...(runbookUrl === null ? {} : { runbook_url: runbookUrl }),
-    }),
+    annotations: nonEmpty({ ...annotationsOf(alert), ...(runbookUrl === null ? {} : { runbook_url: runbookUrl }) }),
     startsAt: isoOf(alert.startsMs),
     endsAt: isoOf(alert.firing ? nowMs + validForMs : (alert.endsMs ?? nowMs)),
     generatorURL: alertUrl(externalUrl, alert),

@@ -66,10 +66,7 @@ const inPhase = (phase: string) => int(`count(CASE WHEN phase = '${phase}' THEN 
 function filterOf(
   { dialect }: Statements,
   { within, phases, clusterId, rule, severity }: AlertFilter,
-): {
-  where: string[]
-  values: unknown[]
-} {
+): { where: string[]; values: unknown[] } {
   const where: string[] = []
   const values: unknown[] = []
   for (const [expression, allowed] of [

@@ -26,9 +26,7 @@ export function databasePath(databaseUrl: string): string {
       throw new ScopeError(
         'BAD_SETTING',
         `DATABASE_URL: the scheme "${scheme}:" is not supported. Use file:<path> or postgresql://.`,
-        {
-          subject: 'DATABASE_URL',
-        },
+        { subject: 'DATABASE_URL' },
       )
     }
     return resolve(databaseUrl)

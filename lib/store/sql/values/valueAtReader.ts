@@ -64,9 +64,7 @@ export function createValueAt(parts: {
       throw new ScopeError(
         'INTERNAL',
         `The value at revision ${change.revision} cannot be read: ${errorMessage(error)}`,
-        {
-          cause: error,
-        },
+        { cause: error },
       )
     }
   }

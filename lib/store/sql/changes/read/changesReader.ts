@@ -141,10 +141,7 @@ export function createChangesReader(parts: {
 function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unknown[] } {
   if (span.after === null) return { sql: '', values: [] }
   const beyond = order === 'desc' ? '<' : '>'
-  return {
-    sql: `AND (c.revision, c.ordinal) ${beyond} (?, ?)`,
-    values: [span.after.revision, span.after.ordinal],
-  }
+  return { sql: `AND (c.revision, c.ordinal) ${beyond} (?, ?)`, values: [span.after.revision, span.after.ordinal] }
 }
 
 async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {

@@ -36,13 +36,7 @@ const changeRows: Insert = {
 
 export function createChangeRowWriter(
   statements: Statements,
-  parts: {
-    keys: KeyWriter
-    labels: LabelWriter
-    summaries: SummaryWriter
-    values: ValueWriter
-    tally: ActivityTally
-  },
+  parts: { keys: KeyWriter; labels: LabelWriter; summaries: SummaryWriter; values: ValueWriter; tally: ActivityTally },
 ): ChangeRowWriter {
   const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
