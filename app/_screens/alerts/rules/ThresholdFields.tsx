@@ -81,7 +81,7 @@ function formatPendingPeriod(ms: number): string {
 
 /** Parses a pending period such as "10 min", "1 h 30 min", "90s" or "0". */
 function parsePendingPeriod(text: string): number | null {
-  const parts = [...text.trim().matchAll(/(\d+)\s*(min|ms|s|m|h|d|days?)?\s*/gi)]
+  const parts = [...text.trim().matchAll(/(\d+)\s*(min|ms|s|m|h|days?|d)?\s*/gi)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text.trim()) return null
   let total = 0
   for (const [, amount = '', unit = 's'] of parts) {
