@@ -126,6 +126,8 @@ export interface Endpoint<
 const none = z.object({})
 const clusterParams = z.object({ cluster: clusterName })
 const range = { from: instantParam.default('-24h'), to: instantParam.default('now') }
+/** Defaults for JSON endpoints without query parameters. */
+const json = { query: none, produces: 'application/json' } as const
 
 function jsonEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   route: Route,
@@ -145,6 +147,27 @@ function clusterEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   return { ...route, summary, params: clusterParams, query, response, produces: 'application/json' }
 }
 
+/** An endpoint for the item that its path parameters identify. */
+function itemEndpoint<P extends z.ZodObject, A extends z.ZodType>(
+  route: Route,
+  summary: string,
+  params: P,
+  response: A,
+) {
+  return { ...route, ...json, summary, params, response } as const
+}
+
+/** An endpoint that takes a JSON request body. */
+function bodyEndpoint<P extends z.ZodObject, B extends z.ZodType, A extends z.ZodType>(
+  route: Route,
+  summary: string,
+  params: P,
+  body: B,
+  response: A,
+) {
+  return { ...route, ...json, summary, params, body, response } as const
+}
+
 function textEndpoint(
   route: Route,
   summary: string,
@@ -160,8 +183,6 @@ const userParams = z.object({ id: z.string().min(1).max(100) })
 const tokenParams = z.object({ id: z.string().min(1).max(100) })
 const channelParams = z.object({ id: z.string().min(1).max(200) })
 const done = z.object({ done: z.literal(true) })
-/** Defaults for JSON endpoints without query parameters. */
-const json = { query: none, produces: 'application/json' } as const
 
 export const leaderChangesQuery = z.object(range)
 export const memberStatesQuery = z.object(range)
@@ -222,18 +243,21 @@ export const endpoints = {
   ),
   cluster: clusterEndpoint(routes.cluster, 'Get a cluster', none, cluster),
   renameCluster: {
-    ...routes.renameCluster,
     ...clusterEndpoint(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
     body: renameClusterInput,
   },
-  archiveCluster: {
-    ...routes.archiveCluster,
-    ...clusterEndpoint(routes.archiveCluster, 'Archive a cluster that is no longer configured', none, clusterChanged),
-  },
-  deleteCluster: {
-    ...routes.deleteCluster,
-    ...clusterEndpoint(routes.deleteCluster, 'Delete a cluster and its history', deleteClusterQuery, clusterChanged),
-  },
+  archiveCluster: clusterEndpoint(
+    routes.archiveCluster,
+    'Archive a cluster that is no longer configured',
+    none,
+    clusterChanged,
+  ),
+  deleteCluster: clusterEndpoint(
+    routes.deleteCluster,
+    'Delete a cluster and its history',
+    deleteClusterQuery,
+    clusterChanged,
+  ),
   members: clusterEndpoint(routes.members, 'List cluster members', none, pageOf(member)),
   memberStates: clusterEndpoint(
     routes.memberStates,
@@ -372,38 +396,25 @@ export const endpoints = {
     response: auditEventsResponse,
   },
   alerts: jsonEndpoint(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),
-  alert: { ...routes.alert, ...json, summary: 'Get an active or resolved alert', params: alertParams, response: alert },
+  alert: itemEndpoint(routes.alert, 'Get an active or resolved alert', alertParams, alert),
   alertHistory: jsonEndpoint(
     routes.alertHistory,
     'List alert state transitions, newest first',
     alertHistoryQuery,
     pageOf(alertEvent),
   ),
-  acknowledgeAlert: {
-    ...routes.acknowledgeAlert,
-    ...json,
-    summary: 'Acknowledge an alert',
-    params: alertParams,
-    body: acknowledgeInput,
-    response: alert,
-  },
+  acknowledgeAlert: bodyEndpoint(routes.acknowledgeAlert, 'Acknowledge an alert', alertParams, acknowledgeInput, alert),
   alertRules: jsonEndpoint(routes.alertRules, 'List alert rules by name', alertRulesQuery, pageOf(alertRule)),
-  createAlertRule: {
-    ...routes.createAlertRule,
-    ...json,
-    summary: 'Create an alert rule',
-    params: none,
-    body: alertRuleInput,
-    response: alertRule,
-  },
+  createAlertRule: bodyEndpoint(routes.createAlertRule, 'Create an alert rule', none, alertRuleInput, alertRule),
   backtestAlertRule: {
-    ...routes.backtestAlertRule,
-    ...json,
+    ...bodyEndpoint(
+      routes.backtestAlertRule,
+      'Backtest a saved or draft rule against recorded data',
+      none,
+      backtestInput,
+      backtestResponse,
+    ),
     slotPool: 'costly',
-    summary: 'Backtest a saved or draft rule against recorded data',
-    params: none,
-    body: backtestInput,
-    response: backtestResponse,
   },
   alertRuleFile: textEndpoint(
     routes.alertRuleFile,
@@ -416,31 +427,28 @@ export const endpoints = {
     'Export custom and edited rules in the configuration file format',
     'application/yaml',
   ),
-  importAlertRules: {
-    ...routes.importAlertRules,
-    ...json,
-    summary: 'Import rules atomically from the configuration file format',
-    params: none,
-    body: ruleCodeInput,
-    response: ruleCodeResponse,
-  },
+  importAlertRules: bodyEndpoint(
+    routes.importAlertRules,
+    'Import rules atomically from the configuration file format',
+    none,
+    ruleCodeInput,
+    ruleCodeResponse,
+  ),
   grafanaDashboard: textEndpoint(routes.grafanaDashboard, 'Get a Grafana dashboard for /metrics', 'application/json'),
-  alertRule: { ...routes.alertRule, ...json, summary: 'Get an alert rule', params: ruleParams, response: alertRule },
-  changeAlertRule: {
-    ...routes.changeAlertRule,
-    ...json,
-    summary: 'Update an alert rule (built-in rules cannot be renamed)',
-    params: ruleParams,
-    body: alertRuleInput,
-    response: alertRule,
-  },
-  deleteAlertRule: {
-    ...routes.deleteAlertRule,
-    ...json,
-    summary: 'Delete a custom rule, or reset a built-in rule and return it',
-    params: ruleParams,
-    response: z.object({ rule: alertRule.nullable() }),
-  },
+  alertRule: itemEndpoint(routes.alertRule, 'Get an alert rule', ruleParams, alertRule),
+  changeAlertRule: bodyEndpoint(
+    routes.changeAlertRule,
+    'Update an alert rule (built-in rules cannot be renamed)',
+    ruleParams,
+    alertRuleInput,
+    alertRule,
+  ),
+  deleteAlertRule: itemEndpoint(
+    routes.deleteAlertRule,
+    'Delete a custom rule, or reset a built-in rule and return it',
+    ruleParams,
+    z.object({ rule: alertRule.nullable() }),
+  ),
   releases: clusterEndpoint(routes.releases, 'List the revisions of Helm releases', none, releasesResponse),
   release: clusterEndpoint(
     routes.release,
@@ -470,75 +478,53 @@ export const endpoints = {
     workloadSummaryResponse,
   ),
   silences: jsonEndpoint(routes.silences, 'List silences, latest end time first', silencesQuery, pageOf(silence)),
-  createSilence: {
-    ...routes.createSilence,
-    ...json,
-    summary: 'Create a silence',
-    params: none,
-    body: silenceInput,
-    response: silence,
-  },
-  silence: { ...routes.silence, ...json, summary: 'Get a silence', params: silenceParams, response: silence },
-  changeSilence: {
-    ...routes.changeSilence,
-    ...json,
-    summary: 'Update a silence',
-    params: silenceParams,
-    body: silenceInput,
-    response: silence,
-  },
-  deleteSilence: {
-    ...routes.deleteSilence,
-    ...json,
-    summary: 'Expire and return an active silence, or delete a pending or expired one',
-    params: silenceParams,
-    response: z.object({ silence: silence.nullable() }),
-  },
+  createSilence: bodyEndpoint(routes.createSilence, 'Create a silence', none, silenceInput, silence),
+  silence: itemEndpoint(routes.silence, 'Get a silence', silenceParams, silence),
+  changeSilence: bodyEndpoint(routes.changeSilence, 'Update a silence', silenceParams, silenceInput, silence),
+  deleteSilence: itemEndpoint(
+    routes.deleteSilence,
+    'Expire and return an active silence, or delete a pending or expired one',
+    silenceParams,
+    z.object({ silence: silence.nullable() }),
+  ),
   channels: jsonEndpoint(routes.channels, 'List channels and their delivery status by name', none, pageOf(channel)),
-  createChannel: {
-    ...routes.createChannel,
-    ...json,
-    summary: 'Create a channel (secrets are encrypted and never returned)',
-    params: none,
-    body: channelInput,
-    response: channel,
-  },
-  channel: { ...routes.channel, ...json, summary: 'Get a channel', params: channelParams, response: channel },
-  changeChannel: {
-    ...routes.changeChannel,
-    ...json,
-    summary: 'Update a channel (omitted secrets are kept)',
-    params: channelParams,
-    body: channelInput,
-    response: channel,
-  },
-  deleteChannel: {
-    ...routes.deleteChannel,
-    ...json,
-    summary: 'Delete a channel and its queued notifications',
-    params: channelParams,
-    response: z.object({ deleted: z.literal(true) }),
-  },
-  testChannel: {
-    ...routes.testChannel,
-    ...json,
-    summary: 'Send a test notification and return the result',
-    params: channelParams,
-    response: channelTestResponse,
-  },
+  createChannel: bodyEndpoint(
+    routes.createChannel,
+    'Create a channel (secrets are encrypted and never returned)',
+    none,
+    channelInput,
+    channel,
+  ),
+  channel: itemEndpoint(routes.channel, 'Get a channel', channelParams, channel),
+  changeChannel: bodyEndpoint(
+    routes.changeChannel,
+    'Update a channel (omitted secrets are kept)',
+    channelParams,
+    channelInput,
+    channel,
+  ),
+  deleteChannel: itemEndpoint(
+    routes.deleteChannel,
+    'Delete a channel and its queued notifications',
+    channelParams,
+    z.object({ deleted: z.literal(true) }),
+  ),
+  testChannel: itemEndpoint(
+    routes.testChannel,
+    'Send a test notification and return the result',
+    channelParams,
+    channelTestResponse,
+  ),
   verify: {
-    ...routes.verify,
     ...clusterEndpoint(routes.verify, 'Verify the integrity of the recorded history', verifyQuery, verifyResponse),
     slotPool: 'costly',
   },
   retention: clusterEndpoint(routes.retention, 'Get the retention policy and storage usage', none, retentionResponse),
   setRetention: {
-    ...routes.setRetention,
     ...clusterEndpoint(routes.setRetention, 'Set the retention policy', none, retentionResponse),
     body: retentionPolicy,
   },
   previewRetention: {
-    ...routes.previewRetention,
     slotPool: 'costly',
     ...clusterEndpoint(
       routes.previewRetention,
@@ -567,23 +553,15 @@ export const endpoints = {
     operatorLogResponse,
   ),
   session: jsonEndpoint(routes.session, 'Get the current user and the sign-in methods', none, sessionResponse),
-  signIn: {
-    ...routes.signIn,
-    ...json,
-    summary: 'Sign in as a local user and set a session cookie',
-    params: none,
-    body: signInInput,
-    response: done,
-  },
-  signOut: { ...routes.signOut, ...json, summary: 'Sign out of the current session', params: none, response: done },
-  signInWithLink: {
-    ...routes.signInWithLink,
-    ...json,
-    summary: 'Set a password with a one-time link and sign in',
-    params: none,
-    body: linkInput,
-    response: done,
-  },
+  signIn: bodyEndpoint(routes.signIn, 'Sign in as a local user and set a session cookie', none, signInInput, done),
+  signOut: jsonEndpoint(routes.signOut, 'Sign out of the current session', none, done),
+  signInWithLink: bodyEndpoint(
+    routes.signInWithLink,
+    'Set a password with a one-time link and sign in',
+    none,
+    linkInput,
+    done,
+  ),
   beginSignIn: {
     ...routes.beginSignIn,
     summary: 'Redirect to the identity provider',
@@ -600,75 +578,68 @@ export const endpoints = {
     response: null,
     produces: 'text/plain',
   },
-  changePassword: {
-    ...routes.changePassword,
-    ...json,
-    summary: 'Change your password and end your other sessions',
-    params: none,
-    body: passwordInput,
-    response: done,
-  },
+  changePassword: bodyEndpoint(
+    routes.changePassword,
+    'Change your password and end your other sessions',
+    none,
+    passwordInput,
+    done,
+  ),
   users: jsonEndpoint(routes.users, 'List users by name', none, pageOf(user)),
-  createUser: {
-    ...routes.createUser,
-    ...json,
-    summary: 'Create a local user and return a link for setting the password',
-    params: none,
-    body: userInput,
-    response: createdUser,
-  },
-  changeUser: {
-    ...routes.changeUser,
-    ...json,
-    summary: 'Update the name and permissions of a local user and end their sessions',
-    params: userParams,
-    body: userInput,
-    response: user,
-  },
-  deleteUser: {
-    ...routes.deleteUser,
-    ...json,
-    summary: 'Delete a user and end their sessions',
-    params: userParams,
-    response: z.object({ deleted: z.literal(true) }),
-  },
-  createUserLink: {
-    ...routes.createUserLink,
-    ...json,
-    summary: 'Create a password reset link and invalidate the previous one',
-    params: userParams,
-    response: userLink,
-  },
-  endUserSessions: {
-    ...routes.endUserSessions,
-    ...json,
-    summary: 'End all sessions of a user',
-    params: userParams,
-    response: z.object({ ended: z.number().int() }),
-  },
+  createUser: bodyEndpoint(
+    routes.createUser,
+    'Create a local user and return a link for setting the password',
+    none,
+    userInput,
+    createdUser,
+  ),
+  changeUser: bodyEndpoint(
+    routes.changeUser,
+    'Update the name and permissions of a local user and end their sessions',
+    userParams,
+    userInput,
+    user,
+  ),
+  deleteUser: itemEndpoint(
+    routes.deleteUser,
+    'Delete a user and end their sessions',
+    userParams,
+    z.object({ deleted: z.literal(true) }),
+  ),
+  createUserLink: itemEndpoint(
+    routes.createUserLink,
+    'Create a password reset link and invalidate the previous one',
+    userParams,
+    userLink,
+  ),
+  endUserSessions: itemEndpoint(
+    routes.endUserSessions,
+    'End all sessions of a user',
+    userParams,
+    z.object({ ended: z.number().int() }),
+  ),
   tokens: jsonEndpoint(routes.tokens, 'List API tokens by name', none, pageOf(apiToken)),
-  createToken: {
-    ...routes.createToken,
-    ...json,
-    summary: 'Create an API token (returned only once)',
-    params: none,
-    body: tokenInput,
-    response: createdToken,
-  },
-  deleteToken: {
-    ...routes.deleteToken,
-    ...json,
-    summary: 'Revoke an API token',
-    params: tokenParams,
-    response: z.object({ deleted: z.literal(true) }),
-  },
+  createToken: bodyEndpoint(
+    routes.createToken,
+    'Create an API token (returned only once)',
+    none,
+    tokenInput,
+    createdToken,
+  ),
+  deleteToken: itemEndpoint(
+    routes.deleteToken,
+    'Revoke an API token',
+    tokenParams,
+    z.object({ deleted: z.literal(true) }),
+  ),
   checkConnection: {
-    ...routes.checkConnection,
-    ...json,
-    summary: 'Test an etcd connection: DNS, TCP, TLS, authentication, permissions and version',
-    params: none,
-    body: connectionInput,
-    response: connectionResponse,
+    ...bodyEndpoint(
+      routes.checkConnection,
+      'Test an etcd connection: DNS, TCP, TLS, authentication, permissions and version',
+      none,
+      connectionInput,
+      connectionResponse,
+    ),
     slotPool: 'costly',
   },
   configuration: jsonEndpoint(

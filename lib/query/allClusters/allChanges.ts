@@ -29,29 +29,17 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   const cursor = readCursor(input.cursor, 'all-changes', cursorShape)
   const positions = new Map(cursor?.[1].map(([id, epoch, revision, ordinal]) => [id, { epoch, revision, ordinal }]))
   const batchSize = Math.max(minBatchSize, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
+  const readSize = Math.min(batchSize, input.limit + 1)
   const logs: ChangeIterator[] = []
   const thinned: ResponseOf<'allChanges'>['thinned'] = []
   for (const cluster of clusters) {
-    const requestedFilter = await changeFilter(scope, cluster, {
-      ...input,
-      prefix: await resolvePrefix(scope, cluster, input.prefix),
-    })
+    const prefix = await resolvePrefix(scope, cluster, input.prefix)
+    const filter = await changeFilter(scope, cluster, { ...input, prefix })
     const position = positions.get(cluster.id)
     const after = position === undefined ? null : { ...position, revision: BigInt(position.revision) }
-    const before =
-      cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], requestedFilter.toMs ?? cursor[0]) }
-    logs.push(
-      createChangeIterator(
-        scope,
-        cluster,
-        { ...requestedFilter, ...before },
-        after,
-        Math.min(batchSize, input.limit + 1),
-      ),
-    )
-    thinned.push(
-      ...(await prunedSince(scope, cluster, requestedFilter)).map((each) => ({ ...each, cluster: cluster.name })),
-    )
+    const before = cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], filter.toMs ?? cursor[0]) }
+    logs.push(createChangeIterator(scope, cluster, { ...filter, ...before }, after, readSize))
+    thinned.push(...(await prunedSince(scope, cluster, filter)).map((each) => ({ ...each, cluster: cluster.name })))
   }
   const { rows, more } = await mergeNewestFirst(logs, input.limit)
   const last = rows.at(-1)

@@ -28,11 +28,8 @@ export async function contentsOf(reader: StoreReader, cluster: ClusterRow, nowMs
   const position = cluster.epochs.map(({ storedRevision }) => storedRevision).join()
   const cached = readerCache.get(cluster.id)
   const isSettled = cached?.contents.kubernetes || cached?.contents.applications
-  if (
-    cached &&
-    (cached.position === position || Math.abs(nowMs - cached.atMs) < cacheTtlMs[isSettled ? 'settled' : 'empty'])
-  )
-    return cached.contents
+  const ttlMs = cacheTtlMs[isSettled ? 'settled' : 'empty']
+  if (cached && (cached.position === position || Math.abs(nowMs - cached.atMs) < ttlMs)) return cached.contents
   const keys = await reader.namedKeys(cluster, [...kubernetesResources, ...applicationResources(profilesOf(cluster))], {
     limit: 1,
   })

@@ -98,14 +98,8 @@ async function sourceOf(scope: Scope, cluster: ClusterRow, input: InputOf<'expor
     }
     const { namespace, app = null } = input
     const selections = await namespaceSelections(scope, cluster, point, namespace)
-    return {
-      cluster,
-      point,
-      selections,
-      row: null,
-      app,
-      what: [namespace, app].filter((one) => one !== null).join('-'),
-    }
+    const what = [namespace, app].filter((one) => one !== null).join('-')
+    return { cluster, point, selections, row: null, app, what }
   }
   const { row, epoch, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
   if (!row || row.op === 'delete') {

@@ -52,13 +52,8 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
     changed.has(Buffer.from(key).toString('latin1')),
   )
   const point = { epoch, revision: to, atMs: toMs, uncovered: null }
-  const states = await workloadItems(
-    scope,
-    cluster,
-    point,
-    await withPodRejections(reader, cluster, point, tracked),
-    null,
-  )
+  const withRejections = await withPodRejections(reader, cluster, point, tracked)
+  const states = await workloadItems(scope, cluster, point, withRejections, null)
   const span = { epoch, from, to, fromMs: Date.parse(found.startedAt), toMs }
   const workloads: ResponseOf<'release'>['workloads'] = []
   for (const [index, { keyId, key }] of tracked.entries()) {

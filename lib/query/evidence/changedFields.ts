@@ -56,10 +56,8 @@ function contentOf(row: ValueRow | null): { value: unknown; note: string | null 
   if (isJsonObject(object) && object.kind === 'Secret') return { value: 'redacted', note: 'The value is redacted.' }
   if (encoding === 'kubernetes' && isJsonObject(object)) {
     // `managedFields` and `resourceVersion` are left out, because they change with every write.
-    return {
-      value: withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion']),
-      note,
-    }
+    const value = withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion'])
+    return { value, note }
   }
   return { value: object ?? text ?? { base64: Buffer.from(row.value).toString('base64') }, note }
 }

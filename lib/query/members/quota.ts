@@ -65,17 +65,17 @@ async function computeForecast(
   }
 }
 
+type Points = readonly (readonly [number, number])[]
+
 /** The member with the largest file reaches the quota first. */
-function largestPerBucket(series: readonly (readonly (readonly [number, number])[])[]): [number, number][] {
+function largestPerBucket(series: readonly Points[]): [number, number][] {
   const largest = new Map<number, number>()
   for (const [t, value] of series.flat()) largest.set(t, Math.max(largest.get(t) ?? 0, value))
   return [...largest].sort((a, b) => a[0] - b[0])
 }
 
 /** Drops the points before the file last shrank, as it does after a defragmentation or a cluster replacement. */
-export function sinceLastShrink(
-  points: readonly (readonly [number, number])[],
-): readonly (readonly [number, number])[] {
+export function sinceLastShrink(points: Points): Points {
   const shrinkIndex = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * shrinkRatio)
   return shrinkIndex === -1 ? points : points.slice(shrinkIndex)
 }
@@ -89,7 +89,7 @@ export interface Growth {
 }
 
 /** The file grows in steps, so growth has stopped only if there was no step for much longer than usual. */
-function hasStopped(points: readonly (readonly [number, number])[], bytesPerMs: number): boolean {
+function hasStopped(points: Points, bytesPerMs: number): boolean {
   const lastMs = points.at(-1)?.[0] ?? 0
   const rise = points.findLastIndex(([, value], i) => i > 0 && value > (points[i - 1]?.[1] ?? 0))
   const [riseMs = lastMs, after = 0] = points[rise] ?? []
@@ -100,7 +100,7 @@ const stoppedAfterMs = 15 * 60_000
 const stoppedAfterSteps = 3
 
 /** Fits a line by least squares. Returns null if the points cover too little time. */
-export function growthOf(points: readonly (readonly [number, number])[]): Growth | null {
+export function growthOf(points: Points): Growth | null {
   const first = points[0]
   const last = points.at(-1)
   if (!first || !last || points.length < fitMinimumPoints || last[0] - first[0] < fitMinimumMs) return null

@@ -57,12 +57,10 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
       'ALERTS',
       'gauge',
       'Pending and firing alerts.',
-      [
-        ...open.map(({ labels, rule, phase, severity, cluster }) => ({
-          labels: { ...labels, alertname: rule, alertstate: phase, severity, cluster: cluster.name },
-          value: 1,
-        })),
-      ],
+      open.map(({ labels, rule, phase, severity, cluster }) => ({
+        labels: { ...labels, alertname: rule, alertstate: phase, severity, cluster: cluster.name },
+        value: 1,
+      })),
       ['cluster', 'alertname', 'alertstate', 'severity'],
     ),
     family(
@@ -94,100 +92,56 @@ const collectorStates = ['backfilling', 'live', 'reconnecting', 'stopped', 'arch
 const unobservedStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
 
 function clusterFamilies(clusters: readonly Cluster[]): Family[] {
-  const each = (value: (cluster: Cluster) => number | string | boolean | null): Sample[] =>
-    clusters.flatMap((cluster) => {
+  const gauge = (name: string, help: string, value: (cluster: Cluster) => number | string | boolean | null) => {
+    const samples = clusters.flatMap((cluster): Sample[] => {
       const known = value(cluster)
       return known === null ? [] : [{ labels: { cluster: cluster.name }, value: Number(known) }]
     })
-  const fresh = (value: (cluster: Cluster) => number | boolean | null) =>
-    each((c) => (unobservedStates.has(c.state) ? null : value(c)))
+    return family(name, 'gauge', help, samples)
+  }
+  const observedGauge = (name: string, help: string, value: (cluster: Cluster) => number | boolean | null) =>
+    gauge(name, help, (c) => (unobservedStates.has(c.state) ? null : value(c)))
   return [
-    family('etcdscope_cluster_up', 'gauge', '1 while the cluster is confirmed to have a leader and quorum.', [
-      ...fresh((c) => c.quorum.state === 'available' && hasLeader(c) === true),
-    ]),
-    family('etcdscope_has_quorum', 'gauge', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.', [
-      ...fresh((c) => (c.quorum.state === 'unknown' ? null : c.quorum.state === 'available')),
-    ]),
-    family('etcdscope_members_unknown', 'gauge', 'Voting members whose health is unknown.', [
-      ...fresh((c) => c.quorum.unknown),
-    ]),
-    family('etcdscope_foreign_endpoints', 'gauge', 'Endpoints that respond with a different cluster ID.', [
-      ...fresh((c) => c.foreign.length),
-    ]),
-    family('etcdscope_last_snapshot_timestamp_seconds', 'gauge', 'When a member last served a snapshot to a client.', [
-      ...each((c) => (c.backup?.lastSnapshotAt ? Date.parse(c.backup.lastSnapshotAt) / 1000 : null)),
-    ]),
-    family(
-      'etcdscope_members',
-      'gauge',
-      'Voting members.',
-      fresh((c) => c.quorum.voters),
+    observedGauge(
+      'etcdscope_cluster_up',
+      '1 while the cluster is confirmed to have a leader and quorum.',
+      (c) => c.quorum.state === 'available' && hasLeader(c) === true,
     ),
-    family(
-      'etcdscope_members_healthy',
-      'gauge',
-      'Voting members that are known to be healthy.',
-      fresh((c) => c.quorum.healthy),
+    observedGauge('etcdscope_has_quorum', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.', (c) =>
+      c.quorum.state === 'unknown' ? null : c.quorum.state === 'available',
     ),
-    family(
+    observedGauge('etcdscope_members_unknown', 'Voting members whose health is unknown.', (c) => c.quorum.unknown),
+    observedGauge(
+      'etcdscope_foreign_endpoints',
+      'Endpoints that respond with a different cluster ID.',
+      (c) => c.foreign.length,
+    ),
+    gauge('etcdscope_last_snapshot_timestamp_seconds', 'When a member last served a snapshot to a client.', (c) =>
+      c.backup?.lastSnapshotAt ? Date.parse(c.backup.lastSnapshotAt) / 1000 : null,
+    ),
+    observedGauge('etcdscope_members', 'Voting members.', (c) => c.quorum.voters),
+    observedGauge('etcdscope_members_healthy', 'Voting members that are known to be healthy.', (c) => c.quorum.healthy),
+    observedGauge(
       'etcdscope_has_leader',
-      'gauge',
       'Whether the cluster has a known leader (1 or 0).',
-      fresh((c) => hasLeader(c) === true),
+      (c) => hasLeader(c) === true,
     ),
-    family(
-      'etcdscope_raft_term',
-      'gauge',
-      'Raft term.',
-      each((c) => c.raftTerm),
+    gauge('etcdscope_raft_term', 'Raft term.', (c) => c.raftTerm),
+    gauge('etcdscope_head_revision', 'Newest revision that the members report.', (c) => c.revision),
+    gauge('etcdscope_stored_revision', 'Newest recorded revision.', (c) => c.storedRevision),
+    gauge('etcdscope_lag_seconds', 'Age of the oldest revision that is not recorded yet.', (c) =>
+      c.lagMs === null ? null : c.lagMs / 1000,
     ),
-    family(
-      'etcdscope_head_revision',
-      'gauge',
-      'Newest revision that the members report.',
-      each((c) => c.revision),
-    ),
-    family(
-      'etcdscope_stored_revision',
-      'gauge',
-      'Newest recorded revision.',
-      each((c) => c.storedRevision),
-    ),
-    family(
-      'etcdscope_lag_seconds',
-      'gauge',
-      'Age of the oldest revision that is not recorded yet.',
-      each((c) => (c.lagMs === null ? null : c.lagMs / 1000)),
-    ),
-    family(
-      'etcdscope_record_gaps',
-      'gauge',
-      'Gaps in the recorded history.',
-      each((c) => gapsWithin(c).length),
-    ),
-    family(
-      'etcdscope_db_size_bytes',
-      'gauge',
-      'etcd database size of the fullest member.',
-      each((c) => c.dbSizeBytes),
-    ),
-    family(
+    gauge('etcdscope_record_gaps', 'Gaps in the recorded history.', (c) => gapsWithin(c).length),
+    gauge('etcdscope_db_size_bytes', 'etcd database size of the fullest member.', (c) => c.dbSizeBytes),
+    gauge(
       'etcdscope_db_size_in_use_bytes',
-      'gauge',
       'etcd database size in use on the fullest member.',
-      each((c) => c.dbSizeInUseBytes),
+      (c) => c.dbSizeInUseBytes,
     ),
-    family(
-      'etcdscope_quota_bytes',
-      'gauge',
-      'etcd backend quota.',
-      each((c) => c.quotaBytes),
-    ),
-    family(
-      'etcdscope_alarms',
-      'gauge',
-      'Active etcd alarms.',
-      each((c) => (c.alarmsKnown || c.alarms.length > 0 ? c.alarms.length : null)),
+    gauge('etcdscope_quota_bytes', 'etcd backend quota.', (c) => c.quotaBytes),
+    gauge('etcdscope_alarms', 'Active etcd alarms.', (c) =>
+      c.alarmsKnown || c.alarms.length > 0 ? c.alarms.length : null,
     ),
     family(
       'etcdscope_collector_state',
@@ -233,11 +187,9 @@ function processFamilies(scope: Scope, context: ServerContext): Family[] {
       'etcdscope_http_requests_total',
       'counter',
       'API requests by endpoint and HTTP status.',
-      [
-        ...context.requests
-          .list()
-          .map(({ endpoint, status, count }) => ({ labels: { endpoint, status: String(status) }, value: count })),
-      ],
+      context.requests
+        .list()
+        .map(({ endpoint, status, count }) => ({ labels: { endpoint, status: String(status) }, value: count })),
       ['endpoint', 'status'],
     ),
     family('etcdscope_stream_subscribers', 'gauge', 'Open event streams.', [

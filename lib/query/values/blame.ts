@@ -103,13 +103,8 @@ async function walkBack(
       const older = blamedVersion(found)
       // If the older version's Secret entries were not recorded, treat that like a gap.
       const known = older.withEntries || !newer.withEntries
-      const comparable = older.language === newer.language && known
-      compareWithOlder(
-        root,
-        newer.value,
-        comparable ? older.value : undefined,
-        known ? origin : { ...origin, afterGap: true },
-      )
+      const olderValue = older.language === newer.language && known ? older.value : undefined
+      compareWithOlder(root, newer.value, olderValue, known ? origin : { ...origin, afterGap: true })
       newer = older
       versions += 1
       readBytes += found.valueBytes
