@@ -37,7 +37,7 @@ export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'th
 
 type TrackedIdentity = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
 
-interface TrackedState {
+interface Track {
   readonly identity: TrackedIdentity
   last: WorkloadStepRow | null
   /** Null for objects that have no rollouts. */
@@ -53,7 +53,7 @@ const noInsights: readonly StoredInsight[] = []
 
 export class Derivation {
   readonly #model = new WorkloadModel()
-  readonly #tracks = new Map<number, TrackedState>()
+  readonly #tracks = new Map<number, Track>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
   /** When to re-evaluate each workload even if nothing changes. */
   readonly #dueMs = new Map<number, number>()
@@ -234,13 +234,7 @@ export class Derivation {
     if (this.#tracks.has(entry.keyId)) this.#end(entry.keyId, at)
   }
 
-  #updateRollout(
-    entry: Entry,
-    track: TrackedState,
-    before: ObjectFacts | null,
-    created: boolean,
-    at: RevisionTime,
-  ): void {
+  #updateRollout(entry: Entry, track: Track, before: ObjectFacts | null, created: boolean, at: RevisionTime): void {
     const { desired, health, generation, observedGeneration } = entry.facts
     const { rollouts } = track
     if (rollouts === null || desired === null) return
@@ -254,9 +248,8 @@ export class Derivation {
       this.#writeRollouts(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.replicaFailure }))
     const outcome = outcomeOf(entry.facts)
     if (outcome === 'failed') {
-      this.#writeRollouts(
-        rollouts.failed({ ...at, keyId: entry.keyId, reason: health.reason ?? 'Failed', message: health.message }),
-      )
+      const failure = { ...at, keyId: entry.keyId, reason: health.reason ?? 'Failed', message: health.message }
+      this.#writeRollouts(rollouts.failed(failure))
     }
     if (outcome !== null) this.#writeRollouts(rollouts.end(outcome, at))
   }
@@ -311,7 +304,7 @@ export class Derivation {
   /** Computes a workload's insights, and writes them at the revision if they have changed. */
   #updateInsights(
     entry: Entry,
-    track: TrackedState,
+    track: Track,
     departures: readonly number[] | null,
     at: RevisionTime,
   ): readonly StoredInsight[] {
@@ -335,7 +328,7 @@ export class Derivation {
     return insights
   }
 
-  #recordPodFailures(entry: Entry, track: TrackedState, at: RevisionTime): void {
+  #recordPodFailures(entry: Entry, track: Track, at: RevisionTime): void {
     if (track.rollouts?.open == null) return
     for (const [pod, problem] of [...entry.podProblems].sort(([a], [b]) => a.keyId - b.keyId)) {
       // Every Pod starts out not ready, so that is not a failure. An unschedulable Pod counts without the usual delay.
@@ -347,7 +340,7 @@ export class Derivation {
     }
   }
 
-  #recordDeparture(entry: Entry, track: TrackedState, at: RevisionTime): void {
+  #recordDeparture(entry: Entry, track: Track, at: RevisionTime): void {
     const { last } = track
     if (last === null) return
     const { status, generation } = entry.facts
@@ -381,7 +374,7 @@ export class Derivation {
     return entry !== undefined && this.#roleOf(entry) === role
   }
 
-  #trackFor(entry: Entry, role: TrackedRole, at: RevisionTime): TrackedState {
+  #trackFor(entry: Entry, role: TrackedRole, at: RevisionTime): Track {
     const known = this.#tracks.get(entry.keyId)
     if (known !== undefined) return known
     const { kind, group } = entry.facts
@@ -394,10 +387,10 @@ export class Derivation {
     { keyId, role, kind, group, firstRevision }: TrackedIdentity,
     withRollouts: boolean,
     known: { templates: Iterable<number>; open: RolloutRow | null },
-  ): TrackedState {
+  ): Track {
     const rollouts = role === 'workload' && withRollouts ? new RolloutTracker(keyId, known) : null
     const identity = { keyId, role, kind, group, firstRevision }
-    const track: TrackedState = {
+    const track: Track = {
       identity,
       last: null,
       rollouts,
@@ -419,7 +412,7 @@ export class Derivation {
     this.#out.tracked.set(keyId, { ...track.identity, endedRevision: at.revision })
   }
 
-  #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: TrackedState): void {
+  #close(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime, track: Track): void {
     this.#out.steps.push(emptyStep(keyId, status, at))
     if (track.insights.length > 0) {
       this.#out.insights.push({ keyId, revision: at.revision, insights: [] })
@@ -441,7 +434,7 @@ function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts
 }
 
 /** Clears the state that assumes continuous observation. */
-function resetAfterGap(track: TrackedState): void {
+function resetAfterGap(track: Track): void {
   track.rollouts?.interrupt()
   track.departures = []
   track.last = null

@@ -117,10 +117,8 @@ export function createDeriver(context: DeriverContext): Deriver {
 
   /** Rewinds to before the late changes. If they are in a gap, it rewinds to before the gap, which is handled whole. */
   async function rewind({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
-    const enclosingGap = gaps.find(
-      (gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision,
-    )
-    const through = enclosingGap === undefined ? below : enclosingGap.fromRevision - 1n
+    const enclosing = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
+    const through = enclosing === undefined ? below : enclosing.fromRevision - 1n
     current = null
     await writer.rewindDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules })
     rewoundAtMs = clock.nowMs()

@@ -8,10 +8,8 @@ import { type Entry, podsUnder, type WorkloadModel } from './model'
 /** Assesses a workload's health from its own status, its Pods and, for a custom resource, its definition. */
 
 /** Fills in the counts that the scale subresource of a custom resource points to. */
-export function effectiveReplicaCounts(
-  { resource, facts: { replicaCounts, integers } }: Entry,
-  model: WorkloadModel,
-): PodCounts | null {
+export function effectiveReplicaCounts({ resource, facts }: Entry, model: WorkloadModel): PodCounts | null {
+  const { replicaCounts, integers } = facts
   const scale = integers && model.scaleOf(resource)
   if (!scale || replicaCounts === null) return replicaCounts
   return {
@@ -21,34 +19,21 @@ export function effectiveReplicaCounts(
   }
 }
 
-export function healthOf(
-  entry: Entry,
-  replicaCounts: PodCounts | null,
-  insights: readonly StoredInsight[],
-): HealthAssessment {
-  const { health: objectHealth, integers, cron, job } = entry.facts
-  if (
-    objectHealth.health === 'Suspended' ||
-    objectHealth.health === 'Degraded' ||
-    objectHealth.reason === 'Terminating'
-  )
-    return objectHealth
+export function healthOf(entry: Entry, counts: PodCounts | null, insights: readonly StoredInsight[]): HealthAssessment {
+  const { health: own, integers, cron, job } = entry.facts
+  if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (cron !== null)
-    return insights.some(({ kind }) => kind === 'CronJobFailing')
-      ? assessment('Degraded', ['CronJobFailing'])
-      : objectHealth
+    return insights.some(({ kind }) => kind === 'CronJobFailing') ? assessment('Degraded', ['CronJobFailing']) : own
 
   const isCustom = integers !== null
   const replicaHealth =
-    isCustom && objectHealth.health !== 'Progressing' && replicaCounts !== null
-      ? countHealth({ ...replicaCounts, updated: null })
-      : null
-  const stated = replicaHealth?.health === 'Progressing' ? replicaHealth : objectHealth
+    isCustom && own.health !== 'Progressing' && counts !== null ? countHealth({ ...counts, updated: null }) : null
+  const stated = replicaHealth?.health === 'Progressing' ? replicaHealth : own
   // A running Job, or an operator without replica counts, can report a healthy status while its Pods fail.
   const trustsStatus =
     stated.health === 'Healthy' &&
     job?.outcome !== 'running' &&
-    (!isCustom || (replicaCounts?.available ?? replicaCounts?.ready) != null)
+    (!isCustom || (counts?.available ?? counts?.ready) != null)
   const failure = trustsStatus ? undefined : degradingInsights.find((kind) => insights.some((one) => one.kind === kind))
   if (failure !== undefined) return assessment('Degraded', [failure])
 
@@ -56,5 +41,5 @@ export function healthOf(
   const phases = [...podsUnder(entry)].map((pod) => pod.facts.pod?.state.phase).filter((phase) => phase !== 'succeeded')
   if (phases.length === 0) return stated
   const ready = phases.filter((phase) => phase === 'ready').length
-  return ready >= (replicaCounts?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
+  return ready >= (counts?.desired ?? phases.length) ? healthy : assessment('Progressing', ['PodsNotReady'])
 }

@@ -104,14 +104,8 @@ function podInsights(workload: Entry, atMs: number): InsightResult {
       kind === 'NodeNotReady' || kind === 'PodsGated'
         ? joinDistinct(found.map(([, problem]) => problem.detail))
         : joinReason(reason, detail)
-    return [
-      insight(
-        kind,
-        text,
-        found.map(([pod]) => pod),
-        fromMs,
-      ),
-    ]
+    const pods = found.map(([pod]) => pod)
+    return [insight(kind, text, pods, fromMs)]
   })
   return { insights, nextMs }
 }

@@ -19,13 +19,8 @@ export function readFacts(
   const decoded = row.value === null ? null : decodeValue(row.value)
   if (decoded?.object == null) {
     const why = decoded?.failure ?? 'its value is not stored in a form that can be read'
-    return (
-      before && {
-        ...before,
-        health: assessment('Unknown', ['Unreadable']),
-        status: unknown('Unreadable', `The object cannot be evaluated: ${why}.`),
-      }
-    )
+    const status = unknown('Unreadable', `The object cannot be evaluated: ${why}.`)
+    return before && { ...before, health: assessment('Unknown', ['Unreadable']), status }
   }
   return factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules)
 }

@@ -44,11 +44,8 @@ function endpointCounts(service: Entry, model: WorkloadModel) {
   return { ...noCounts, current: endpoints.ready + endpoints.notReady, ready: endpoints.ready }
 }
 
-export function emptyStep(
-  keyId: number,
-  status: 'gone' | 'unrecorded',
-  { revision, atMs }: RevisionTime,
-): WorkloadStepRow {
+export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', at: RevisionTime): WorkloadStepRow {
+  const { revision, atMs } = at
   const emptyFields = { reason: null, generation: null, observedGeneration: null, ...noCounts, insights: [] }
   return {
     keyId,

@@ -77,9 +77,7 @@ async function decide(
     prompt.score === possible.score &&
     steps.every((step, index) => isUnambiguous(step, possible.matching[index], prompt.remaining[index]))
   if (!isSettled) {
-    evidence = await Promise.all(
-      steps.map((step, index) => (firstPass.matching[index]?.length ? evidenceOf(step) : {})),
-    )
+    evidence = await Promise.all(steps.map((step, at) => (firstPass.matching[at]?.length ? evidenceOf(step) : {})))
     steps = steps.map((step, index) => ({ ...step, wasTerminating: evidence[index]?.wasTerminating }))
     const stamped = (window: Interval, index: number) => intersect(window, evidence[index]?.stamp ?? window)
     recorded = recorded.map(stamped)

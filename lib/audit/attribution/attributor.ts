@@ -67,11 +67,8 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
     if (affected.size === 0) return
     const requests = await store.requestsWithin(cluster, spanOf(versions.map(({ possible }) => possible)))
     const attributions = await attribute(versions, requests, readEvidence)
-    await store.saveAttributions(
-      cluster,
-      epoch,
-      attributions.filter(({ revision }) => affected.has(revision)),
-    )
+    const inSpan = attributions.filter(({ revision }) => affected.has(revision))
+    await store.saveAttributions(cluster, epoch, inSpan)
   }
 
   return {

@@ -36,10 +36,8 @@ export function candidatesOf(
   const slots = concurrentGroups(writes.filter((write) => useful.has(write))).flatMap((group) => group.map(() => group))
   const bestIn = (group: readonly Write[], weights: ReadonlyMap<Write, number>) =>
     group.reduce((best, write) => Math.max(best, weights.get(write) ?? 0), 0)
-  const { score, slotsOf } = align(
-    weighted.map((weights) => slots.map((group) => bestIn(group, weights))),
-    slots.length,
-  )
+  const slotWeights = weighted.map((weights) => slots.map((group) => bestIn(group, weights)))
+  const { score, slotsOf } = align(slotWeights, slots.length)
   const aligned = weighted.map((weights, index) =>
     [...new Set(slotsOf[index]?.map((slot) => slots[slot] ?? []))].flatMap((group) => {
       const best = bestIn(group, weights)

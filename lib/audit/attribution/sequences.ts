@@ -42,10 +42,8 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
     const isDeleted = groupVersions.some(({ change, startsDeletion: isMark }) => isMark || change.op === 'delete')
     const collectionDeletes =
       isDeleted && groupVersions[0] !== undefined ? unnamedOf(collectionOf(groupVersions[0].change), false) : []
-    return split(
-      steps,
-      [...named, ...collectionDeletes].sort((a, b) => a.during.fromMs - b.during.fromMs),
-    )
+    const sorted = [...named, ...collectionDeletes].sort((a, b) => a.during.fromMs - b.during.fromMs)
+    return split(steps, sorted)
   })
   generated.sort((a, b) => Number(a.change.revision - b.change.revision))
   for (const [collection, groupVersions] of groupBy(generated, ({ change }) => collectionOf(change))) {

@@ -16,12 +16,10 @@ export interface Mismatch {
   readonly reason: string
 }
 
+type Bounds = { from: bigint; through: bigint }
+
 /** Returns the first difference, or null if all checksums match. `bounds` limit the range reported as missing. */
-export function locateMismatch(
-  checksums: Uint8Array,
-  rows: readonly LinkedRow[],
-  bounds: { from: bigint; through: bigint },
-): Mismatch | null {
+export function locateMismatch(checksums: Uint8Array, rows: readonly LinkedRow[], bounds: Bounds): Mismatch | null {
   const view = new DataView(checksums.buffer, checksums.byteOffset, checksums.byteLength)
   const count = Math.floor(checksums.byteLength / bytesPerChecksum)
   const stored = (at: number) => (at < count ? view.getUint32(at * bytesPerChecksum) : null)
@@ -35,11 +33,7 @@ export function locateMismatch(
   return { revision: row.revision, toRevision: row.revision, key: row.key, reason }
 }
 
-function missing(
-  before: LinkedRow | undefined,
-  after: LinkedRow | undefined,
-  bounds: { from: bigint; through: bigint },
-): Mismatch {
+function missing(before: LinkedRow | undefined, after: LinkedRow | undefined, bounds: Bounds): Mismatch {
   const from = before?.revision ?? bounds.from
   const expected = before !== undefined && before.revision === after?.revision ? before.ordinal + 1 : 0
   if (after !== undefined && after.ordinal !== expected) {

@@ -21,13 +21,7 @@ export function nextLogEntry(previous: { seq: number; hash: Uint8Array } | null,
   const seq = (previous?.seq ?? 0) + 1
   const body = JSON.stringify([atMs, by, kind, name, note, before, after])
   hasher.begin(previous?.hash ?? genesisHash)
-  const hash = hasher.end({
-    kind: linkKind,
-    epoch: 0,
-    throughRevision: BigInt(seq),
-    throughOrdinal: null,
-    changes: 0,
-    body,
-  })
+  const throughRevision = BigInt(seq)
+  const hash = hasher.end({ kind: linkKind, epoch: 0, throughRevision, throughOrdinal: null, changes: 0, body })
   return { ...entry, seq, hash: new Uint8Array(hash) }
 }

@@ -46,14 +46,8 @@ export function createNotifyOperator({ change }: LoggedChanges): NotifyOperator 
     saveChannel: ({ id, name, document, sealed, createdMs, updatedMs }) =>
       change(channelSubject(id), async (db, announce) => {
         if ((await db.channel.count({ where: { name, id: { not: id } } })) > 0) throw nameTaken('A channel', name)
-        const data = {
-          id,
-          name,
-          document: JSON.stringify(document),
-          sealed: new Uint8Array(sealed),
-          createdMs,
-          updatedMs,
-        }
+        const content = { document: JSON.stringify(document), sealed: new Uint8Array(sealed) }
+        const data = { id, name, ...content, createdMs, updatedMs }
         await db.channel.upsert({ where: { id }, update: data, create: data })
         await db.channelHealth.updateMany({ where: { channelId: id }, data: { nextTryMs: null } })
         await changed(db, announce)

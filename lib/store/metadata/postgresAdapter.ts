@@ -93,17 +93,8 @@ interface Server {
 /** The `pg` driver supports neither several hosts nor `sslmode=prefer`, so each combination is tried here. */
 async function findServer(databaseUrl: string): Promise<Server> {
   const { url, schema } = connectionOf(databaseUrl, process.env)
-  const {
-    host: hosts,
-    port: ports,
-    path,
-    user,
-    pass,
-    database,
-    ssl,
-    connect_timeout,
-    connection,
-  } = postgres(url).options
+  const { options } = postgres(url)
+  const { host: hosts, port: ports, path, user, pass, database, ssl, connect_timeout, connection } = options
   const unverified = { rejectUnauthorized: false }
   const isOptional = ssl === 'prefer' || ssl === 'allow'
   const modes = isOptional

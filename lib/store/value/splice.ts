@@ -160,15 +160,9 @@ function matchResumesSoon(value: Source, at: number, base: Source): boolean {
 }
 
 /** Returns 0 if `from` is outside the source. */
-function matchLength(
-  value: Source,
-  at: number,
-  source: Source,
-  from: number,
-  maxLength = value.bytes.length - at,
-): number {
+function matchLength(value: Source, at: number, source: Source, from: number, limit = value.bytes.length - at): number {
   if (from < 0) return 0
-  const available = Math.min(maxLength, source.bytes.length - from)
+  const available = Math.min(limit, source.bytes.length - from)
   const { view: mine } = value
   const { view: theirs } = source
   let length = 0

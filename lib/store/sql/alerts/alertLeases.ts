@@ -45,13 +45,8 @@ export function createShareAlerts({ statements, leaseMs, write }: OperatorParts)
       for (const clusterId of own.keys())
         run('DELETE FROM alert_lease WHERE cluster_id = ? AND owner = ?', clusterId, owner)
       const { evaluatedMs, error } = report
-      run(
-        'UPDATE alert_lease SET expires_ms = ?, evaluated_ms = ?, error = ? WHERE owner = ?',
-        nowMs + ttlMs,
-        evaluatedMs,
-        error,
-        owner,
-      )
+      const renew = 'UPDATE alert_lease SET expires_ms = ?, evaluated_ms = ?, error = ? WHERE owner = ?'
+      run(renew, nowMs + ttlMs, evaluatedMs, error, owner)
       const configured = [...new Set([...clusterIds, ...others.map((offer) => offer.clusterId)])]
       return { leases, configured, others: others.filter((offer) => offer.token !== null) }
     }, METADATA_SCOPE)

@@ -78,11 +78,7 @@ function filterOf(
     where.push(`${expression} ${dialect.inTexts}`)
     values.push(JSON.stringify(allowed))
   }
-  for (const [column, value] of [
-    ['cluster_id', clusterId],
-    ['rule', rule],
-    ['severity', severity],
-  ] as const) {
+  for (const [column, value] of Object.entries({ cluster_id: clusterId, rule, severity })) {
     if (value === undefined) continue
     where.push(`alert.${column} = ?`)
     values.push(value)

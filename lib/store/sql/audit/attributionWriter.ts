@@ -42,17 +42,10 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
     }
     // The text names all candidates, so that a search for any of these users finds the change.
     const whoId = internString(candidates.map(({ request }) => authorText(request)).join('\t'))
+    const certaintyCode = codeOf(certaintyCodes, certainty)
     statements
       .upsert('audit_match', 'epoch_id, revision', 'page_id, place, certainty, who_id, alternatives')
-      .run(
-        epochId,
-        revision,
-        first.page,
-        first.place,
-        codeOf(certaintyCodes, certainty),
-        whoId,
-        alternativesOf(candidates),
-      )
+      .run(epochId, revision, first.page, first.place, certaintyCode, whoId, alternativesOf(candidates))
   }
 
   return {

@@ -9,12 +9,10 @@ import { createAuditWriter } from './auditWriter'
 export async function openAuditStore(options: { databaseUrl: string; clock: Clock }): Promise<AuditStore> {
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
-  return Object.assign(
-    recreateOnFailover(db, () => createAuditWriter(operatorParts(db, path, options.clock))),
-    {
-      async close() {
-        if (db.open) db.close()
-      },
+  const writer = recreateOnFailover(db, () => createAuditWriter(operatorParts(db, path, options.clock)))
+  return Object.assign(writer, {
+    async close() {
+      if (db.open) db.close()
     },
-  )
+  })
 }

@@ -75,10 +75,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const insert = statements.run(
       'INSERT INTO audit_notable (cluster_id, kind, at_ms, page_id, place) VALUES (?, ?, ?, ?, ?)',
     )
-    const loads = new Map<
-      string,
-      { minute: number; client: string; requests: number; failed: number; tookMs: number }
-    >()
+    const loads = new Map<string, { client: string } & Record<'minute' | 'requests' | 'failed' | 'tookMs', number>>()
     for (const [place, request] of requests.entries()) {
       const wasStarted = request.stage === 'complete' && isLong(request) && known.hasStarted(cluster, request)
       const kind = notableKindOf(request)

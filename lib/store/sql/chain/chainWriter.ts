@@ -233,12 +233,8 @@ function addToLink(hasher: LinkHasher, link: OpenLink, change: ChainedChange): v
   link.last = { revision: change.revision, ordinal: change.ordinal }
 }
 
-function sealed(
-  hasher: LinkHasher,
-  { epoch, kind, checksums }: OpenLink,
-  to: LinkBoundary,
-  body: string | null,
-): SealedLink {
+function sealed(hasher: LinkHasher, link: OpenLink, to: LinkBoundary, body: string | null): SealedLink {
+  const { epoch, kind, checksums } = link
   const { revision: throughRevision, ordinal: throughOrdinal } = to
   const changes = checksums.length
   const end = { kind: codeOf(linkCodes, kind), epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body }

@@ -51,21 +51,15 @@ export function readHistoryHead(statements: Statements, clusterId: number): Hist
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
     .all(clusterId)
   const sums = prunedRangeSums(statements, clusterId)
-  return {
-    links,
-    hash,
-    epochs: epochs.map(
-      ({ id, ...row }): EpochFacts => ({
-        ...row,
-        id,
-        epoch: row.identity.epoch,
-        gaps: gapsOf(statements, id),
-        strayLate: strayLate(statements, id, links),
-        horizons: JSON.stringify(horizonBody(readHorizons(statements, id))),
-        prunedRangesSum: sums.get(id) ?? emptyRangesSum,
-      }),
-    ),
-  }
+  const facts = epochs.map((row) => ({
+    ...row,
+    epoch: row.identity.epoch,
+    gaps: gapsOf(statements, row.id),
+    strayLate: strayLate(statements, row.id, links),
+    horizons: JSON.stringify(horizonBody(readHorizons(statements, row.id))),
+    prunedRangesSum: sums.get(row.id) ?? emptyRangesSum,
+  }))
+  return { links, hash, epochs: facts }
 }
 
 function gapsOf(statements: Statements, epochId: number): Map<string, string> {
@@ -73,10 +67,6 @@ function gapsOf(statements: Statements, epochId: number): Map<string, string> {
 }
 
 function strayLate(statements: Statements, epochId: number, links: number): bigint | null {
-  return (
-    statements
-      .select(int64('revision'))
-      .from('late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1')
-      .get(epochId, links) ?? null
-  )
+  const from = 'late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1'
+  return statements.select(int64('revision')).from(from).get(epochId, links) ?? null
 }

@@ -114,13 +114,9 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
     const { code, throughRevision, throughOrdinal, hash, checksums } = link.fields()
     const kind = linkCodes[code]
     const body = textOrNull(link.body)
+    const toRevision = kindCovers(kind) ? throughRevision : undefined
     const altered = (what: string) =>
-      findingAt(
-        progress,
-        progress.through,
-        `hash chain link ${seq} ${what}`,
-        kindCovers(kind) ? throughRevision : undefined,
-      )
+      findingAt(progress, progress.through, `hash chain link ${seq} ${what}`, toRevision)
     if (kind === undefined) return altered('has an unknown kind')
     if (checksums.byteLength % bytesPerChecksum !== 0) return altered('was altered: its checksums are truncated')
 
@@ -182,14 +178,8 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
     return null
   }
 
-  /** Reads and hashes a link's changes. Stops at one more than `expected`, which shows that a row was inserted. */
-  async function readRows(
-    seq: number,
-    through: ChainPosition,
-    kind: LinkKind,
-    progress: EpochProgress,
-    expected: number,
-  ) {
+  /** Reads and hashes a link's changes. Stops at one more than `count`, which shows that a row was inserted. */
+  async function readRows(seq: number, through: ChainPosition, kind: LinkKind, progress: EpochProgress, count: number) {
     const here = { epochId: progress.facts.id, seq }
     const read: LinkedRow[] = []
     let disorder: Finding | null = null
@@ -200,26 +190,18 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
         const before = last
         last = positionOf(row)
         const { revision } = last
-        const key = keyOfRow(row)
+        const place = { epoch: progress.facts.epoch, revision, toRevision: revision, key: keyOfRow(row) }
         try {
           const change = rows.read(row, cluster.id)
           const checksum = hasher.add(change)
           read.push({ checksum, revision, ordinal: last.ordinal, key: change.key })
           onChange(change)
           const fault = kind === 'late' ? null : checkOrder(before, change, progress, kind === 'thinned')
-          if (fault !== null)
-            disorder ??= { epoch: progress.facts.epoch, revision, toRevision: revision, key, reason: fault }
+          if (fault !== null) disorder ??= { ...place, reason: fault }
         } catch (error) {
-          const finding = {
-            epoch: progress.facts.epoch,
-            revision,
-            toRevision: revision,
-            key,
-            reason: corruptionReason(error),
-          }
-          return { rows: read, disorder, finding }
+          return { rows: read, disorder, finding: { ...place, reason: corruptionReason(error) } }
         }
-        if (read.length > expected) return { rows: read, disorder, finding: null }
+        if (read.length > count) return { rows: read, disorder, finding: null }
       }
       if (page.length < rowsPerPage || signal?.aborted) return { rows: read, disorder, finding: null }
       await new Promise(setImmediate)

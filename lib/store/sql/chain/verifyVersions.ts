@@ -75,11 +75,8 @@ function checkVersion(previous: Version | null, row: Version, range: PrunedRange
  * A pruned range must lie between the retained changes around it. Unless the key was recreated, the number of pruned
  * changes must equal the number of versions that are missing between those two.
  */
-function checkPrunedRange(
-  previous: Version | null,
-  row: Version,
-  { first, last, changes }: PrunedRangeRow,
-): string | null {
+function checkPrunedRange(previous: Version | null, row: Version, range: PrunedRangeRow): string | null {
+  const { first, last, changes } = range
   if (first <= (previous?.revision ?? 0n) || last < first || last >= row.revision)
     return 'the revision range removed by retention does not match the adjacent changes'
   const sameCreation = previous !== null && row.op !== OP_DELETE && previous.createRevision === row.createRevision

@@ -85,11 +85,9 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
     },
     // Freed pages stay in the file and are reused by later writes.
     usage() {
-      const [pages, free, bytes] = [
-        number('PRAGMA page_count'),
-        number('PRAGMA freelist_count'),
-        number('PRAGMA page_size'),
-      ]
+      const pages = number('PRAGMA page_count')
+      const free = number('PRAGMA freelist_count')
+      const bytes = number('PRAGMA page_size')
       return { databaseBytes: pages * bytes, usedBytes: (pages - free) * bytes }
     },
     serverMs: () => null,

@@ -108,10 +108,8 @@ export function createStatements(db: Database): Statements {
     upsert(table, key, others) {
       const columns = `${key}, ${others}`
       const update = `ON CONFLICT (${key}) DO UPDATE SET ${others.replace(/\w+/g, '$& = excluded.$&')}`
-      return prepareCached(
-        `INSERT INTO ${table} (${columns}) VALUES (${columns.replace(/\w+/g, '?')}) ${update}`,
-        false,
-      )
+      const placeholders = columns.replace(/\w+/g, '?')
+      return prepareCached(`INSERT INTO ${table} (${columns}) VALUES (${placeholders}) ${update}`, false)
     },
   }
 }

@@ -101,14 +101,8 @@ export async function* planPurge(
         position = through ?? position
         if (replaced.length > 0) {
           const changes = checksums.length
-          const end = {
-            kind: codeOf(linkCodes, kind),
-            epoch: epoch.epoch,
-            throughRevision,
-            throughOrdinal,
-            changes,
-            body: null,
-          }
+          const kindCode = codeOf(linkCodes, kind)
+          const end = { kind: kindCode, epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body: null }
           // The original changes are verified first, because a purge must not make tampered ones look authentic.
           if (original.end(end).toString('hex') !== expectedDigest(kind, body, hash)) throw new LinkMismatch(seq)
           yield { seq, epoch, body, replaced, checksums, digest: purged.end(end).toString('hex') }

@@ -59,11 +59,8 @@ export function replaceSummaries(statements: Statements, epochId: number, change
       .run('UPDATE summary_page SET texts = ? WHERE epoch_id = ? AND through_revision = ?')
       .run(packSummaries([...texts]), epochId, end)
   }
-  pruneSummaries(
-    statements,
-    epochId,
-    changes.map(({ revision }) => ({ revision, summaryId: null })),
-  )
+  const removed = changes.map(({ revision }) => ({ revision, summaryId: null }))
+  pruneSummaries(statements, epochId, removed)
   statements
     .run(
       `DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0 AND id NOT IN

@@ -1,10 +1,8 @@
 import { OP_DELETE } from '../../codes'
-import { beforeAll, type ChainPosition } from '../chain/chainRows'
 import { int, int64, ofTable, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
-import type { LinkRun } from './linkRuns'
-import { positionAt } from './linkRuns'
+import { type LinkRun, positionAt } from './linkRuns'
 
 /** A change that can be pruned. This file only reads, so the deleting transaction checks again where necessary. */
 export interface PrunableChange {
@@ -81,7 +79,7 @@ function removable(
 }
 
 function rowsOf(statements: Statements, run: LinkRun): Candidate[] {
-  const from: ChainPosition = run.after === beforeAll ? beforeAll : run.after
+  const from = run.after
   const to = positionAt(run.through.revision, run.through.ordinal)
   return statements
     .select(columns)

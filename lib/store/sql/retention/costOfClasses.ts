@@ -32,6 +32,17 @@ interface Tally {
   sampledBytes: number
 }
 
+/** One pass over an epoch. `limits` and `tallies` are indexed by class code, and `events` is the label of Events. */
+interface Scan {
+  readonly statements: Statements
+  readonly cluster: ClusterRef
+  readonly epoch: EpochBounds
+  readonly events: number
+  readonly limits: readonly (bigint | null)[]
+  readonly tallies: readonly Tally[]
+  readonly signal: AbortSignal | undefined
+}
+
 export type CostOfClasses = Readonly<Record<RetentionClass, ClassCost>>
 
 export async function costOfClasses(
@@ -48,11 +59,11 @@ export async function costOfClasses(
       const cutoffMs = cutoffs?.[name] ?? null
       return cutoffMs === null ? null : epochs.revisionAt(epoch, cutoffMs)
     })
-    await countChanges(statements, epoch, limits, tallies, signal)
-    await countEvents(statements, cluster, epoch, events, limits, tallies, signal)
-    if (limits.some((limit) => limit !== null))
-      await subtractCurrent(statements, cluster, epoch, events, limits, tallies, signal)
-    await sampleBytes(statements, epoch, tallies)
+    const scan: Scan = { statements, cluster, epoch, events, limits, tallies, signal }
+    await countChanges(scan)
+    await countEvents(scan)
+    if (limits.some((limit) => limit !== null)) await subtractCurrent(scan)
+    await sampleBytes(scan)
   }
   const costs = classCodes.map((name, at) => [name, costOf(tallies[at])] as const)
   return Object.fromEntries(costs) as Record<RetentionClass, ClassCost>
@@ -71,13 +82,7 @@ function costOf(tally: Tally | undefined): ClassCost {
 }
 
 /** Counts by significance. Events are identified by their key, so {@link countEvents} reclassifies them later. */
-async function countChanges(
-  statements: Statements,
-  epoch: EpochBounds,
-  limits: readonly (bigint | null)[],
-  tallies: readonly Tally[],
-  signal: AbortSignal | undefined,
-): Promise<void> {
+async function countChanges({ statements, epoch, limits, tallies, signal }: Scan): Promise<void> {
   const counts = significanceCodes.map((_, code) => ({
     changes: int(`count(CASE WHEN significance = ${code} THEN 1 END)`),
     freed: int(`count(CASE WHEN significance = ${code} AND revision <= ? THEN 1 END)`),
@@ -89,11 +94,8 @@ async function countChanges(
     .select(int('at_ms'))
     .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
-  for (
-    let from = firstRevision(statements, epoch) ?? epoch.cursor + 1n;
-    from <= epoch.cursor;
-    from += revisionsPerBatch
-  ) {
+  const first = firstRevision(statements, epoch) ?? epoch.cursor + 1n
+  for (let from = first; from <= epoch.cursor; from += revisionsPerBatch) {
     signal?.throwIfAborted()
     const end = from + revisionsPerBatch <= epoch.cursor ? from + revisionsPerBatch : epoch.cursor + 1n
     const row = select.get(...bounds, epoch.id, from, end)
@@ -110,15 +112,7 @@ async function countChanges(
 }
 
 /** Moves Kubernetes Events out of the heartbeats tally, where `countChanges` put them. Reads only the index. */
-async function countEvents(
-  statements: Statements,
-  cluster: ClusterRef,
-  epoch: EpochBounds,
-  events: number,
-  limits: readonly (bigint | null)[],
-  tallies: readonly Tally[],
-  signal: AbortSignal | undefined,
-): Promise<void> {
+async function countEvents({ statements, cluster, epoch, events, limits, tallies, signal }: Scan): Promise<void> {
   const [heartbeats, own] = [tallies[0], tallies[CLASS_EVENTS]]
   if (heartbeats === undefined || own === undefined) return
   const select = statements
@@ -145,23 +139,13 @@ async function countEvents(
     lastKey = row.lastKey
     await new Promise(setImmediate)
   }
-  const at = statements
-    .select(int('at_ms'))
-    .from('change WHERE epoch_id = ? AND revision = ? LIMIT 1')
-    .get(epoch.id, oldest)
+  const timeOf = statements.select(int('at_ms')).from('change WHERE epoch_id = ? AND revision = ? LIMIT 1')
+  const at = timeOf.get(epoch.id, oldest)
   own.oldestMs ??= at ?? null
 }
 
 /** Subtracts each key's newest change at or below its class's cutoff, because retention keeps that change. */
-async function subtractCurrent(
-  statements: Statements,
-  cluster: ClusterRef,
-  epoch: EpochBounds,
-  events: number,
-  limits: readonly (bigint | null)[],
-  tallies: readonly Tally[],
-  signal: AbortSignal | undefined,
-): Promise<void> {
+async function subtractCurrent({ statements, cluster, epoch, events, limits, tallies, signal }: Scan): Promise<void> {
   const { dialect } = statements
   const bounds = [...new Set(limits.filter((limit) => limit !== null))]
   for (const bound of bounds) {
@@ -197,7 +181,7 @@ const firstRevision = (statements: Statements, epoch: EpochBounds) =>
   statements.select(int64('revision')).from('change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
 
 /** Samples the sizes of stored changes at evenly spaced revisions of the epoch. */
-async function sampleBytes(statements: Statements, epoch: EpochBounds, tallies: readonly Tally[]): Promise<void> {
+async function sampleBytes({ statements, epoch, tallies }: Scan): Promise<void> {
   const first = firstRevision(statements, epoch)
   if (first === undefined) return
   for await (const one of sampledSizes(statements, epoch.id, { from: first, to: epoch.cursor })) {

@@ -22,16 +22,9 @@ export function readHorizons(statements: Statements, epochId: number): Horizon[]
 }
 
 export function writeHorizon(statements: Statements, epochId: number, horizon: Horizon): void {
-  statements
-    .upsert('horizon', 'epoch_id, class', 'revision, at_ms, visited_seq, revisit_seq')
-    .run(
-      epochId,
-      codeOf(classCodes, horizon.class),
-      horizon.revision,
-      horizon.atMs,
-      horizon.visitedSeq,
-      horizon.revisitSeq,
-    )
+  const { revision, atMs, visitedSeq, revisitSeq } = horizon
+  const upsert = statements.upsert('horizon', 'epoch_id, class', 'revision, at_ms, visited_seq, revisit_seq')
+  upsert.run(epochId, codeOf(classCodes, horizon.class), revision, atMs, visitedSeq, revisitSeq)
 }
 
 /** The body of a `horizon` link. Verification rebuilds it from the table. */

@@ -32,11 +32,8 @@ export interface Removed {
   readonly summaryId: number | null
 }
 
-function prunePage(
-  statements: Statements,
-  epochId: number,
-  { through, texts, after }: RowOf<typeof pageColumns>,
-): void {
+function prunePage(statements: Statements, epochId: number, row: RowOf<typeof pageColumns>): void {
+  const { through, texts, after } = row
   const remaining = statements
     .select(filteredColumns)
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')

@@ -49,12 +49,8 @@ export function createPrunedState(statements: Statements): PrunedState {
   }
 
   /** The revision up to which a key's history may have been pruned, for a key with no change up to `revision`. */
-  function lostBelow(
-    keyId: number,
-    resourceId: number | null,
-    { epochId, horizon }: EpochHorizon,
-    revision: bigint,
-  ): bigint {
+  function lostBelow(keyId: number, resourceId: number | null, epoch: EpochHorizon, revision: bigint): bigint {
+    const { epochId, horizon } = epoch
     const significance = following.get(keyId, epochId, revision)
     if (significance === undefined) return horizon
     return horizonOfClass.get(epochId, classCodeOf(significance, resourceId === eventsLabel(statements))) ?? -1n

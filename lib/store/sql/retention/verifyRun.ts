@@ -83,14 +83,8 @@ export async function verifyRun(
   }
   const { revision: throughRevision, ordinal: throughOrdinal } = run.through
   const kind = codeOf(linkCodes, 'thinned')
-  const hash = remaining.end({
-    kind,
-    epoch: epoch.epoch,
-    throughRevision,
-    throughOrdinal,
-    changes: checksums.length,
-    body: null,
-  })
+  const changes = checksums.length
+  const hash = remaining.end({ kind, epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body: null })
   return { hash, checksums, firstRevision, lastMs }
 }
 

@@ -42,14 +42,8 @@ export function putFilter(
   }
   const every = filterOf(changes)
   const specOrMetadataChanges = changes.filter(({ significance }) => specOrMetadata.includes(significance))
-  statements
-    .upsert('summary_filter', 'epoch_id, through_revision', 'every, meant')
-    .run(
-      epochId,
-      through,
-      every,
-      specOrMetadataChanges.length === changes.length ? every : filterOf(specOrMetadataChanges),
-    )
+  const meant = specOrMetadataChanges.length === changes.length ? every : filterOf(specOrMetadataChanges)
+  statements.upsert('summary_filter', 'epoch_id, through_revision', 'every, meant').run(epochId, through, every, meant)
 }
 
 export function dropFilter(statements: Statements, epochId: number, through: bigint): void {
@@ -75,13 +69,8 @@ export function addFilters(statements: Statements): boolean {
     .select(filteredColumns)
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
   for (const { epochId, through, texts, after } of pages) {
-    putFilter(
-      statements,
-      epochId,
-      through,
-      changes.all(epochId, after, through),
-      unpackSummaryPage(texts, through).texts(),
-    )
+    const rows = changes.all(epochId, after, through)
+    putFilter(statements, epochId, through, rows, unpackSummaryPage(texts, through).texts())
   }
   if (pages.length === pagesPerBatch) return true
   statements.run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO NOTHING').run(addedMark)

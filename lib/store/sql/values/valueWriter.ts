@@ -101,12 +101,9 @@ export function createValueWriter(statements: Statements): ValueWriter {
   function put(value: Uint8Array, context: ValueContext): StoredValue {
     const hash = hashes.get(value) ?? hashOf(value)
     const previous = previousOf(context)
-    const similarityKeys = similarityKeysOf(context)
+    const keys = similarityKeysOf(context)
     const alike =
-      ofChangeType.get(similarityKeys.turnInFamily) ??
-      ofChangeType.get(similarityKeys.turn) ??
-      ofChangeType.get(similarityKeys.group) ??
-      null
+      ofChangeType.get(keys.turnInFamily) ?? ofChangeType.get(keys.turn) ?? ofChangeType.get(keys.group) ?? null
     const stored =
       sameContent(previous, hash, value) ??
       sameContent(alike, hash, value) ??
@@ -114,8 +111,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
       store(value, hash, sourcesOf(value, context, previous, alike), context.mayRepeat)
     writer.onUse?.(stored.id)
     keepForKey(context.keyId, stored)
-    if (stored !== previous && stored.raw.length <= sharedLimitBytes)
-      keepForOthers(stored, similarityKeys, previous === null)
+    if (stored !== previous && stored.raw.length <= sharedLimitBytes) keepForOthers(stored, keys, previous === null)
     return stored
   }
 

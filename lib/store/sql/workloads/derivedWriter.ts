@@ -9,6 +9,9 @@ import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
+/** The primary key of the tables that have a row per object and revision. */
+const stepKey = 'key_id, epoch_id, revision'
+
 /**
  * Stores derived rows and the derivation's progress in one transaction. Existing rows of the same revision are
  * replaced, so a derivation can be repeated.
@@ -32,7 +35,7 @@ export function writeDerivedInTransaction(
   }
   const step = statements.upsert(
     'workload_step',
-    'key_id, epoch_id, revision',
+    stepKey,
     'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id, health, health_since, health_reason_id',
   )
   for (const one of batch.steps) {
@@ -56,24 +59,18 @@ export function writeDerivedInTransaction(
       labels.idOf(one.healthReason),
     )
   }
-  const insight = statements.upsert('workload_insight', 'key_id, epoch_id, revision', 'insights')
+  const insight = statements.upsert('workload_insight', stepKey, 'insights')
   const before = statements
     .select(text.orNull('insights'))
     .from('workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ? ORDER BY revision DESC LIMIT 1')
-  const deleteInsights = statements.run(
-    'DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?',
-  )
+  const remove = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
     // An empty list after an empty list needs no row. A row left from an earlier derivation is deleted.
     const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
-    if (isIdle) deleteInsights.run(keyId, epochId, revision)
+    if (isIdle) remove.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))
   }
-  const podStep = statements.upsert(
-    'pod_step',
-    'key_id, epoch_id, revision',
-    'at_ms, phase, status, restarts, reason_id',
-  )
+  const podStep = statements.upsert('pod_step', stepKey, 'at_ms, phase, status, restarts, reason_id')
   for (const one of batch.podSteps) {
     const [phase, status] = [codeOf(podPhaseCodes, one.phase), codeOf(stepStatusCodes, one.status)]
     podStep.run(one.keyId, epochId, one.revision, one.atMs, phase, status, one.restarts, labels.idOf(one.reason))

@@ -60,18 +60,11 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
     `UPDATE rollout SET outcome = ?, ended_revision = NULL, ended_ms = NULL, converged_ms = NULL, replaced = ?,
        replaced_at = ?, failures = ? WHERE key_id = ? AND epoch_id = ? AND from_revision = ?`,
   )
+  const inProgress = codeOf(outcomeCodes, 'in-progress')
   for (const { keyId, fromRevision, replacedAt, failures } of open) {
     const replaced = replacedAt.filter((revision) => revision <= through)
     const failed = textOfFailures(failures.filter(({ revision }) => revision <= through))
-    write.run(
-      codeOf(outcomeCodes, 'in-progress'),
-      replaced.length,
-      textOfReplaced(replaced),
-      failed,
-      keyId,
-      epochId,
-      fromRevision,
-    )
+    write.run(inProgress, replaced.length, textOfReplaced(replaced), failed, keyId, epochId, fromRevision)
   }
 }
 

@@ -55,11 +55,8 @@ export function createWorkloadReader(parts: {
     return epochIds.get(name) ?? -1
   }
 
-  function laneOf(
-    kind: string,
-    { keyId, namespace, name }: KeyName,
-    rows: readonly RowOf<typeof laneStep>[],
-  ): StatusLane {
+  function laneOf(kind: string, key: KeyName, rows: readonly RowOf<typeof laneStep>[]): StatusLane {
+    const { keyId, namespace, name } = key
     const steps: StatusStepRow[] = []
     const replicas: StatusLane['replicas'][number][] = []
     for (const row of rows) {
@@ -193,15 +190,8 @@ export function createWorkloadReader(parts: {
       for (let at = 0; at < workloads.length; at += lanesPerBatch) {
         if (at > 0) await new Promise(setImmediate)
         const some = workloads.slice(at, at + lanesPerBatch)
-        const steps = statements.each(some, ({ keyName: { keyId } }) => [
-          select,
-          keyId,
-          epochId,
-          to,
-          keyId,
-          epochId,
-          from,
-        ])
+        const keyIds = some.map((row) => row.keyName.keyId)
+        const steps = statements.each(keyIds, (keyId) => [select, keyId, epochId, to, keyId, epochId, from])
         lanes.push(...some.map((row, index) => laneOf(row.kind, row.keyName, steps[index] ?? [])))
       }
       return lanes

@@ -154,10 +154,8 @@ export function createActivityReader(parts: {
       const topLabels = [...sums]
         .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)
         .slice(0, limit)
-      const names = namesOf(
-        by,
-        topLabels.map(([id]) => id),
-      )
+      const ids = topLabels.map(([id]) => id)
+      const names = namesOf(by, ids)
       return topLabels.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
     },
   }

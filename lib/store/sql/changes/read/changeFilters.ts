@@ -104,16 +104,12 @@ export function filterSql(
     )
   }
   if (filter.ops !== undefined && filter.ops.length > 0) {
-    change.in(
-      'c.op',
-      filter.ops.map((op) => codeOf(opCodes, op)),
-    )
+    const codes = filter.ops.map((op) => codeOf(opCodes, op))
+    change.in('c.op', codes)
   }
   if (filter.significances !== undefined && filter.significances.length > 0) {
-    change.in(
-      'c.significance',
-      filter.significances.map((value) => codeOf(significanceCodes, value)),
-    )
+    const codes = filter.significances.map((value) => codeOf(significanceCodes, value))
+    change.in('c.significance', codes)
   }
   const wanted = filter.significances ?? []
   const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))

@@ -8,6 +8,8 @@ import { type KeyRange, keyBatches, NO_END } from '../keyRange'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { searchChanges } from './textSearch'
 
+type Order = 'asc' | 'desc'
+
 /**
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
  * histories of a few keys, or scans the range in short batches that do not block the event loop.
@@ -16,7 +18,7 @@ export interface ChangesReader {
   changes(
     cluster: ClusterRef,
     filter: ChangeFilter,
-    page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null },
+    page: { order: Order; limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 }
 
@@ -43,12 +45,7 @@ export function createChangesReader(parts: {
 }): ChangesReader {
   const { statements, epochs, strings } = parts
 
-  function spansOf(
-    cluster: ClusterRef,
-    filter: ChangeFilter,
-    order: 'asc' | 'desc',
-    after: ChangePosition | null,
-  ): Span[] {
+  function spansOf(cluster: ClusterRef, filter: ChangeFilter, order: Order, after: ChangePosition | null): Span[] {
     const spans: Span[] = []
     for (const epoch of epochs.all(cluster.id)) {
       if (filter.epoch !== undefined && filter.epoch !== epoch.epoch) continue
@@ -100,7 +97,7 @@ export function createChangesReader(parts: {
     span: Span,
     sql: FilterSql,
     keyIds: readonly number[] | null,
-    order: 'asc' | 'desc',
+    order: Order,
     limit: number,
   ): Iterable<StoredChange[]> | AsyncIterable<StoredChange[]> {
     const { text } = sql
@@ -138,13 +135,13 @@ export function createChangesReader(parts: {
 }
 
 /** Excludes rows up to `after` within its revision. The span's bounds already exclude other revisions. */
-function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unknown[] } {
+function afterSql(span: Span, order: Order): { sql: string; values: unknown[] } {
   if (span.after === null) return { sql: '', values: [] }
   const beyond = order === 'desc' ? '<' : '>'
   return { sql: `AND (c.revision, c.ordinal) ${beyond} (?, ?)`, values: [span.after.revision, span.after.ordinal] }
 }
 
-async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
+async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: Order, limit: number) {
   const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
@@ -181,7 +178,7 @@ function* mergedHistories(
   span: Span,
   sql: FilterSql,
   keyIds: readonly number[],
-  order: 'asc' | 'desc',
+  order: Order,
   limit: number,
 ): Generator<StoredChange[]> {
   const { dialect } = statements
@@ -193,25 +190,12 @@ function* mergedHistories(
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`)
   const step = keyIds.length === 1 ? Math.min(maxHistoryBatch, Math.max(historyBatch, limit)) : historyBatch
-  const histories = keyIds.map((keyId) => ({
-    keyId,
-    from: span.from,
-    to: span.to,
-    rows: [] as StoredChange[],
-    at: 0,
-    ended: false,
-  }))
+  const unread = { from: span.from, to: span.to, at: 0, ended: false }
+  const histories = keyIds.map((keyId) => ({ keyId, ...unread, rows: [] as StoredChange[] }))
 
   type History = (typeof histories)[number]
-  const batchParameters = ({ keyId, from, to }: History) => [
-    keyId,
-    span.epoch.id,
-    from,
-    to,
-    ...after.values,
-    ...sql.change.values,
-    step,
-  ]
+  const sharedValues = [...after.values, ...sql.change.values, step]
+  const batchParameters = ({ keyId, from, to }: History) => [keyId, span.epoch.id, from, to, ...sharedValues]
   const take = (history: History, rows: StoredChange[]) => {
     history.rows = rows
     history.at = 0
@@ -242,7 +226,7 @@ function* mergedHistories(
   yield merged
 }
 
-function precedes(a: StoredChange, b: StoredChange, order: 'asc' | 'desc'): boolean {
+function precedes(a: StoredChange, b: StoredChange, order: Order): boolean {
   if (a.revision !== b.revision) return order === 'desc' ? a.revision > b.revision : a.revision < b.revision
   return order === 'desc' ? a.ordinal > b.ordinal : a.ordinal < b.ordinal
 }

@@ -93,10 +93,8 @@ export function createCompareReader(parts: {
   /** The newest change of each key on one side. `isOnlyOne` counts the changes after `afterRevision`. */
   function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
     const found = new Map<number, KeyState>()
-    for (const row of withSummaries(
-      newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds),
-      strings,
-    )) {
+    const rows = newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds)
+    for (const row of withSummaries(rows, strings)) {
       const change = changeOfRow(row, side.epoch, strings)
       const { keyId, valueId, hash, between } = row
       valueIds.set(change, valueId)

@@ -82,7 +82,7 @@ export async function* searchChanges(
     const sql = `AND (${dialect.mayContain('k.key')} OR EXISTS (SELECT 1 FROM summary_fresh AS f
       WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
     const fresh = { sql, values: [filter.text, filter.text] }
-    for (const [from, to] of batchesOf(low, span.to, revisionsPerBatch, isDescending)) {
+    for (const [from, to] of batchesOf(low, span.to, isDescending)) {
       const [statement, ...values] = rowsOf(from, to, fresh)
       yield statement.all(...values)
     }
@@ -167,23 +167,13 @@ function opened(
     // it.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
     const summaryIds = unpackSummaryPage(packed, through).find(needle)
-    return {
-      after,
-      through,
-      hits: {
-        sql: `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`,
-        values: [JSON.stringify(summaryIds), text],
-      },
-    }
+    const sql = `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`
+    return { after, through, hits: { sql, values: [JSON.stringify(summaryIds), text] } }
   })
 }
 
-function* batchesOf(
-  from: bigint,
-  to: bigint,
-  step: bigint,
-  isDescending: boolean,
-): Generator<[from: bigint, to: bigint]> {
+function* batchesOf(from: bigint, to: bigint, isDescending: boolean): Generator<[from: bigint, to: bigint]> {
+  const step = revisionsPerBatch
   if (isDescending) {
     for (let high = to; high >= from; high -= step) yield [high - step + 1n > from ? high - step + 1n : from, high]
   } else {

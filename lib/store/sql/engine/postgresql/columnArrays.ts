@@ -5,11 +5,8 @@ import { type PipelinedStatement, storedText } from './messages'
  * Inserts many rows with one statement that has an array per column. The server prepares it once for any number of
  * rows, and the thread and the driver handle a dozen strings instead of thousands of cells.
  */
-export function insertOfArrays(
-  { table, columns, update }: Insert,
-  cells: readonly Cell[],
-  shape: TableShape,
-): PipelinedStatement {
+export function insertOfArrays(insert: Insert, cells: readonly Cell[], shape: TableShape): PipelinedStatement {
+  const { table, columns, update } = insert
   const arrays = columns.map((name, at) => `$${at + 1}::text::${shape.types[shape.columns.indexOf(name)]}[]`)
   const conflict = update === undefined ? '' : ` ON CONFLICT (${shape.primaryKey.join()}) DO UPDATE SET ${update}`
   return {

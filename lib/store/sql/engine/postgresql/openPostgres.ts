@@ -53,14 +53,8 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   const counts = new Int32Array(counters)
   const { port1: port, port2: responses } = new MessageChannel()
   const { port1: commits, port2: notifications } = new MessageChannel()
-  const settings: Settings = {
-    ...connection,
-    readOnly,
-    lockTimeoutMs: busyTimeoutMs,
-    counters,
-    responses,
-    notifications,
-  }
+  const lockTimeoutMs = busyTimeoutMs
+  const settings: Settings = { ...connection, readOnly, lockTimeoutMs, counters, responses, notifications }
   thread ??= startThread()
   thread.postMessage(settings, [responses, notifications])
   const listeners = new Set<() => void>()
@@ -203,11 +197,8 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     return 'together' in response ? response.together : []
   }
 
-  const exec = (text: string) =>
-    void sendAndWait({
-      kind: 'script',
-      text: text === 'BEGIN' ? 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY' : text,
-    })
+  const beginRead = 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY'
+  const exec = (text: string) => void sendAndWait({ kind: 'script', text: text === 'BEGIN' ? beginRead : text })
 
   const begin = (text: string) => runLater({ text, values: [] })
 
