@@ -130,30 +130,18 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     const { revision } = await writer.cursor(cluster)
     // A cursor of 0 means that a new epoch has started, not that commits were lost.
     if (revision === 0n || revision >= storedRevision) return
-    log(
-      `${settings.name}: the database lost its latest transactions, reading etcd again from revision ${revision}`,
-      'warn',
-    )
+    const message = `the database lost its latest transactions, reading etcd again from revision ${revision}`
+    log(`${settings.name}: ${message}`, 'warn')
     ownedAbort.abort()
   }
   const lease = () => failureLog.run('failed to renew the collector lease', renew)
   const periodicWrites = createPeriodicWrites(clock, [write, sample, lease, members.extendStates])
   const writing = periodicWrites.run(signal)
 
-  const deriver = createDeriver({
-    cluster,
-    writer,
-    clock,
-    signal,
-    log,
-    failureLog,
-    ownership: () => ownership,
-    healthRules: settings.healthRules,
-  })
+  const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }
+  const deriver = createDeriver({ ...owned, failureLog, healthRules: settings.healthRules })
   const deriving = deriver.run()
-  const kinds = settings.kubernetes
-    ? watchKinds({ kubernetes: settings.kubernetes, cluster, ownership: () => ownership, writer, clock, signal, log })
-    : null
+  const kinds = settings.kubernetes ? watchKinds({ ...owned, kubernetes: settings.kubernetes }) : null
 
   try {
     let endpoint: string | null = null
@@ -171,24 +159,12 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
         deriver.wake()
       },
     }
-    const recording = {
-      ...context,
-      cluster,
-      signal,
-      status: forwardingStatus,
-      ownership: () => ownership,
-      members,
-      onBackdatedWrite: () => deriver.wake(false),
-    }
+    const onBackdatedWrite = () => deriver.wake(false)
+    const recording = { ...context, ...owned, status: forwardingStatus, members, onBackdatedWrite }
+    const { headRevision, newestRevision, hasDiverged } = members
     const source =
       api === null
-        ? createEtcdSource({
-            ...recording,
-            membership,
-            headRevision: members.headRevision,
-            newestRevision: members.newestRevision,
-            hasDiverged: members.hasDiverged,
-          })
+        ? createEtcdSource({ ...recording, membership, headRevision, newestRevision, hasDiverged })
         : createApiSource({ ...recording, view: api, kubernetes: kubernetesOf(settings) })
     const { scope = null } = settings
     await superviseRecording(
@@ -209,10 +185,8 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
 
 function kubernetesOf({ name, kubernetes }: ClusterSettings): KubernetesSettings {
   if (kubernetes) return kubernetes
-  throw new ScopeError(
-    'BAD_SETTING',
-    `Cluster ${name} has neither etcd endpoints nor an apiserver. Configure one of them.`,
-  )
+  const message = `Cluster ${name} has neither etcd endpoints nor an apiserver. Configure one of them.`
+  throw new ScopeError('BAD_SETTING', message)
 }
 
 /** Numbers and timestamps change with every poll, so they are ignored when snapshots are compared. */
@@ -232,13 +206,8 @@ function createSnapshotWriter(
       const document = build()
       const signature = signatureOf(document)
       // The signature ignores numbers, so the progress of a keyspace read must notify readers explicitly.
-      const isNews = signature !== written || document.backfill?.keys != null
-      await writer.writeSnapshot(cluster, {
-        state: document.state,
-        document,
-        atMs: clock.nowMs(),
-        shouldNotify: isNews,
-      })
+      const shouldNotify = signature !== written || document.backfill?.keys != null
+      await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })
       written = signature
     },
   }
@@ -252,20 +221,18 @@ export function snapshotOf(
   head: bigint | null,
 ): Omit<ClusterSnapshot, 'labels'> {
   const collector = status.view(head)
+  const leader = view?.leader ?? null
   return {
     state: collector.state,
     since: isoOf(collector.sinceMs),
     error: collector.error ?? view?.error ?? null,
     version: view?.version ?? null,
     clusterId: view?.clusterId ?? null,
-    leader:
-      view?.leader == null
-        ? null
-        : {
-            memberId: view.leader.memberId,
-            name: view.leader.name,
-            since: view.leader.sinceMs === null ? null : isoOf(view.leader.sinceMs),
-          },
+    leader: leader && {
+      memberId: leader.memberId,
+      name: leader.name,
+      since: leader.sinceMs === null ? null : isoOf(leader.sinceMs),
+    },
     raftTerm: view?.raftTerm?.toString() ?? null,
     revision: head?.toString() ?? null,
     compactRevision: view?.compactRevision?.toString() ?? null,

@@ -51,6 +51,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const abort = new AbortController()
   const { signal } = abort
   const owner = ownerName()
+  const shared = { writer, owner, clock, log, signal }
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
   /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */
@@ -84,17 +85,7 @@ export function startCollector(options: CollectorOptions): Collector {
     const failureLog = new FailureLog((message, level) => log(`${settings.name}: ${message}`, level))
     while (!stop.signal.aborted) {
       try {
-        await collectCluster({
-          settings,
-          writer,
-          describer,
-          owner,
-          clock,
-          log,
-          shares,
-          failureLog,
-          signal: stop.signal,
-        })
+        await collectCluster({ ...shared, settings, describer, shares, failureLog, signal: stop.signal })
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : null
         if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)
@@ -140,7 +131,6 @@ export function startCollector(options: CollectorOptions): Collector {
     }
   })()
 
-  const shared = { writer, owner, clock, log, signal }
   const derivingUnwatched = deriveUnwatched({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
     log(`failed to derive the workloads of unwatched clusters: ${errorMessage(error)}`, 'warn'),
   )

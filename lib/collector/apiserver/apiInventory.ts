@@ -115,17 +115,13 @@ function isDeniedOrMissing(error: unknown): boolean {
   return error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
 }
 
-/** Runs `work` on all items, at most `concurrency` at a time. Rejects with the first failure. */
-async function mapConcurrently<T, R>(
-  items: readonly T[],
-  concurrency: number,
-  work: (item: T) => Promise<R>,
-): Promise<R[]> {
+/** Runs `work` on all items, at most `limit` at a time. Rejects with the first failure. */
+async function mapConcurrently<T, R>(items: readonly T[], limit: number, work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = new Array(items.length)
   let next = 0
   const worker = async () => {
     for (let i = next++; i < items.length; i = next++) results[i] = await work(items[i] as T)
   }
-  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker))
   return results
 }

@@ -64,11 +64,9 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           const { resumesAfter } = cursor
           const resumes = !hasResumed && resumesAfter !== undefined && resumesAfter <= head
           hasResumed = true
-          if (!resumes) return initialSnapshot(shared, inventory, cursor, signal)
-          return {
-            ...initialSnapshot(shared, { ...inventory, head: resumesAfter }, cursor, signal),
-            gapReason: earlierScope,
-          }
+          if (!resumes) return initialSnapshot(shared, inventory, cursor.epoch, signal)
+          const snapshot = initialSnapshot(shared, { ...inventory, head: resumesAfter }, cursor.epoch, signal)
+          return { ...snapshot, gapReason: earlierScope }
         },
         // A restore goes undetected if the kube-system UID is unchanged and the head has passed the cursor. Old objects
         // cannot be compared, because an API server serves past revisions for only a few minutes.
@@ -91,12 +89,8 @@ function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }:
 }
 
 /** Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. */
-function initialSnapshot(
-  shared: Shared,
-  { readable, head }: ApiInventory,
-  cursor: Cursor,
-  signal: AbortSignal,
-): KeyspaceSnapshot {
+function initialSnapshot(shared: Shared, found: ApiInventory, epoch: number, signal: AbortSignal): KeyspaceSnapshot {
+  const { readable, head } = found
   const { writer, cluster, client, limits, settings } = shared
   const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
   const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(namespacedPrefix(keyPrefix, resource))
@@ -106,7 +100,7 @@ function initialSnapshot(
     revision: head,
     pages: apiPages(ranges, head, { client, limits, signal }),
     gapReason: 'before this record began',
-    onStored: () => writer.saveResourceCursors(cluster, cursor.epoch, shared.ownership(), cursors),
+    onStored: () => writer.saveResourceCursors(cluster, epoch, shared.ownership(), cursors),
   }
 }
 

@@ -29,26 +29,12 @@ const pollIntervalMs = 1_000
 const chunkBytes = 4 * 1024 * 1024
 
 /** Resolves when the signal aborts. Rejects if the file cannot be read. */
-export async function followLog({ file, sinceMs, clock, signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
-  for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests, onSkipped })
-  while (!signal.aborted) {
-    await tailFile(file, {
-      signal,
-      onRequests,
-      onSkipped,
-      // If the file was renamed or replaced, the rest of it is read before the new file is opened.
-      async isOver(inode) {
-        await clock.sleep(pollIntervalMs, signal)
-        return (await stat(file).catch(() => null))?.ino !== inode
-      },
-    })
-  }
+export async function followLog(options: FollowOptions): Promise<void> {
+  for (const old of await rotatedSince(options.file, options.sinceMs)) await readRotated(old, options)
+  while (!options.signal.aborted) await tailFile(options)
 }
 
-async function readRotated(
-  file: string,
-  { signal, onRequests, onSkipped }: Omit<ReadOptions, 'isOver'>,
-): Promise<void> {
+async function readRotated(file: string, { signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
   const source = createReadStream(file, { highWaterMark: chunkBytes })
   const lines = new LineBuffer(onSkipped)
   const store = async (chunks: AsyncIterable<Buffer>) => {
@@ -63,12 +49,7 @@ async function readRotated(
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
 
-interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests' | 'onSkipped'> {
-  /** Called at the end of the file. Returns true if the file was rotated. */
-  readonly isOver: (inode: number) => Promise<boolean>
-}
-
-async function tailFile(file: string, { signal, onRequests, onSkipped, isOver }: ReadOptions): Promise<void> {
+async function tailFile({ file, clock, signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
   const handle = await open(file)
   try {
     const { ino } = await handle.stat()
@@ -81,7 +62,9 @@ async function tailFile(file: string, { signal, onRequests, onSkipped, isOver }:
       if (bytes.byteLength > 0) continue
       // Returns only after one more read, because the file may have been written to until it was renamed.
       if (wasRotated) return
-      wasRotated = await isOver(ino)
+      await clock.sleep(pollIntervalMs, signal)
+      // If the file was renamed or replaced, the rest of it is read before the new file is opened.
+      wasRotated = (await stat(file).catch(() => null))?.ino !== ino
       if ((await handle.stat()).size < offset) {
         offset = 0
         lines.clear()

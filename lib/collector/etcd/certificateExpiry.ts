@@ -102,10 +102,8 @@ function samplesOf(
   const samples = new Map<string, SampleInput>()
   const add = (labels: Labels, certificate: X509Certificate) => {
     // During a rotation, two CAs may have the same name. The earlier expiry is reported.
-    const value = Math.min(
-      expiryMs(certificate) / 1000,
-      samples.get(labels.endpoint)?.value ?? Number.POSITIVE_INFINITY,
-    )
+    const earlier = samples.get(labels.endpoint)?.value ?? Number.POSITIVE_INFINITY
+    const value = Math.min(expiryMs(certificate) / 1000, earlier)
     samples.set(labels.endpoint, { metric, kind: 'gauge', labels, value, spanMs: 0 })
   }
   for (const { labels, chain } of [own, ...seen]) {

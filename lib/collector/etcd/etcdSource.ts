@@ -55,15 +55,11 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
       const { clusterId, endpoints: responding } = await identifyCluster({ ...options, membership }, signal)
       membership.follow(clusterId)
       const preferred = [...responding.filter((endpoint) => endpoint === lastEndpoint), ...responding]
-      const inOrder = {
-        ...options,
-        membership,
-        clusterId,
-        endpoints: [...new Set([...preferred, ...membership.endpoints])],
-      }
+      const endpoints = [...new Set([...preferred, ...membership.endpoints])]
+      const inOrder = { ...options, membership, clusterId, endpoints }
       const { connection, header } = await connectToHealthyMember(inOrder, options)
       connection.close()
-      const connectOptions = { ...inOrder, endpoints: [...new Set([connection.endpoint, ...inOrder.endpoints])] }
+      const connectOptions = { ...inOrder, endpoints: [...new Set([connection.endpoint, ...endpoints])] }
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
@@ -72,11 +68,8 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
             return missedAfter(0n, { through: resumesAfter, reason: earlierScope }, connectOptions)
           }
           const through = omitted?.epoch === epoch ? omitted.through : 0n
-          return missedAfter(
-            revision,
-            { through, reason: 'left out by every watch, though later ones came' },
-            connectOptions,
-          )
+          const reason = 'left out by every watch, though later ones came'
+          return missedAfter(revision, { through, reason }, connectOptions)
         },
         async *watch(cursor, signal) {
           for await (const item of watch(cursor, signal, connectOptions)) {
@@ -169,10 +162,8 @@ async function* watch(
 }
 
 /** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */
-async function connectToHealthyMember(
-  { settings, clock, endpoints, clusterId }: ConnectOptions,
-  others?: Omit<MajorityOptions, 'endpoints'>,
-) {
+async function connectToHealthyMember(options: ConnectOptions, others?: Omit<MajorityOptions, 'endpoints'>) {
+  const { settings, clock, endpoints, clusterId } = options
   const failures: ScopeError[] = []
   for (const endpoint of endpoints) {
     const connection = pinnedTo(clusterId, connectMember(endpoint, settings, clock))

@@ -86,11 +86,8 @@ function unknownIfDenied(error: unknown): number {
 async function containsRecordedData(connection: MemberConnection, epoch: number, context: IdentifyContext) {
   const { writer, cluster, settings } = context
   const kvs = await sampleInScope(connection, settings)
-  const recorded = await writer.newest(
-    cluster,
-    epoch,
-    kvs.map(({ key }) => key),
-  )
+  const keys = kvs.map(({ key }) => key)
+  const recorded = await writer.newest(cluster, epoch, keys)
   const identical = recorded.filter(({ key, modRevision, version, value, fingerprint }) => {
     const found = kvs.find((kv) => Buffer.compare(kv.key, key) === 0)
     if (found?.modRevision !== modRevision || found.version !== version) return false

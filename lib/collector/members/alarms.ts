@@ -14,14 +14,9 @@ export function alarmsOf(statusErrors: readonly string[]): MemberAlarm[] {
   return uniqueAlarms(
     statusErrors.flatMap((statusError) => {
       const found = /^\s*(?:memberID:(\d{1,20})\s+)?alarm:([A-Z]+)/.exec(statusError)
-      return found === null
-        ? []
-        : [
-            {
-              memberId: found[1] === undefined ? clusterWideMemberId : hexOfId(BigInt(found[1])),
-              type: typeOf(found[2]),
-            },
-          ]
+      if (found === null) return []
+      const memberId = found[1] === undefined ? clusterWideMemberId : hexOfId(BigInt(found[1]))
+      return [{ memberId, type: typeOf(found[2]) }]
     }),
   )
 }

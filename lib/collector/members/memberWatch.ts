@@ -209,6 +209,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   function viewOf(result: PollResult): MembersView {
     const alarms = clusterAlarms(result.observed.members, scraper.alarms)
+    const alarmsDenied = result.denying.length > 0 && !alarms.alarmsKnown
     return membersView({
       observed: result.observed,
       leader: result.leader,
@@ -222,11 +223,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
           ...(membership?.notices() ?? []),
           ...reloadNotices(settings),
           ...restrictionsOf(result, vitals),
-          ...comparisonRestrictions(
-            hashChecker.denied,
-            isStatusDenied(result) && !alarms.alarmsKnown,
-            settings.auth?.user,
-          ),
+          ...comparisonRestrictions(hashChecker.denied, alarmsDenied, settings.auth?.user),
         ]),
         // The scraper logs this restriction itself.
         ...metricsRestriction(scraper.misconfigured),
@@ -389,8 +386,6 @@ function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {
       remedy: null,
     }))
 }
-
-const isStatusDenied = ({ denying }: PollResult) => denying.length > 0
 
 /** Lists the member information that is unavailable to this user or from this network. */
 function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker): Restriction[] {

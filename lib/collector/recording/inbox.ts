@@ -23,13 +23,11 @@ export function createInbox<T>(limitWeight: number, clock: Clock = systemClock):
   let ended: { cause: unknown } | null = null
   let wakeConsumer: (() => void) | null = null
   let gathering: { enough: number; stop: AbortController } | null = null
-  let blockedProducers: (() => void)[] = []
+  const blockedProducers: (() => void)[] = []
   let closed = false
 
   const releaseProducers = () => {
-    const waiting = blockedProducers
-    blockedProducers = []
-    for (const wake of waiting) wake()
+    for (const wake of blockedProducers.splice(0)) wake()
   }
 
   return {

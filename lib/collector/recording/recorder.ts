@@ -90,7 +90,7 @@ export async function recordSession(
           for (const transaction of transactionsOf(item)) {
             if (transaction.through <= through) continue
             // The store's thread writes one batch while this thread prepares the next.
-            const batch = await write(transaction, timestamps, { epoch: cursor.epoch, through }, context)
+            const batch = await write(transaction, timestamps, { epoch: cursor.epoch, after: through }, context)
             const previous = appending
             appending = batch.stored
             await previous
@@ -164,31 +164,21 @@ function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Genera
   yield* mergeDeliveries(waiting)
 }
 
-/** The cursor position before a batch. */
-interface StoredPosition {
-  readonly epoch: number
-  readonly through: bigint
-}
-
 type QueuedBatch = { timestamps: TimestampState; stored: Promise<void> }
 
 /** Resolves when the batch is queued for the store. If the batch before it fails, `after` makes this one fail too. */
 async function write(
   delivery: Delivery,
   timestamps: TimestampState,
-  { epoch, through: after }: StoredPosition,
+  { epoch, after }: { readonly epoch: number; readonly after: bigint },
   context: RecorderContext,
 ): Promise<QueuedBatch> {
   const { writer, cluster } = context
   const { through, catchingUp } = delivery
   const facts = { 'etcdscope.cluster': cluster.name, 'etcdscope.events': delivery.events.length }
   return traced('record batch', { attributes: facts }, async (): Promise<QueuedBatch> => {
-    const timing = {
-      ...delivery,
-      ...timestamps,
-      notAfterMs: context.notAfterMs,
-      isDoubted: context.isTimeDoubted?.() ?? false,
-    }
+    const isDoubted = context.isTimeDoubted?.() ?? false
+    const timing = { ...delivery, ...timestamps, notAfterMs: context.notAfterMs, isDoubted }
     const changes = await describeEvents(delivery.events, timing, { ...context, epoch })
     const stored = writer
       .append({ cluster, epoch, ownership: context.ownership(), changes, after, through })
@@ -206,8 +196,6 @@ async function write(
 
 function weightOf(item: SessionItem): number {
   if (item.kind !== 'events' && item.kind !== 'late') return 1
-  return item.events.reduce(
-    (bytes: number, e: KeyEvent) => bytes + Math.max(decodedEventBytes, e.key.length + e.value.length),
-    0,
-  )
+  const sizeOf = ({ key, value }: KeyEvent) => Math.max(decodedEventBytes, key.length + value.length)
+  return item.events.reduce((bytes: number, event: KeyEvent) => bytes + sizeOf(event), 0)
 }

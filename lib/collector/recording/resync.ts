@@ -100,14 +100,11 @@ async function pageChanges(
   const alive = new Set(page.kvs.map((kv) => byteText(kv.key)))
   const vanished = known.filter((k) => !alive.has(byteText(k.key)))
 
-  const previous = await context.writer.newest(
-    context.cluster,
-    epoch,
-    [
-      ...fresh.filter((kv) => byKey.has(byteText(kv.key))),
-      ...vanished.filter(({ key }) => context.describer.isPlain(key)).slice(0, maxPreviousOfDeleted),
-    ].map(({ key }) => key),
-  )
+  const keys = [
+    ...fresh.filter((kv) => byKey.has(byteText(kv.key))),
+    ...vanished.filter(({ key }) => context.describer.isPlain(key)).slice(0, maxPreviousOfDeleted),
+  ].map(({ key }) => key)
+  const previous = await context.writer.newest(context.cluster, epoch, keys)
   const previousByKey = new Map(previous.map((p) => [byteText(p.key), p]))
   const nowMs = context.nowMs()
   // Ordinals are relative to this page. The store offsets them by what earlier pages stored for the revision.

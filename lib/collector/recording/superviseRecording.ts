@@ -166,11 +166,7 @@ async function openEpoch(etcdClusterId: string, reason: string, context: Recordi
 }
 
 /** Stores a keyspace snapshot. Stops and returns the reason if it contradicts the recorded history. */
-async function storeSnapshot(
-  state: KeyspaceSnapshot,
-  cursor: Cursor,
-  context: RecordingContext,
-): Promise<string | null> {
+async function storeSnapshot(state: KeyspaceSnapshot, cursor: Cursor, context: RecordingContext) {
   const { clock, log, cluster } = context
   if (cursor.revision > 0n) {
     const { revision, gapReason } = state

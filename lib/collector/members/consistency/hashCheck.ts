@@ -75,10 +75,8 @@ export async function hashRound(
   let compactedAt: bigint | null = null
   for (;;) {
     const floor: bigint = compactedAt === null ? compactRevision : maxBigInt(compactRevision, compactedAt + 1n)
-    const pinned = pinnedRevision(
-      targets.map((target) => target.revision),
-      floor,
-    )
+    const revisions = targets.map((target) => target.revision)
+    const pinned = pinnedRevision(revisions, floor)
     const eligible = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
     const round = await requestHashes(eligible, pinned ?? 0n, signal)
     if (round.compactedAt === null) return { ...round, compactedAt }

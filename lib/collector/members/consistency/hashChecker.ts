@@ -61,9 +61,8 @@ export class HashChecker {
     while (!signal.aborted) {
       const compactedAt = await this.#check(signal)
       const pauseMs = this.#denied ? Math.max(deniedRetryMs, intervalMs) : intervalMs
-      await (compactedAt === null
-        ? this.#clock.sleep(pauseMs, signal)
-        : this.#waitForWrite(compactedAt, pauseMs, signal))
+      if (compactedAt === null) await this.#clock.sleep(pauseMs, signal)
+      else await this.#waitForWrite(compactedAt, pauseMs, signal)
     }
   }
 

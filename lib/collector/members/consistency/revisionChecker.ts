@@ -60,10 +60,8 @@ export class RevisionChecker {
     const isSingleMember = () => this.#targets().length === 1
     while (!signal.aborted) {
       const hasUnconfirmed = [...this.#seen.values()].some(({ rounds }) => rounds === 1)
-      await this.#clock.sleep(
-        hasUnconfirmed || (this.#compared.size === 0 && !isSingleMember()) ? confirmMs : roundMs,
-        signal,
-      )
+      const isUrgent = hasUnconfirmed || (this.#compared.size === 0 && !isSingleMember())
+      await this.#clock.sleep(isUrgent ? confirmMs : roundMs, signal)
       if (signal.aborted) return
       if (isSingleMember()) continue
       try {

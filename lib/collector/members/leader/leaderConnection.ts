@@ -43,13 +43,8 @@ export class LeaderConnection {
     if (followed?.term !== leader?.term || followed?.memberId !== leader?.memberId) this.close()
     if (leader === null) return
     const { endpoint, requestedMs, status } = members.find((one) => one.status?.memberId === leader.memberId) ?? {}
-    if (
-      endpoint == null ||
-      requestedMs == null ||
-      status?.leader !== leader.memberId ||
-      status.raftTerm !== leader.term
-    )
-      return
+    if (endpoint == null || requestedMs == null) return
+    if (status?.leader !== leader.memberId || status.raftTerm !== leader.term) return
     if (this.#current !== null && requestedMs < this.#current.reconnectAtMs) return
     const announcesShutdown = endpoint.startsWith('https:') || compareVersions(status.version ?? '0.0.0', '3.5.0') >= 0
     void this.#hold(leader, endpoint, announcesShutdown)

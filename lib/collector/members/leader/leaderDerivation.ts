@@ -203,6 +203,7 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
   // later, when it is certain that no successor served it.
   const provenMs =
     leadership === 'confirmed' ? (itself?.requestedMs ?? poll.startedMs) : isLeading ? state.readMs : null
+  const ledMs = provenMs ?? (isLeading ? poll.startedMs - maxElectionTimeoutMs : state.lastLedMs)
   const before = provenMs === null ? state : { ...state, symptoms: noSymptoms, unobservedMs: 0, isResumed: false }
   const stalled = isLeading && poll.readPrompt === false
   // A leader whose response is merely late, or a cluster that cannot be reached, is no evidence of an election.
@@ -213,10 +214,7 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
     ...before,
     name: itself?.name || state.name,
     polledMs: poll.atMs,
-    lastLedMs: Math.max(
-      state.lastLedMs,
-      provenMs ?? (isLeading ? poll.startedMs - maxElectionTimeoutMs : state.lastLedMs),
-    ),
+    lastLedMs: Math.max(state.lastLedMs, ledMs),
     readMs: poll.readPrompt === true ? poll.startedMs : null,
     isLeading,
     symptoms: {

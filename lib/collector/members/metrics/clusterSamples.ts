@@ -3,7 +3,7 @@ import type { SampleInput } from '../../../store'
 import type { ClusterAlarms, NamedAlarm } from '../alarms'
 import { agreementOf, type ComparisonResults } from '../consistency/agreement'
 import type { KnownMember } from '../polling/knownMembers'
-import { sortedLabels } from './scrape'
+import { gauge } from './scrape'
 
 /** Converts alarms and data consistency to samples, so that rules can query them for any past time. */
 
@@ -16,23 +16,18 @@ export function clusterSamples(
   { alarms, alarmsKnown }: ClusterAlarms,
   raisedBefore: readonly NamedAlarm[],
 ): SampleInput[] {
-  const gauge = (metric: string, labels: Record<string, string>, value: number): SampleInput => {
-    return { metric, labels: sortedLabels(labels), kind: 'gauge', value, spanMs: 0 }
-  }
   const emitted = new Set<string>()
   const alarm = (labels: Record<string, string>, memberId: string, type: string) => {
     emitted.add(`${memberId} ${type}`)
     const raised = alarms.some((one) => one.memberId === memberId && one.type === type)
-    return raised || alarmsKnown
-      ? [gauge('etcdscope_alarm', { ...labels, member_id: memberId, type }, raised ? 1 : 0)]
-      : []
+    return raised || alarmsKnown ? [gauge('etcdscope_alarm', raised, { ...labels, member_id: memberId, type })] : []
   }
   const samples = alarm({}, clusterWideMemberId, 'CORRUPT')
   for (const { id, name, status } of members) {
     if (name === '') continue
     samples.push(...alarmTypes.flatMap((type) => alarm({ member: name }, id, type)))
     const agrees = status === null ? null : agreementOf(id, members, compared).agrees
-    if (agrees !== null) samples.push(gauge('etcdscope_hash_agrees', { member: name, member_id: id }, agrees ? 1 : 0))
+    if (agrees !== null) samples.push(gauge('etcdscope_hash_agrees', agrees, { member: name, member_id: id }))
   }
   for (const { memberId, type, name } of raisedBefore) {
     if (!emitted.has(`${memberId} ${type}`))

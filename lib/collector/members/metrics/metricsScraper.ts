@@ -126,10 +126,8 @@ export class MetricsScraper {
     const previous = this.#previous.get(member.id) ?? null
     // Readings from before a restart cannot be paired with later ones.
     const before = previous?.processStart === scrape.processStart ? (this.#readings.get(member.id) ?? []) : []
-    this.#readings.set(
-      member.id,
-      scrape.indexReading === null ? [] : [...before, scrape.indexReading].slice(-readingsPerComparison),
-    )
+    const readings = scrape.indexReading === null ? [] : [...before, scrape.indexReading]
+    this.#readings.set(member.id, readings.slice(-readingsPerComparison))
     this.#previous.set(member.id, scrape)
     const compacted = scrape.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted

@@ -1,16 +1,13 @@
 import { quorumOf } from '../../../contract'
 import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
-import { sortedLabels } from './scrape'
+import { gauge } from './scrape'
 
 /** Converts quorum health to samples, so that alerts and backtests agree with the UI. Unknown values are omitted. */
 export function quorumSamples(
   { members, foreign, clusterId }: ClusterObservation,
   readOk: boolean | null,
 ): SampleInput[] {
-  const gauge = (metric: string, value: number | boolean, labels: Record<string, string> = {}): SampleInput => {
-    return { metric, labels: sortedLabels(labels), kind: 'gauge', value: Number(value), spanMs: 0 }
-  }
   const { state, voters, healthy, unknown, needed, tolerates } = quorumOf(members.map(healthFields), readOk)
   const isToleranceKnown = voters > 0 && (unknown === 0 || tolerates > 0 || healthy + unknown <= needed)
   return [

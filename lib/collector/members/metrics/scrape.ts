@@ -1,3 +1,5 @@
+import type { SampleInput } from '../../../store'
+
 /**
  * One scrape of one member, reduced to the stored series. Labels are complete, and counters and histograms are still
  * cumulative. {@link samplesBetween} converts two scrapes to samples.
@@ -37,4 +39,8 @@ export function seriesKey(metric: string, labels: Readonly<Record<string, string
 
 export function sortedLabels(labels: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)))
+}
+
+export function gauge(metric: string, value: number | boolean, labels: Record<string, string> = {}): SampleInput {
+  return { metric, labels: sortedLabels(labels), kind: 'gauge', value: Number(value), spanMs: 0 }
 }

@@ -153,10 +153,8 @@ export class StatusPoller {
     this.#stalledMs = stalledMs
     const { state, changes, memberStates } = deriveLeader(this.#leader, leaderPoll, pausedAfterMs)
     this.#leader = state
-    this.#options.leaderConnection?.follow(
-      state?.leader ?? null,
-      own.filter((a) => !a.shared),
-    )
+    const direct = own.filter((a) => !a.shared)
+    this.#options.leaderConnection?.follow(state?.leader ?? null, direct)
     const denying = new Set(results.flatMap((a) => (a.refused && a.status !== null ? [a.status.memberId] : [])))
     return {
       observed: {

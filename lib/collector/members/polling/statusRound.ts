@@ -86,10 +86,8 @@ export async function pollStatus(
 /** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
 function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null): number {
   if (responseTimeoutMs !== null) return responseTimeoutMs
-  return Math.min(
-    responseTimeoutBoundsMs.max,
-    Math.max(responseTimeoutBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)),
-  )
+  const { min, max } = responseTimeoutBoundsMs
+  return Math.min(max, Math.max(min, 4 * expectedLatencyMs(latenciesMs)))
 }
 
 /**
