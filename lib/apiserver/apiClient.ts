@@ -75,17 +75,12 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       const { config, exec, headers, tls } = login
       const options: RequestOptions = { ...tls }
       await config.applyToHTTPSOptions(options)
-      const pluginCredential = exec === null ? null : await runPlugin(exec)
-      options.headers = {
-        ...options.headers,
-        ...headers,
-        ...(pluginCredential?.token ? bearer(pluginCredential.token) : {}),
-      }
-      if (pluginCredential?.cert && pluginCredential.key)
-        Object.assign(options, { cert: pluginCredential.cert, key: pluginCredential.key })
+      const credential = exec === null ? null : await runPlugin(exec)
+      options.headers = { ...options.headers, ...headers, ...(credential?.token ? bearer(credential.token) : {}) }
+      if (credential?.cert && credential.key) Object.assign(options, { cert: credential.cert, key: credential.key })
       server = config.getCurrentCluster()?.server ?? ''
       const usesProxyVariables = settings.kubeconfig !== null && !config.getCurrentCluster()?.proxyUrl
-      cached = { server, options, usesProxyVariables, validUntilMs: validUntil(pluginCredential) }
+      cached = { server, options, usesProxyVariables, validUntilMs: validUntil(credential) }
       return cached
     } catch (error) {
       login = null
@@ -96,9 +91,9 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   }
 
   /** A plugin's credentials are valid until their expiry time or, without one, until they are rejected. */
-  function validUntil(pluginCredential: PluginCredential | null): number {
-    if (pluginCredential === null) return clock.nowMs() + limits.credentialKeepMs
-    return pluginCredential.expiresMs === null ? Number.POSITIVE_INFINITY : pluginCredential.expiresMs - renewBeforeMs
+  function validUntil(credential: PluginCredential | null): number {
+    if (credential === null) return clock.nowMs() + limits.credentialKeepMs
+    return credential.expiresMs === null ? Number.POSITIVE_INFINITY : credential.expiresMs - renewBeforeMs
   }
 
   async function credentialTimeout(signal: AbortSignal): Promise<never> {

@@ -40,11 +40,8 @@ export function pathOf({ group, version, plural, namespace }: ApiResource): stri
 }
 
 /** Returns a name that is independent of the API version, such as `deployments.apps`, `pods` or `shop/pods`. */
-export function resourceName({
-  group,
-  plural,
-  namespace,
-}: Pick<ApiResource, 'group' | 'plural' | 'namespace'>): string {
+export function resourceName(resource: Pick<ApiResource, 'group' | 'plural' | 'namespace'>): string {
+  const { group, plural, namespace } = resource
   return `${namespace === undefined ? '' : `${namespace}/`}${group === '' ? plural : `${plural}.${group}`}`
 }
 

@@ -84,10 +84,9 @@ function plainGroups(root: string, document: Json): { group: string; versions: s
 function add(entry: Json, group: string, version: unknown, seen: Set<string>, resources: ApiResource[]): void {
   const { name, kind, namespaced, shortNames, verbs } = entry
   if (typeof name !== 'string' || typeof kind !== 'string' || typeof version !== 'string') return
-  const supportedVerbs = texts(verbs)
+  const supported = texts(verbs)
   // A name with a slash is a subresource, such as status or scale, of an object that is already watched.
-  if (name.includes('/') || seen.has(name) || !supportedVerbs.includes('list') || !supportedVerbs.includes('watch'))
-    return
+  if (name.includes('/') || seen.has(name) || !supported.includes('list') || !supported.includes('watch')) return
   seen.add(name)
   resources.push({ group, version, plural: name, kind, namespaced: namespaced === true, shortNames: texts(shortNames) })
 }

@@ -74,12 +74,8 @@ function runProcess(exec: Json, command: string): Promise<{ code: number | null;
 
 /** Returns the last line of stderr, with anything that could be a key or token removed. */
 function lastErrorLine(stderr: string): string {
-  const line =
-    stderr
-      .trim()
-      .split(/[\r\n]+/)
-      .at(-1) ?? ''
-  return line
+  const lines = stderr.trim().split(/[\r\n]+/)
+  return (lines.at(-1) ?? '')
     .replace(/[A-Za-z0-9+/_=.-]{24,}/g, '…')
     .replace(/\p{C}+/gu, ' ')
     .slice(0, 200)

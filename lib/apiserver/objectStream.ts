@@ -104,9 +104,7 @@ export class ObjectStream {
   /** Marks the stream as complete up to `revision`, after a bookmark or a list. */
   bookmark(revision: bigint): void {
     if (revision > this.#frontier) this.#frontier = revision
-    if (revision <= this.#newest) return
-    this.#newest = revision
-    this.#seenInNewest.clear()
+    this.#reach(revision)
   }
 
   /** Notes an event's revision. The frontier stays one below it, because that revision may have more events. */

@@ -9,16 +9,13 @@ export interface Received extends ObjectEvent {
 
 /** Events that arrive within this interval share the receive time of the last one. */
 const sameTimeWindowMs = 250
+const lastReceivedMs = (events: readonly Received[]) => events.reduce((ms, e) => Math.max(ms, e.receivedAtMs), 0)
 
 /** Converts released events to items, each entirely live or entirely catching up. Only the last reaches `through`. */
 export function* itemsOf(released: Released<Received>, deliveredThrough: bigint): Generator<SourceItem> {
   const { late, events, through } = released
   if (late.length > 0) {
-    yield {
-      kind: 'late',
-      events: late.map(withoutTiming),
-      receivedAtMs: late.reduce((ms, e) => Math.max(ms, e.receivedAtMs), 0),
-    }
+    yield { kind: 'late', events: late.map(withoutTiming), receivedAtMs: lastReceivedMs(late) }
   }
   let last = deliveredThrough
   for (const group of groupsOf(events)) {
@@ -26,14 +23,8 @@ export function* itemsOf(released: Released<Received>, deliveredThrough: bigint)
     const end = group.at(-1)
     if (first === undefined || end === undefined) continue
     last = end.modRevision
-    const receivedAtMs = group.reduce((ms, event) => Math.max(ms, event.receivedAtMs), 0)
-    yield {
-      kind: 'events',
-      events: group.map(withoutTiming),
-      through: last,
-      receivedAtMs,
-      catchingUp: first.catchingUp,
-    }
+    const timing = { receivedAtMs: lastReceivedMs(group), catchingUp: first.catchingUp }
+    yield { kind: 'events', events: group.map(withoutTiming), through: last, ...timing }
   }
   if (through > last) yield { kind: 'progress', through }
 }

@@ -73,7 +73,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const controlItems: SourceItem[] = []
   const fatalErrors: unknown[] = []
   /** Watches that need a re-list. They are batched, because many usually need one at the same time. */
-  let relistQueue: Watch[] = []
+  const relistQueue: Watch[] = []
   let relistQueuedMs: number | null = null
   let connected = false
   let lastLostMessage = ''
@@ -86,8 +86,9 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let discovering: Promise<void> | null = null
   const relists = new Set<Promise<void>>()
   let sleepAbort = new AbortController()
-  let blockedProducers: (() => void)[] = []
+  const blockedProducers: (() => void)[] = []
   const wake = () => sleepAbort.abort()
+  const someWatch = (test: (watch: Watch) => boolean) => [...watches.values()].some(test)
   const backoffOf = () => createBackoff({ firstMs: 200, limitMs: 10_000, random })
   signal.addEventListener('abort', wake)
 
@@ -220,11 +221,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       connected = true
       lastLostMessage = ''
       controlItems.push({ kind: 'connection', state: 'open', error: null })
-    } else if (
-      error !== null &&
-      error.message !== lastLostMessage &&
-      [...watches.values()].every((one) => !one.isOpen)
-    ) {
+    } else if (error !== null && error.message !== lastLostMessage && !someWatch((one) => one.isOpen)) {
       // Each distinct error is reported, because a denial after a disconnect explains why it does not recover.
       connected = false
       lastLostMessage = error.message
@@ -271,8 +268,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       // Existing watches continue, and discovery is retried.
       else if (!signal.aborted) {
         options.log(`discovery failed: ${errorMessage(error)}`)
-        if ([...watches.values()].some(({ isNotFound }) => isNotFound))
-          discoverAtMs = clock.nowMs() + limits.reportFailureAfterMs
+        if (someWatch(({ isNotFound }) => isNotFound)) discoverAtMs = clock.nowMs() + limits.reportFailureAfterMs
       }
     }
     wake()
@@ -280,9 +276,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
 
   function releaseProducers(): void {
     if (merger.isFull) return
-    const waiting = blockedProducers
-    blockedProducers = []
-    for (const resume of waiting) resume()
+    for (const resume of blockedProducers.splice(0)) resume()
   }
 
   /** Returns each stream's frontier, capped at `through`. It must be called in the same tick as `merger.take`. */
@@ -294,19 +288,15 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   /** Each watch notices a server restart separately, so the re-list waits longer while some are still disconnected. */
   function relistAtMs(): number {
     if (relistQueuedMs === null) return Number.POSITIVE_INFINITY
-    const hasDisconnected = [...watches.values()].some(
-      (watch) => !watch.isOpen && !watch.needsRelist && !watch.isNotFound,
-    )
+    const hasDisconnected = someWatch((watch) => !watch.isOpen && !watch.needsRelist && !watch.isNotFound)
     return relistQueuedMs + (hasDisconnected ? limits.holdUnopenedMs : limits.holdMs)
   }
 
   /** Starts the re-lists and discovery that are due, and returns the next due time. */
   function runDueTasks(now: number): number {
     if (now >= relistAtMs()) {
-      const batch = relistQueue
-      relistQueue = []
       relistQueuedMs = null
-      const relisting: Promise<void> = relistWatches(batch)
+      const relisting: Promise<void> = relistWatches(relistQueue.splice(0))
         .catch((error: unknown) => {
           if (!signal.aborted) fatalErrors.push(error)
         })

@@ -3,11 +3,11 @@ import { ScopeError } from '../core/errors'
 import type { Backoff } from '../core/time/backoff'
 import { type ApiClient, RetryLater } from './apiClient'
 import { type ObjectEvent, pathOf } from './apiEvent'
-import { transportFailure } from './callFailure'
+import { statusFailure, transportFailure } from './callFailure'
 import type { ApiLimits } from './limits'
 import { linesOf } from './linesOf'
 import type { ObjectStream } from './objectStream'
-import { parseWatchLine } from './parseObject'
+import { parseWatchLine, type WatchLine } from './parseObject'
 
 /**
  * Receives the output of one resource's watch. After any end or failure, the next watch starts at the stream's
@@ -70,17 +70,9 @@ async function watchOnce(
   const path = pathOf(stream.resource)
   // The timeout is randomized, so that the watches of a cluster do not all end at once.
   const seconds = features.hasBookmarks ? limits.watchSeconds : limits.noBookmarkWatchSeconds
-  const timeoutSeconds = Math.ceil(seconds * (1 + random()))
-  const response = await client.open(
-    path,
-    {
-      watch: 'true',
-      allowWatchBookmarks: 'true',
-      resourceVersion: String(stream.frontier),
-      timeoutSeconds: String(timeoutSeconds),
-    },
-    signal,
-  )
+  const timeoutSeconds = String(Math.ceil(seconds * (1 + random())))
+  const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion: String(stream.frontier), timeoutSeconds }
+  const response = await client.open(path, query, signal)
   let sawBookmark = false
   response.setTimeout(limits.silenceMs, () => {
     features.hasBookmarks = sawBookmark
@@ -113,13 +105,8 @@ async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): 
 }
 
 /** Converts an error that arrives inside the stream, after the HTTP status was sent. */
-function errorOf(
-  { code, reason, retryAfterMs }: Extract<ReturnType<typeof parseWatchLine>, { type: 'ERROR' }>,
-  path: string,
-): ScopeError {
-  if (code === 410 || reason === 'Expired' || reason === 'Gone') {
-    return new ScopeError('NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`)
-  }
+function errorOf({ code, reason, retryAfterMs }: Extract<WatchLine, { type: 'ERROR' }>, path: string): ScopeError {
+  if (code === 410 || reason === 'Expired' || reason === 'Gone') return statusFailure(path, 410)
   if (retryAfterMs !== null) return new RetryLater(Math.min(60_000, retryAfterMs))
   return new ScopeError('UNREACHABLE', `The watch of ${path} ended with ${reason} (${code}).`)
 }

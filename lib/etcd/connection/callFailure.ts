@@ -104,12 +104,8 @@ export async function explainFailure(failure: Failure): Promise<ScopeError> {
 }
 
 /** Explains an error response or a rejected watch. Returns null if the failure is in the transport. */
-export function explainErrorResponse({
-  endpoint,
-  settings,
-  method,
-  error,
-}: Omit<Failure, 'deadlineMs' | 'clock'>): ScopeError | null {
+export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'clock'>): ScopeError | null {
+  const { endpoint, settings, method, error } = failure
   const at = endpoint.authority
   const user = settings.auth?.user
   const text = etcdMessage(error.details)
@@ -119,11 +115,8 @@ export function explainErrorResponse({
     return new ScopeError('UNREACHABLE', message)
   }
   if (/authentication failed|user name not found|invalid user ID or password/.test(text)) {
-    return new ScopeError(
-      'UNAUTHENTICATED',
-      `Authentication failed for user ${user} at ${at}: invalid user name or password.`,
-      { subject: 'ETCDCTL_PASSWORD' },
-    )
+    const message = `Authentication failed for user ${user} at ${at}: invalid user name or password.`
+    return new ScopeError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_PASSWORD' })
   }
   if (isStaleToken(error) && !user) {
     const message = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`

@@ -25,15 +25,9 @@ export function issuersOf(certificate: X509Certificate, known: readonly X509Cert
   const isSignedBy = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey)
   if (isSignedBy(certificate)) return []
   const [issuer] = known.filter(isSignedBy).sort((a, b) => expiryMs(b) - expiryMs(a))
-  return issuer === undefined
-    ? []
-    : [
-        issuer,
-        ...issuersOf(
-          issuer,
-          known.filter((ca) => ca !== issuer),
-        ),
-      ]
+  if (issuer === undefined) return []
+  const others = known.filter((ca) => ca !== issuer)
+  return [issuer, ...issuersOf(issuer, others)]
 }
 
 /**

@@ -150,10 +150,8 @@ async function checkTls(endpoint: Endpoint, { tls }: ClusterSettings, clock: Clo
   const failure = await securityFailure(endpoint, tls, clock)
   if (failure === null && !endpoint.secure) return { outcome: 'not-needed', detail: 'The endpoint does not use TLS' }
   const verified = tls?.insecureSkipVerify === true ? 'is not verified (verification is disabled)' : 'is valid'
-  return outcomeOf(
-    failure,
-    `The server certificate ${verified}${tls?.cert ? ', and the client certificate was accepted' : ''}`,
-  )
+  const accepted = tls?.cert ? ', and the client certificate was accepted' : ''
+  return outcomeOf(failure, `The server certificate ${verified}${accepted}`)
 }
 
 const readRanges = (connection: MemberConnection) =>
@@ -168,10 +166,8 @@ async function checkSignIn(connection: MemberConnection, { auth }: ClusterSettin
 }
 
 async function checkPermission(connection: MemberConnection, { scope }: ClusterSettings): Promise<Outcome> {
-  return outcomeOf(
-    await failureOf(readRanges(connection)),
-    scope?.include.length ? `The keys under ${scope.include.join(', ')} are readable` : 'All keys are readable',
-  )
+  const keys = scope?.include.length ? `The keys under ${scope.include.join(', ')}` : 'All keys'
+  return outcomeOf(await failureOf(readRanges(connection)), `${keys} are readable`)
 }
 
 async function checkVersion(connection: MemberConnection): Promise<Outcome> {

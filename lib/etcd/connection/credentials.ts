@@ -11,11 +11,8 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
   const cert = tls?.cert ?? null
   const key = tls?.key ?? null
   if ((cert === null) !== (key === null)) {
-    throw new ScopeError(
-      'BAD_SETTING',
-      'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.',
-      { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' },
-    )
+    const message = 'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.'
+    throw new ScopeError('BAD_SETTING', message, { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' })
   }
   try {
     const rejectUnauthorized = tls?.insecureSkipVerify !== true

@@ -15,11 +15,8 @@ export interface Endpoint {
 export function parseEndpoint(url: string): Endpoint {
   const parsed = URL.canParse(url) ? new URL(url) : null
   if (!parsed || !/^https?:$/.test(parsed.protocol) || parsed.hostname === '') {
-    throw new ScopeError(
-      'BAD_SETTING',
-      `The endpoint "${url}" is not valid. Use http://host:port or https://host:port.`,
-      { subject: 'ETCDCTL_ENDPOINTS' },
-    )
+    const message = `The endpoint "${url}" is not valid. Use http://host:port or https://host:port.`
+    throw new ScopeError('BAD_SETTING', message, { subject: 'ETCDCTL_ENDPOINTS' })
   }
   const secure = parsed.protocol === 'https:'
   const port = parsed.port === '' ? (secure ? 443 : 80) : Number(parsed.port)

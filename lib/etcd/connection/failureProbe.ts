@@ -35,18 +35,15 @@ export async function securityFailure(
   clock: Clock,
   setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
 ): Promise<ScopeError | null> {
-  const handshakeError = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
+  const error = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
   if (endpoint.secure) {
-    if (handshakeError && /ECONNRESET|EPIPE/.test(codeOf(handshakeError)) && (await servesPlainHttp(endpoint, clock))) {
+    if (error && /ECONNRESET|EPIPE/.test(codeOf(error)) && (await servesPlainHttp(endpoint, clock))) {
       return new ScopeError('TLS', plainHttpMessage(endpoint, setting))
     }
-    return (
-      handshakeError &&
-      (localValidityError(handshakeError, tls, clock.nowMs()) ?? tlsError(endpoint, handshakeError, setting))
-    )
+    return error && (localValidityError(error, tls, clock.nowMs()) ?? tlsError(endpoint, error, setting))
   }
   // The URL has http://, so it is wrong if the server responds to a TLS handshake.
-  return handshakeError === null || isCertificateProblem(codeOf(handshakeError))
+  return error === null || isCertificateProblem(codeOf(error))
     ? new ScopeError('TLS', `${endpoint.authority} requires TLS. Use https:// in ${setting}.`)
     : null
 }

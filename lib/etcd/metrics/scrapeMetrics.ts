@@ -1,7 +1,7 @@
 import { request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import { isIP } from 'node:net'
-import { checkServerIdentity, type SecureContextOptions } from 'node:tls'
+import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
@@ -88,11 +88,9 @@ export async function readServerVersion(
 
 function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, signal: AbortSignal): Promise<string> {
   const { host, port, authority } = endpoint
-  const requestOptions = { host, port, path, signal, agent: false }
+  const options = { host, port, path, signal, agent: false }
   return new Promise((resolve, reject) => {
-    const request = endpoint.secure
-      ? requestHttps({ ...requestOptions, ...secureOptions(tls) })
-      : requestHttp(requestOptions)
+    const request = endpoint.secure ? requestHttps({ ...options, ...secureOptions(tls) }) : requestHttp(options)
     request.once('error', reject)
     request.once('response', (response) => {
       const chunks: Buffer[] = []
@@ -129,9 +127,6 @@ export function secureOptions(tls: TlsSettings | null) {
     ...(name === null || isIP(name) ? {} : { servername: name }),
     ...(name === null
       ? {}
-      : {
-          checkServerIdentity: (_host: string, certificate: Parameters<typeof checkServerIdentity>[1]) =>
-            checkServerIdentity(name, certificate),
-        }),
+      : { checkServerIdentity: (_host: string, peer: PeerCertificate) => checkServerIdentity(name, peer) }),
   }
 }

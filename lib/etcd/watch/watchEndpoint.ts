@@ -168,12 +168,7 @@ async function runStream(
   }
 }
 
-async function requestProgress(
-  stream: WatchStream,
-  opened: WatchdogContext['opened'],
-  clock: Clock,
-  signal: AbortSignal,
-) {
+async function requestProgress(stream: WatchStream, opened: { value: boolean }, clock: Clock, signal: AbortSignal) {
   for (await clock.sleep(progressEveryMs, signal); !signal.aborted; await clock.sleep(progressEveryMs, signal)) {
     // A paused stream gets no requests, because the queued responses would arrive together and confirm each other.
     if (opened.value && !stream.paused) stream.send({ progress: true })
@@ -209,10 +204,8 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     const silentMs = nowMs - silence.sinceMs
     if (!parts.opened.value) {
       if (silentMs < watchOpenDeadlineMs) continue
-      return new ScopeError(
-        'UNREACHABLE',
-        `${authority} did not open the watch within ${watchOpenDeadlineMs / 1000} s.`,
-      )
+      const message = `${authority} did not open the watch within ${watchOpenDeadlineMs / 1000} s.`
+      return new ScopeError('UNREACHABLE', message)
     }
     const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor

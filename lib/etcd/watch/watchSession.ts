@@ -295,17 +295,11 @@ class WatchSession {
   }
 
   #finish(end: Extract<AttemptEnd, { kind: 'missing' | 'compacted' | 'restored' }>): void {
-    if (end.kind === 'missing') {
-      this.queue.push({ kind: 'missing', through: end.through }, 0, 1)
-      return
-    }
-    if (end.kind === 'compacted') {
-      this.queue.push({ kind: 'compacted', compactRevision: end.compactRevision }, 0, 1)
-      return
-    }
-    const { header, reason } = end
-    const { clusterId: etcdClusterId, revision: headRevision } = header
-    this.queue.push({ kind: 'restored', etcdClusterId, headRevision, reason }, 0, 1)
+    if (end.kind === 'restored') {
+      const { clusterId: etcdClusterId, revision: headRevision } = end.header
+      this.queue.push({ kind: 'restored', etcdClusterId, headRevision, reason: end.reason }, 0, 1)
+    } else if (end.kind === 'missing') this.queue.push({ kind: 'missing', through: end.through }, 0, 1)
+    else this.queue.push({ kind: 'compacted', compactRevision: end.compactRevision }, 0, 1)
   }
 
   #connection(state: 'connecting' | 'open' | 'lost', endpoint: string, error: ScopeError | null): void {
