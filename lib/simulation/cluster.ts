@@ -62,7 +62,7 @@ export class Cluster {
   #entries: Entry[] = []
   #lastIndex = 0n
   #electing = false
-  #waiters: (() => void)[] = []
+  readonly #waiters: (() => void)[] = []
 
   constructor(options: ClusterOptions) {
     this.#options = options
@@ -190,9 +190,7 @@ export class Cluster {
   }
 
   #wake(): void {
-    const waiting = this.#waiters
-    this.#waiters = []
-    for (const wake of waiting) wake()
+    for (const wake of this.#waiters.splice(0)) wake()
   }
 
   #reachable(): Member[] {

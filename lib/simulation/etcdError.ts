@@ -26,7 +26,6 @@ const table = {
   leaseNotFound: [status.NOT_FOUND, 'requested lease not found'],
   leaseExists: [status.FAILED_PRECONDITION, 'lease already exists'],
   leaseTtlTooLarge: [status.OUT_OF_RANGE, 'too large lease TTL'],
-  memberNotFound: [status.NOT_FOUND, 'member not found'],
   notLeader: [status.FAILED_PRECONDITION, 'not leader'],
   badTransferee: [status.FAILED_PRECONDITION, 'bad leader transferee'],
   noLeader: [status.UNAVAILABLE, 'no leader'],

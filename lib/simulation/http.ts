@@ -4,26 +4,17 @@ import type { Node } from './services/node'
 
 /** The HTTP endpoints on etcd's client port: `/health`, `/version` and `/metrics`. */
 
-export interface ProcessInfo {
-  readonly startedMs: number
-}
-
-export function handleHttp(
-  node: Node,
-  processInfo: ProcessInfo,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
-  const { status, type, body } = responseFor(request.url?.split('?')[0] ?? '', node, processInfo)
+export function handleHttp(node: Node, startedMs: number, request: IncomingMessage, response: ServerResponse): void {
+  const { status, type, body } = responseFor(request.url?.split('?')[0] ?? '', node, startedMs)
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) })
   response.end(body)
 }
 
-function responseFor(path: string, node: Node, processInfo: ProcessInfo) {
+function responseFor(path: string, node: Node, startedMs: number) {
   const { version, member } = node
   const json = 'application/json'
   if (path === '/metrics') {
-    return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: metricsText(node, processInfo) }
+    return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: metricsText(node, startedMs) }
   }
   if (path === '/version') {
     const etcdcluster = `${version.split('.').slice(0, 2).join('.')}.0`
@@ -37,10 +28,7 @@ function responseFor(path: string, node: Node, processInfo: ProcessInfo) {
   return { status: 404, type: 'text/plain; charset=utf-8', body: '404 page not found\n' }
 }
 
-function metricsText(
-  { cluster, member, watchers, version, disk, quotaBytes }: Node,
-  { startedMs }: ProcessInfo,
-): string {
+function metricsText({ cluster, member, watchers, version, disk, quotaBytes }: Node, startedMs: number): string {
   const { keyspace } = member.state
   const alive = [...keyspace.range(new Uint8Array(1), new Uint8Array(1))].length
   const lines: string[] = []

@@ -82,10 +82,6 @@ export class Keyspace {
     return this.#valueBytes
   }
 
-  get keyCount(): number {
-    return this.#order.length
-  }
-
   /** Runs `work` as one transaction. Returns null if it wrote nothing. */
   write(work: (transaction: Transaction) => void): Commit | null {
     const transaction = new Transaction(this, this.revision + 1n)

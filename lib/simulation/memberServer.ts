@@ -39,7 +39,7 @@ export function bind(port: number): Promise<{ readonly listener: Listener; reado
 }
 
 export function serve(listener: Listener, node: Node, random: () => number): MemberServer {
-  const processInfo = { startedMs: node.cluster.clock.nowMs() }
+  let startedMs = node.cluster.clock.nowMs()
   const grpc = new Server({
     'grpc.max_receive_message_length': messageLimitBytes,
     'grpc.max_send_message_length': messageLimitBytes,
@@ -53,7 +53,7 @@ export function serve(listener: Listener, node: Node, random: () => number): Mem
   ]
   grpc.addService(definitionOf(methods), implementationOf(methods))
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure())
-  const http = createHttpServer((request, response) => handleHttp(node, processInfo, request, response))
+  const http = createHttpServer((request, response) => handleHttp(node, startedMs, request, response))
   const sockets = new Set<Socket>()
   let isDown = false
 
@@ -79,7 +79,7 @@ export function serve(listener: Listener, node: Node, random: () => number): Mem
     setDown(down) {
       isDown = down
       if (down) resetConnections()
-      else processInfo.startedMs = node.cluster.clock.nowMs()
+      else startedMs = node.cluster.clock.nowMs()
     },
     async close() {
       const closed = new Promise<void>((done) => listener.close(() => done()))
@@ -93,15 +93,10 @@ export function serve(listener: Listener, node: Node, random: () => number): Mem
 }
 
 const asIs = (bytes: Buffer) => bytes
+const codec = { requestSerialize: asIs, requestDeserialize: asIs, responseSerialize: asIs, responseDeserialize: asIs }
 
 function definitionOf(methods: readonly Method[]): ServiceDefinition {
   const entries = methods.map(({ path, streams }) => {
-    const codec = {
-      requestSerialize: asIs,
-      requestDeserialize: asIs,
-      responseSerialize: asIs,
-      responseDeserialize: asIs,
-    }
     return [path, { path, requestStream: streams, responseStream: streams, ...codec }]
   })
   return Object.fromEntries(entries)

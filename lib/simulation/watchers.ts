@@ -38,7 +38,8 @@ export class Watchers {
       for (const [watcher, next] of this.#synced) {
         if (revision < next) continue
         this.#synced.set(watcher, revision + 1n)
-        this.#sendMatching(watcher, events, revision)
+        const wanted = events.filter((event) => contains(watcher, textOfKey(event.key)))
+        if (wanted.length > 0) watcher.send(wanted, revision)
       }
     }
     member.onReplaced = () => {
@@ -115,10 +116,5 @@ export class Watchers {
     if (isDone) this.#synced.set(watcher, following)
     else this.#unsynced.set(watcher, following)
     if (events.length > 0) watcher.send(events, revision)
-  }
-
-  #sendMatching(watcher: Watcher, events: readonly Version[], revision: bigint): void {
-    const wanted = events.filter((event) => contains(watcher, textOfKey(event.key)))
-    if (wanted.length > 0) watcher.send(wanted, revision)
   }
 }

@@ -74,12 +74,12 @@ export function maintenanceService(node: Node): readonly Method[] {
     unary(node, '/etcdserverpb.Cluster/MemberList', [memberListRequest, memberListResponse], async (request) => {
       if (request.linearizable) await cluster.readIndex(member)
       return {
-        members: cluster.members.map(({ id, config: place }) => ({
+        members: cluster.members.map(({ id, config }) => ({
           id,
-          name: place.name,
-          peerUrls: [place.peerUrl],
-          clientUrls: [place.clientUrl],
-          isLearner: place.isLearner === true,
+          name: config.name,
+          peerUrls: [config.peerUrl],
+          clientUrls: [config.clientUrl],
+          isLearner: config.isLearner === true,
         })),
       }
     }),

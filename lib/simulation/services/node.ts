@@ -68,12 +68,8 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
 }
 
 /** A write reports its own revision, because other writes may be applied before the response is sent. */
-function revisionOf(response: { readonly header?: unknown }): bigint | null {
-  const { header: responseHeader } = response
-  const revision =
-    typeof responseHeader === 'object' && responseHeader !== null && 'revision' in responseHeader
-      ? responseHeader.revision
-      : null
+function revisionOf({ header: sent }: { readonly header?: unknown }): bigint | null {
+  const revision = typeof sent === 'object' && sent !== null && 'revision' in sent ? sent.revision : null
   return typeof revision === 'bigint' ? revision : null
 }
 
