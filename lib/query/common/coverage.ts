@@ -19,6 +19,11 @@ export interface CoveredStateRange extends CoveredRange {
   readonly toMs: number | null
 }
 
+/** Formats a revision range for a response. */
+export function rangeItem({ epoch, fromRevision, toRevision }: CoveredRange) {
+  return { epoch, fromRevision: String(fromRevision), toRevision: String(toRevision) }
+}
+
 /** Returns the revision ranges in which every change is recorded, oldest first. */
 export function changeCoverage(row: ClusterRow): CoveredRange[] {
   return row.epochs.flatMap((epoch) =>

@@ -101,11 +101,8 @@ function pointAtRevision(
   const nearest = closest(ranges, (s) =>
     revision < s.fromRevision ? Number(s.fromRevision - revision) : Number(revision - s.toRevision),
   )
-  return {
-    epoch: epoch.epoch,
-    revision,
-    uncovered: notCovered(uncoveredReason(row, epoch, revision), parameter, nearest),
-  }
+  const uncovered = notCovered(uncoveredReason(row, epoch, revision), parameter, nearest)
+  return { epoch: epoch.epoch, revision, uncovered }
 }
 
 function uncoveredReason(row: ClusterRow, epoch: EpochRow, revision: bigint): string {

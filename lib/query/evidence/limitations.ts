@@ -1,5 +1,5 @@
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
-import { stateCoverage } from '../common/coverage'
+import { rangeItem, stateCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { prunedSince } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
@@ -22,13 +22,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     (beforeMs ?? toMs) <= toMs
   const gaps = cluster.gaps
     .filter(inRange)
-    .map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) => ({
-      epoch,
-      fromRevision: String(fromRevision),
-      toRevision: String(toRevision),
-      reason,
-      keyPrefixes: keyPrefixes ?? null,
-    }))
+    .map((gap) => ({ ...rangeItem(gap), reason: gap.reason, keyPrefixes: gap.keyPrefixes ?? null }))
 
   const snapshot = snapshotOf(cluster, scope.nowMs)
   const firstMs = cluster.epochs[0]?.firstMs ?? null

@@ -1,6 +1,6 @@
 import type { VerifyResponse } from '../../contract'
 import type { ClusterRow } from '../../store/store'
-import { stateCoverage } from '../common/coverage'
+import { rangeItem, stateCoverage } from '../common/coverage'
 import { parseRange, timeOf } from '../common/instant'
 import { prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -45,13 +45,7 @@ export async function checkRangeCoverage(
       missingOf(knownToMs, toMs, coveredRanges.length === 0 ? 'nothing is recorded' : 'not recorded since then'),
     )
   }
-  const epochs = coveredRanges
-    .filter((covered) => covered.toMs >= fromMs && covered.fromMs <= toMs)
-    .map(({ epoch, fromRevision, toRevision }) => ({
-      epoch,
-      fromRevision: String(fromRevision),
-      toRevision: String(toRevision),
-    }))
+  const epochs = coveredRanges.filter((covered) => covered.toMs >= fromMs && covered.fromMs <= toMs).map(rangeItem)
   const thinned = await prunedSince(scope, cluster, { fromMs })
   return { from: timeOf(fromMs), to: timeOf(toMs), missing, epochs, thinned }
 }

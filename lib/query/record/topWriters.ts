@@ -1,4 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import type { ClusterRow } from '../../store/store'
 import { activityGrainMs } from '../changes/activity'
 import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
@@ -27,12 +28,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
 }
 
 /** Returns the bytes written by all writers. It sums the top three operations, which are all that exist. */
-async function bytesWritten(
-  scope: Scope,
-  cluster: Awaited<ReturnType<typeof clusterOf>>,
-  fromMs: number,
-  toMs: number,
-): Promise<number> {
+async function bytesWritten(scope: Scope, cluster: ClusterRow, fromMs: number, toMs: number): Promise<number> {
   const grid = timeGrid({ fromMs, toMs }, undefined, {
     points: 10,
     minStepMs: activityGrainMs,

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
-import { changeCoverage } from '../common/coverage'
+import { changeCoverage, rangeItem } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -25,11 +25,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<Re
       reason: firstBad.reason,
     },
     chain: { links: chain.links, head: chain.head, holdsHead: chain.holdsKnownHead },
-    coverage: changeCoverage(cluster).map((s) => ({
-      epoch: s.epoch,
-      fromRevision: String(s.fromRevision),
-      toRevision: String(s.toRevision),
-    })),
+    coverage: changeCoverage(cluster).map(rangeItem),
     gaps: cluster.gaps.filter(isMissing).length,
     ...(purged && { purged: { changes: purged.changes, lastAt: timeOf(purged.lastMs) } }),
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),

@@ -1,7 +1,7 @@
 import { type Cluster, type InputOf, type Member, quorumOf, type ResponseOf } from '../../contract'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
-import { changeCoverage } from '../common/coverage'
+import { changeCoverage, rangeItem } from '../common/coverage'
 import { timeOf, timeOrNull } from '../common/instant'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
@@ -53,15 +53,9 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     })),
     ...(epoch?.scope && { scope: epoch.scope }),
     contents: await contentsOf(scope.reader, row, scope.nowMs),
-    coverage: changeCoverage(row).map((s) => ({
-      epoch: s.epoch,
-      fromRevision: String(s.fromRevision),
-      toRevision: String(s.toRevision),
-    })),
+    coverage: changeCoverage(row).map(rangeItem),
     gaps: row.gaps.map((gap) => ({
-      epoch: gap.epoch,
-      fromRevision: String(gap.fromRevision),
-      toRevision: String(gap.toRevision),
+      ...rangeItem(gap),
       reason: gap.reason,
       ...(gap.keyPrefixes === undefined ? {} : { keyPrefixes: [...gap.keyPrefixes] }),
       at: timeOf(gap.atMs),

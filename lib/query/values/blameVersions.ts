@@ -26,14 +26,8 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
     return { row, language, withEntries: false, value: presented.object, text: () => printValue(presented).text }
   }
   const { text, language } = printValue(presented)
-  return {
-    row,
-    language,
-    withEntries: false,
-    value: text,
-    text: () => text,
-    note: language === 'text' ? presented.note : null,
-  }
+  const note = language === 'text' ? presented.note : null
+  return { row, language, withEntries: false, value: text, text: () => text, note }
 }
 
 /**

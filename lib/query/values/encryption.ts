@@ -24,14 +24,8 @@ export async function encryption(scope: Scope, input: InputOf<'encryption'>): Pr
     if (row === null) continue
     const use = useOf(row)
     const id = JSON.stringify([prefix, use.state, use.provider, use.key])
-    const known = uses.get(id) ?? {
-      ...use,
-      prefix,
-      resource: row.resource ?? prefix,
-      objects: 0,
-      keys: [],
-      revision: 0n,
-    }
+    const resource = row.resource ?? prefix
+    const known = uses.get(id) ?? { ...use, prefix, resource, objects: 0, keys: [], revision: 0n }
     uses.set(id, known)
     known.objects++
     if (known.keys.length < maxListedKeys) known.keys.push(textOfBytes(row.key) ?? '')

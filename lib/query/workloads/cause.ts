@@ -40,7 +40,7 @@ export async function causeOf(
 
   /** The Nodes of the Pods that exist now or were deleted when the problem began. */
   async function nodesOf({ keyId, step }: TrackedRow) {
-    const { pods } = await descendantsOf(scope, cluster, around, keyId)
+    const { pods } = await descendantsOf({ reader, cluster, span: around }, keyId)
     const names = (some: typeof pods) => new Set(some.flatMap(({ node }) => node ?? []))
     const left = pods.filter(({ toMs }) => toMs !== null && Math.abs(toMs - step.healthSinceMs) <= evictionMs)
     return { left: names(left), all: names([...left, ...pods.filter(({ toMs }) => toMs === null)]) }

@@ -1,7 +1,5 @@
 import type { KeyName, OwnedRow } from '../../store/interfaces/workloads'
-import type { ClusterRow } from '../../store/store'
-import type { Scope } from '../common/scope'
-import type { Span } from './span'
+import type { SpanSource } from './span'
 
 /** The objects that a workload owned in a range, directly or indirectly, including deleted ones. */
 export interface Descendants {
@@ -21,9 +19,7 @@ const maxOwnedObjects = 20_000
 const maxOwnerDepth = 4
 
 export async function descendantsOf(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  { epoch, from, to }: Span,
+  { reader, cluster, span: { epoch, from, to } }: SpanSource,
   keyId: number,
 ): Promise<Descendants> {
   const pods: OwnedRow[] = []

@@ -25,6 +25,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const cluster = await clusterOf(scope, input.cluster)
   const span = await spanOf(scope, cluster, input)
   const { reader } = scope
+  const source = { reader, cluster, span }
   const { epoch, to } = span
   const found = await findWorkload(scope, cluster, span, input)
   const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: maxSteps + 1 })
@@ -34,10 +35,10 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const current = exists ? await stateAt(scope, cluster, span, found) : null
   const rollouts = rolloutsAsOf(await reader.rollouts(cluster, epoch, [found.keyId], to), to)
   const lastRollout = rollouts.at(-1)
-  const descendants = await descendantsOf(scope, cluster, span, found.keyId)
-  const pods = await podLanes(scope, cluster, span, descendants)
+  const descendants = await descendantsOf(source, found.keyId)
+  const pods = await podLanes(source, descendants)
   const config = await workloadConfig(scope, cluster, span, pods)
-  const services = await workloadServices(scope, cluster, span, found)
+  const services = await workloadServices(source, found)
   return {
     ...identityOf(found),
     epoch,
@@ -53,10 +54,10 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     converge: percentilesOf(convergedBy(rollouts, to)),
     pods,
     podsTotal: descendants.podsTotal,
-    ...(await eventsAbout(scope, cluster, span, found, descendants)),
+    ...(await eventsAbout(source, found, descendants)),
     config,
     services,
-    ...(await relatedObjectsOf(scope, cluster, span, found, descendants, services)),
+    ...(await relatedObjectsOf(source, found, descendants, services)),
   }
 }
 

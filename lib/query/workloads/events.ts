@@ -7,9 +7,8 @@ import type { KeyName, ObjectRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
-import type { Scope } from '../common/scope'
 import type { Descendants } from './descendants'
-import type { Span } from './span'
+import type { Span, SpanSource } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
 
@@ -20,9 +19,7 @@ const maxEvents = 200
 const maxOtherNames = 40
 
 export async function eventsAbout(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  span: Span,
+  { reader, cluster, span }: SpanSource,
   workload: KeyName & { kind: string },
   { intermediates, pods, names }: Descendants,
 ): Promise<Pick<WorkloadResponse, 'events' | 'eventsCluster'>> {

@@ -1,16 +1,15 @@
 import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
-import type { ClusterRow, ValueRow } from '../../store/store'
+import type { ValueRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
-import type { Scope } from '../common/scope'
-import type { Span } from './span'
+import type { SpanSource } from './span'
 
 /** Reads and caches objects as they were at the end of a range. */
 export interface ObjectCache {
   read(key: string): Promise<{ row: ValueRow; object: JsonObject } | null>
 }
 
-export function createObjectCache({ reader }: Scope, cluster: ClusterRow, { epoch, to }: Span): ObjectCache {
+export function createObjectCache({ reader, cluster, span: { epoch, to } }: SpanSource): ObjectCache {
   const cache = new Map<string, Promise<{ row: ValueRow; object: JsonObject } | null>>()
   const read = async (text: string) => {
     const key = bytesOfText(text)

@@ -1,21 +1,17 @@
 import type { OwnedObject } from '../../contract'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/kinds/identity'
 import type { KeyName } from '../../store/interfaces/workloads'
-import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
-import type { Scope } from '../common/scope'
 import { textOfKey } from './descendants'
 import type { ObjectCache } from './objectCache'
-import type { Span } from './span'
+import type { SpanSource } from './span'
 
 /** Follows an object's controller references at the end of a range, nearest owner first. */
 
 const maxLevels = 4
 
 export async function ownersOf(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  span: Span,
+  { reader, cluster, span }: SpanSource,
   objects: ObjectCache,
   workload: KeyName,
 ): Promise<OwnedObject[]> {

@@ -2,27 +2,21 @@ import type { WorkloadPod } from '../../contract'
 import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { OwnedRow, PodStepRow } from '../../store/interfaces/workloads'
-import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
-import type { Scope } from '../common/scope'
 import { type Descendants, endedBy, textOfKey } from './descendants'
 import { kindNameOf } from './insightItems'
 import { groupedBy } from './items'
-import type { Span } from './span'
+import type { SpanSource } from './span'
 
 /** Builds one timeline lane per Pod lifetime, with its phases and how it ended. */
 
 /** A status message requires reading the Pod, so it is read only for this many Pods that are not Current. */
 const maxMessages = 50
 
-export async function podLanes(
-  scope: Scope,
-  cluster: ClusterRow,
-  span: Span,
-  { pods, names }: Descendants,
-): Promise<WorkloadPod[]> {
+export async function podLanes(source: SpanSource, { pods, names }: Descendants): Promise<WorkloadPod[]> {
+  const { reader, cluster, span } = source
   const keyIds = [...new Set(pods.map(({ keyId }) => keyId))]
-  const steps = groupedBy(await scope.reader.podSteps(cluster, span.epoch, keyIds, span.to), ({ keyId }) => keyId)
+  const steps = groupedBy(await reader.podSteps(cluster, span.epoch, keyIds, span.to), ({ keyId }) => keyId)
   const lanes: WorkloadPod[] = []
   let remaining = maxMessages
   for (const lifetime of pods) {
@@ -45,7 +39,7 @@ export async function podLanes(
       restarts: last?.restarts ?? 0,
       status: last?.status ?? 'Unknown',
       reason: last?.reason ?? null,
-      message: needsMessage && name !== undefined ? await messageOf(scope, cluster, span, name.key) : null,
+      message: needsMessage && name !== undefined ? await messageOf(source, name.key) : null,
     })
   }
   return lanes
@@ -77,7 +71,7 @@ function phaseIntervalsOf(steps: readonly PodStepRow[], endMs: number | null): W
   }))
 }
 
-async function messageOf({ reader }: Scope, cluster: ClusterRow, span: Span, key: Uint8Array): Promise<string | null> {
+async function messageOf({ reader, cluster, span }: SpanSource, key: Uint8Array): Promise<string | null> {
   const version = await reader.valueAt(cluster, span.epoch, key, span.to)
   const object = version?.value ? decodeValue(version.value).object : null
   return version === null || object === null ? null : statusOf(object, version.atMs).message

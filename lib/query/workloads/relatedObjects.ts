@@ -5,15 +5,13 @@ import { integerAt, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/f
 import { groupOf } from '../../kubernetes/kinds/identity'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { KeyName, OwnedRow } from '../../store/interfaces/workloads'
-import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
-import type { Scope } from '../common/scope'
 import { type Descendants, endedBy, textOfKey } from './descendants'
 import { prefixOf } from './events'
 import { createObjectCache, type ObjectCache } from './objectCache'
 import { ownersOf } from './owners'
-import type { Span } from './span'
+import type { Span, SpanSource } from './span'
 
 /** Collects a workload's owners, owned objects and other related objects, including deleted ones. */
 
@@ -24,16 +22,15 @@ const maxSlices = 100
 type RelatedObjects = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volumes'>
 
 export async function relatedObjectsOf(
-  scope: Scope,
-  cluster: ClusterRow,
-  span: Span,
+  source: SpanSource,
   workload: KeyName & { kind: string },
   descendants: Descendants,
   services: WorkloadResponse['services'],
 ): Promise<RelatedObjects> {
-  const objects = createObjectCache(scope, cluster, span)
+  const { span } = source
+  const objects = createObjectCache(source)
   const prefix = prefixOf(workload) ?? ''
-  const autoscaler = await autoscalerOf(scope, cluster, span, objects, workload, prefix)
+  const autoscaler = await autoscalerOf(source, objects, workload, prefix)
   const currentPods = descendants.pods.filter((row) => !endedBy(row, span.to))
   const volumes = await volumesOf(objects, currentPods, descendants, prefix)
   const own = textOfKey(workload)
@@ -41,11 +38,11 @@ export async function relatedObjectsOf(
     (await Promise.all(keys.map((key) => relation(objects, how, key, own, span)))).flat()
   const keysOf = (list: readonly { readonly key: string }[]) => list.map(({ key }) => key)
   const ownership = [
-    ...(await ownersOf(scope, cluster, span, objects, workload)),
+    ...(await ownersOf(source, objects, workload)),
     ...(await ownedItems(objects, span, descendants)),
     ...(await related('autoscaler', autoscaler === null ? [] : [autoscaler.key])),
     ...(await related('service', keysOf(services))),
-    ...(await endpointItems(scope, cluster, span, objects, services, prefix)),
+    ...(await endpointItems(source, objects, services, prefix)),
     ...(await related('volume', keysOf(volumes))),
     ...(await nodeItems(objects, currentPods, descendants, prefix)),
   ]
@@ -106,22 +103,13 @@ async function relation(
   const found = await objects.read(key)
   if (found === null) return []
   const createdMs = factsOf(found.row.resource ?? '', found.object, found.row.atMs, null)?.createdMs
-  return [
-    {
-      ...(await describeObject(objects, key, undefined, true)),
-      relation: how,
-      of,
-      from: timeOf(createdMs ?? span.fromMs),
-      to: null,
-    },
-  ]
+  const description = await describeObject(objects, key, undefined, true)
+  return [{ ...description, relation: how, of, from: timeOf(createdMs ?? span.fromMs), to: null }]
 }
 
 /** Lists the EndpointSlices of the Services at the end of the range. Their names start with the Service's name. */
 async function endpointItems(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  span: Span,
+  { reader, cluster, span }: SpanSource,
   objects: ObjectCache,
   services: WorkloadResponse['services'],
   prefix: string,
@@ -149,23 +137,14 @@ async function nodeItems(
   for (const row of currentPods) {
     if (row.node === null) continue
     const own = await describeObject(objects, `${prefix}minions/${row.node}`, undefined, true)
-    items.push({
-      ...own,
-      kind: 'Node',
-      name: row.node,
-      relation: 'node',
-      of: textOfKey(names.get(row.keyId)),
-      from: timeOf(row.fromMs),
-      to: null,
-    })
+    const of = textOfKey(names.get(row.keyId))
+    items.push({ ...own, kind: 'Node', name: row.node, relation: 'node', of, from: timeOf(row.fromMs), to: null })
   }
   return items
 }
 
 async function autoscalerOf(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  { epoch, to }: Span,
+  { reader, cluster, span: { epoch, to } }: SpanSource,
   objects: ObjectCache,
   workload: KeyName & { kind: string },
   prefix: string,

@@ -4,10 +4,9 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { labelsIn, metadataOf, selects } from '../../kubernetes/kinds/identity'
 import type { KeyName, WorkloadStepRow } from '../../store/interfaces/workloads'
-import type { ChangeRow, ClusterRow } from '../../store/store'
+import type { ChangeRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
-import type { Scope } from '../common/scope'
-import type { Span } from './span'
+import type { SpanSource } from './span'
 
 /** Lists the Services that select a workload's Pods, their endpoints over time, and what removed the last ready one. */
 
@@ -15,13 +14,8 @@ type ServiceItem = WorkloadResponse['services'][number]
 
 const maxSteps = 5_000
 
-export async function workloadServices(
-  scope: Scope,
-  cluster: ClusterRow,
-  span: Span,
-  workload: KeyName,
-): Promise<ServiceItem[]> {
-  const { reader } = scope
+export async function workloadServices(source: SpanSource, workload: KeyName): Promise<ServiceItem[]> {
+  const { reader, cluster, span } = source
   const version = await reader.valueAt(cluster, span.epoch, workload.key, span.to)
   const object = version?.value ? decodeValue(version.value).object : null
   if (object === null) return []
@@ -32,7 +26,7 @@ export async function workloadServices(
   for (const service of all.filter(({ namespace }) => namespace === workload.namespace)) {
     const stored = await reader.valueAt(cluster, span.epoch, service.key, span.to)
     const spec = objectAt((stored?.value && decodeValue(stored.value).object) || {}, 'spec')
-    if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(scope, cluster, span, service, labels))) {
+    if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(source, service, labels))) {
       continue
     }
     const steps = await reader.workloadSteps(cluster, span.epoch, service.keyId, { ...span, limit: maxSteps })
@@ -50,7 +44,7 @@ export async function workloadServices(
           ready: ready ?? 0,
           notReady: Math.max(0, (current ?? 0) - (ready ?? 0)),
         })),
-      emptied: await emptiedOf(scope, cluster, span, steps, [service, workload]),
+      emptied: await emptiedOf(source, steps, [service, workload]),
     })
   }
   return items
@@ -58,31 +52,29 @@ export async function workloadServices(
 
 /** Whether the Service selected the Pods earlier in the range. A changed selector can explain lost endpoints. */
 async function hasSelected(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  { epoch, from, to }: Span,
+  source: SpanSource,
   { key }: KeyName,
   labels: Readonly<Record<string, string>>,
 ): Promise<boolean> {
+  const { reader, cluster } = source
+  const { epoch, from, to } = source.span
   const filter = { key, epoch, fromRevision: from, toRevision: to, significances: ['spec'] as const }
   for (const { revision } of await reader.changes(cluster, filter, { order: 'desc', limit: maxEdits, after: null })) {
-    const before = await specAt(reader, cluster, epoch, key, revision - 1n)
+    const before = await specAt(source, key, revision - 1n)
     if (before !== null && selects(labelsIn(before, 'selector'), labels)) return true
   }
   return false
 }
 
 async function emptiedOf(
-  scope: Scope,
-  cluster: ClusterRow,
-  span: Span,
+  source: SpanSource,
   steps: readonly WorkloadStepRow[],
   candidates: readonly KeyName[],
 ): Promise<ServiceItem['emptied']> {
   const found: ServiceItem['emptied'] = []
   for (const [at, step] of steps.entries()) {
     if (step.ready !== 0 || (steps[at - 1]?.ready ?? 0) === 0) continue
-    const slice = await sliceChanged(scope, cluster, span, step.revision)
+    const slice = await sliceChanged(source, step.revision)
     found.push({
       at: timeOf(step.atMs),
       revision: String(step.revision),
@@ -91,14 +83,14 @@ async function emptiedOf(
       cause:
         slice === null
           ? null
-          : ((await specChange(scope, cluster, span, candidates, slice, step.revision)) ??
-            (await podChange(scope, cluster, span, slice, step.revision))),
+          : ((await specChange(source, candidates, slice, step.revision)) ??
+            (await podChange(source, slice, step.revision))),
     })
   }
   return found
 }
 
-async function sliceChanged({ reader }: Scope, cluster: ClusterRow, { epoch }: Span, revision: bigint) {
+async function sliceChanged({ reader, cluster, span: { epoch } }: SpanSource, revision: bigint) {
   const [change] = await reader.changes(
     cluster,
     { epoch, fromRevision: revision, toRevision: revision, resources: ['endpointslices'] },
@@ -111,22 +103,20 @@ type Cause = NonNullable<ServiceItem['emptied'][number]['cause']>
 
 /** Finds an edit that removed all endpoints: a changed Service selector, or a workload scaled to zero. */
 async function specChange(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  { epoch }: Span,
+  source: SpanSource,
   candidates: readonly KeyName[],
   slice: Uint8Array,
   revision: bigint,
 ): Promise<Cause | null> {
+  const { reader, cluster } = source
+  const { epoch } = source.span
   const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
   for (const { key } of candidates) {
     const edits = { key, epoch, fromRevision: before?.revision ?? 0n, toRevision: revision }
     const newest = { order: 'desc', limit: maxEdits, after: null } as const
     for (const change of await reader.changes(cluster, { ...edits, significances: ['spec'] }, newest)) {
-      const [old, now] = [
-        await specAt(reader, cluster, epoch, key, change.revision - 1n),
-        await specAt(reader, cluster, epoch, key, change.revision),
-      ]
+      const old = await specAt(source, key, change.revision - 1n)
+      const now = await specAt(source, key, change.revision)
       if (removesEndpoints(old, now)) return causeFrom(change)
     }
   }
@@ -137,13 +127,11 @@ async function specChange(
 const maxEdits = 20
 
 async function specAt(
-  reader: Scope['reader'],
-  cluster: ClusterRow,
-  epoch: number,
+  { reader, cluster, span }: SpanSource,
   key: Uint8Array,
   revision: bigint,
 ): Promise<JsonObject | null> {
-  const row = await reader.valueAt(cluster, epoch, key, revision)
+  const row = await reader.valueAt(cluster, span.epoch, key, revision)
   const object = row?.value ? decodeValue(row.value).object : null
   return object === null ? null : objectAt(object, 'spec')
 }
@@ -156,20 +144,13 @@ function removesEndpoints(old: JsonObject | null, now: JsonObject | null): boole
 }
 
 function causeFrom({ revision, atMs, key, summary, op, manager }: ChangeRow): Cause {
-  return {
-    revision: String(revision),
-    at: timeOf(atMs),
-    key: Buffer.from(key).toString('utf8'),
-    summary: summary ?? op,
-    manager,
-  }
+  const keyText = Buffer.from(key).toString('utf8')
+  return { revision: String(revision), at: timeOf(atMs), key: keyText, summary: summary ?? op, manager }
 }
 
 /** Finds the newest change to a Pod that was a ready endpoint before this revision. */
 async function podChange(
-  { reader }: Scope,
-  cluster: ClusterRow,
-  { epoch }: Span,
+  { reader, cluster, span: { epoch } }: SpanSource,
   slice: Uint8Array,
   revision: bigint,
 ): Promise<Cause | null> {

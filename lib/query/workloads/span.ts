@@ -52,6 +52,13 @@ export interface Span {
   readonly toMs: number
 }
 
+/** The history of one cluster within a span. */
+export interface SpanSource {
+  readonly reader: Scope['reader']
+  readonly cluster: ClusterRow
+  readonly span: Span
+}
+
 /** Without `from`, the range starts at the beginning of the epoch. */
 export async function spanOf(
   scope: Scope,
