@@ -133,15 +133,8 @@ export function publicRouteOf(name: EndpointName | 'unknown', handler: Handler):
 function methodsOf(handlers: Partial<Methods>): Methods {
   const allowed = Object.keys(handlers).flatMap((method) => (method === 'GET' ? ['GET', 'HEAD'] : [method]))
   const allow = [...allowed, 'OPTIONS'].join(', ')
-  const rejectMethod: Handler = async (request) => problemResponse(methodProblem(request.method, allowed), { allow })
-  return {
-    GET: rejectMethod,
-    POST: rejectMethod,
-    PUT: rejectMethod,
-    PATCH: rejectMethod,
-    DELETE: rejectMethod,
-    ...handlers,
-  }
+  const reject: Handler = async (request) => problemResponse(methodProblem(request.method, allowed), { allow })
+  return { GET: reject, POST: reject, PUT: reject, PATCH: reject, DELETE: reject, ...handlers }
 }
 
 /** Adds the host and origin checks, error handling, tracing and request counting to a handler. */

@@ -15,12 +15,8 @@ export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<Re
   const range = parseRange(input, scope.nowMs)
   const to = await resolveCoveredPoint(scope, cluster, input.to, { parameter: 'to' })
   const from = await startOf(scope, cluster, range.fromMs, to)
-  const rows = await scope.reader.growth(cluster, {
-    by: input.by,
-    epoch: to.epoch,
-    from: from.revision,
-    to: to.revision,
-  })
+  const revisions = { epoch: to.epoch, from: from.revision, to: to.revision }
+  const rows = await scope.reader.growth(cluster, { by: input.by, ...revisions })
   const [fromMs, toMs] = await Promise.all(
     [from, to].map(({ epoch, revision }) => scope.reader.timeOf(cluster, epoch, revision)),
   )
