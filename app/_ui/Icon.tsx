@@ -82,26 +82,12 @@ const shapes = {
   ),
   menu: <path d="M2.5 4.5h11M2.5 8h11M2.5 11.5h11" />,
   filter: <path d="M2.5 4h11M4.5 8h7M6.5 12h3" />,
-  dots: (
-    <>
-      <circle cx="3.5" cy="8" r=".6" />
-      <circle cx="8" cy="8" r=".6" />
-      <circle cx="12.5" cy="8" r=".6" />
-    </>
-  ),
   split: (
     <>
       <rect x="2.5" y="3" width="11" height="10" rx="1.5" />
       <path d="M8 3v10" />
     </>
   ),
-  lines: (
-    <>
-      <rect x="2.5" y="3" width="11" height="10" rx="1.5" />
-      <path d="M2.5 8h11" />
-    </>
-  ),
-  swap: <path d="M3 5.5h9.5M10 3l2.5 2.5L10 8M13 10.5H3.5M6 8l-2.5 2.5L6 13" />,
   zoomOut: <path d="M11.5 7a4.5 4.5 0 1 1-9 0 4.5 4.5 0 0 1 9 0M10.5 10.5l3 3M5 7h4" />,
   enlarge: <path d="M9.5 2.5h4v4M13.5 2.5l-4 4M6.5 13.5h-4v-4M2.5 13.5l4-4" />,
   metrics: <path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.5 2L13.5 4" />,
