@@ -128,13 +128,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
 
 const statesTable = (states: readonly LaneState[]): ChartTable => ({
   heads: ['member', 'state', 'term', 'from', 'to'],
-  rows: states.map(({ name, state, holder, term, from, to }) => [
-    name,
-    holder ?? laneStateLabel(state),
-    term,
-    from,
-    to,
-  ]),
+  rows: states.map((row) => [row.name, row.holder ?? laneStateLabel(row.state), row.term, row.from, row.to]),
 })
 
 /** The mean character width of a bar's caption, and the padding at its ends. */

@@ -30,11 +30,8 @@ export function tableCsv({ heads, rows }: ChartTable): string {
 }
 
 export function tableJson({ heads, rows }: ChartTable): string {
-  return JSON.stringify(
-    rows.map((row) => Object.fromEntries(heads.map((head, column) => [head, row[column] ?? null]))),
-    null,
-    2,
-  )
+  const records = rows.map((row) => Object.fromEntries(heads.map((head, column) => [head, row[column] ?? null])))
+  return JSON.stringify(records, null, 2)
 }
 
 /** Summarizes each series for screen readers with its latest value and range, such as "etcd-1: 4 ms, 1 ms to 12 ms". */

@@ -15,9 +15,8 @@ export function historyGaps(cluster: Cluster | undefined, span: Span): readonly 
     if (toMs <= span.fromMs || fromMs >= span.toMs || toMs <= fromMs) return []
     return [{ fromMs, toMs, reason: gap.reason }]
   })
-  return [...declared, ...gapBeforeHistory(cluster, span), ...openGap(cluster, span)].sort(
-    (a, b) => a.fromMs - b.fromMs,
-  )
+  const allGaps = [...declared, ...gapBeforeHistory(cluster, span), ...openGap(cluster, span)]
+  return allGaps.sort((a, b) => a.fromMs - b.fromMs)
 }
 
 /** While the collector is disconnected, the time since then is shown as a gap, although it may still be backfilled. */

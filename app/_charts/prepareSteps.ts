@@ -42,18 +42,13 @@ export function prepareSteps(points: readonly StepPoint[], options: StepOptions)
   const runs: StepSegment[][] = []
   let run: StepSegment[] = []
   let lastMs = Number.NaN
-  for (const interval of valueIntervals(points, options)) {
-    if (interval.fromMs !== lastMs) {
+  for (const { fromMs, toMs, value } of valueIntervals(points, options)) {
+    if (fromMs !== lastMs) {
       run = []
       runs.push(run)
     }
-    lastMs = interval.toMs
-    appendSegment(
-      run,
-      scale.positionOf(interval.fromMs) * widthPx,
-      scale.positionOf(interval.toMs) * widthPx,
-      interval.value,
-    )
+    lastMs = toMs
+    appendSegment(run, scale.positionOf(fromMs) * widthPx, scale.positionOf(toMs) * widthPx, value)
   }
   return runs
 }

@@ -5,6 +5,7 @@ import { useCallback, useMemo } from 'react'
 import { parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
 
 type HistoryMode = 'push' | 'replace'
+type ValueAndSetter<T> = readonly [T, (value: T, entry?: HistoryMode) => void]
 
 /**
  * Updates URL parameters without a server request. `push` adds a history entry, as for zooming or opening a panel.
@@ -33,9 +34,7 @@ export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, e
 }
 
 /** One URL parameter of a screen, such as a filter or a selection. Its value is null if it is absent. */
-export function useUrlParam(
-  name: string,
-): readonly [string | null, (value: string | null, entry?: HistoryMode) => void] {
+export function useUrlParam(name: string): ValueAndSetter<string | null> {
   const value = useSearchParams().get(name)
   const set = useCallback(
     (next: string | null, entry: HistoryMode = 'push') => writeParams({ [name]: next }, entry),
@@ -45,24 +44,18 @@ export function useUrlParam(
 }
 
 /** A comma-separated list in one URL parameter. Commas inside items are escaped. */
-export function useUrlList(
-  name: string,
-): readonly [readonly string[], (items: readonly string[], entry?: HistoryMode) => void] {
+export function useUrlList(name: string): ValueAndSetter<readonly string[]> {
   const [text, setText] = useUrlParam(name)
-  const items = useMemo(
-    () => (text === null || text === '' ? [] : text.split(',').map(decodeURIComponentSafely)),
-    [text],
-  )
+  const items = useMemo(() => (text ? text.split(',').map(decodeURIComponentSafely) : []), [text])
   const set = useCallback(
     (next: readonly string[], entry: HistoryMode = 'push') =>
-      setText(
-        next.length === 0 ? null : next.map((item) => item.replaceAll('%', '%25').replaceAll(',', '%2C')).join(','),
-        entry,
-      ),
+      setText(next.length === 0 ? null : next.map(escapeItem).join(','), entry),
     [setText],
   )
   return [items, set]
 }
+
+const escapeItem = (item: string) => item.replaceAll('%', '%25').replaceAll(',', '%2C')
 
 /** An edited link may contain an invalid escape. Such text is used unchanged. */
 function decodeURIComponentSafely(text: string): string {

@@ -50,13 +50,8 @@ export function SidePanel({ title, label, onClose, actions, foot, takesFocus = t
 }
 
 function CopyLink() {
-  return (
-    <IconButton
-      icon="link"
-      label="Copy link"
-      onClick={() => void navigator.clipboard.writeText(window.location.href)}
-    />
-  )
+  const copyLink = () => void navigator.clipboard.writeText(window.location.href)
+  return <IconButton icon="link" label="Copy link" onClick={copyLink} />
 }
 
 /** Lays out content with an optional panel on the right. `wide` makes the panel 372 px instead of 316 px. */

@@ -27,6 +27,7 @@ export const TableActions = memo(function TableActions<T>({
   const shown = columns.filter((column) => !hidden.includes(column.id))
   const copy = (text: string) => void navigator.clipboard.writeText(text)
   const copies = shown.map((column) => ({ head: column.head, text: (row: T) => textOf(column, row) }))
+  const records = () => rows().map((row) => Object.fromEntries(copies.map((c) => [c.head, c.text(row)])))
   return (
     <>
       <Menu label="Columns" trigger={<IconButton icon="columns" label="Columns" />}>
@@ -49,17 +50,7 @@ export const TableActions = memo(function TableActions<T>({
         <MenuItem onSelect={() => copy(toCsv(rows(), copies))}>
           {hasMore ? 'Copy loaded rows as CSV' : 'Copy as CSV'}
         </MenuItem>
-        <MenuItem
-          onSelect={() =>
-            copy(
-              JSON.stringify(
-                rows().map((row) => Object.fromEntries(copies.map((c) => [c.head, c.text(row)]))),
-                null,
-                2,
-              ),
-            )
-          }
-        >
+        <MenuItem onSelect={() => copy(JSON.stringify(records(), null, 2))}>
           {hasMore ? 'Copy loaded rows as JSON' : 'Copy as JSON'}
         </MenuItem>
       </Menu>

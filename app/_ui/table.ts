@@ -59,16 +59,12 @@ export interface StableRows<T> {
 }
 
 /**
- * Hides the rows that were added above `firstShownKey`. The other rows are still updated. If that row is gone, all rows
+ * Hides the rows that were added above `firstKey`. The other rows are still updated. If that row is gone, all rows
  * are shown.
  */
-export function hideNewRows<T>(
-  rows: readonly T[],
-  keyOf: (row: T) => string,
-  firstShownKey: string | null,
-): StableRows<T> {
-  if (firstShownKey === null) return { shown: rows, waiting: 0 }
-  const index = rows.findIndex((row) => keyOf(row) === firstShownKey)
+export function hideNewRows<T>(rows: readonly T[], keyOf: (row: T) => string, firstKey: string | null): StableRows<T> {
+  if (firstKey === null) return { shown: rows, waiting: 0 }
+  const index = rows.findIndex((row) => keyOf(row) === firstKey)
   return index <= 0 ? { shown: rows, waiting: 0 } : { shown: rows.slice(index), waiting: index }
 }
 

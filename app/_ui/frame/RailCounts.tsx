@@ -34,15 +34,10 @@ export function WorkloadCount({ cluster }: { readonly cluster: string }) {
 /** The count for all clusters, from the overview's query. Archived clusters are excluded. */
 export function AllWorkloadsCount() {
   const { data: clusters = [] } = useClusters()
-  const activeClusters = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))
+  const active = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))
   const items = useOverview().data?.items ?? []
-  return (
-    <NotCurrent
-      counts={items.flatMap((one) =>
-        activeClusters.has(one.cluster) && one.workloadHealth ? [one.workloadHealth] : [],
-      )}
-    />
-  )
+  const counts = items.flatMap((one) => (active.has(one.cluster) && one.workloadHealth ? [one.workloadHealth] : []))
+  return <NotCurrent counts={counts} />
 }
 
 function NotCurrent({ counts }: { readonly counts: readonly HealthCounts[] }) {

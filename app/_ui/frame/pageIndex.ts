@@ -23,117 +23,55 @@ interface IndexEntry {
   readonly endpoint: RouteName
 }
 
+function page(title: string, icon: IconName, screen: string, endpoint: RouteName, keywords: string): IndexEntry {
+  return { title, icon, screen, endpoint, keywords }
+}
+
 const entries: readonly IndexEntry[] = [
-  { title: 'Compare', icon: 'split', screen: 'compare', keywords: 'diff rollback restore', endpoint: 'compare' },
-  ...metricPanels.map(
-    ({ id, title, group }): IndexEntry => ({
-      title,
-      icon: 'metrics',
-      screen: 'metrics',
-      params: { panel: id },
-      keywords: `${group} metrics chart`,
-      endpoint: 'series',
-    }),
+  page('Compare', 'split', 'compare', 'compare', 'diff rollback restore'),
+  ...metricPanels.map(({ id, title, group }) => ({
+    ...page(title, 'metrics', 'metrics', 'series', `${group} metrics chart`),
+    params: { panel: id },
+  })),
+  page('Helm releases', 'workloads', 'workloads/releases', 'releases', 'chart upgrade install rollback'),
+  page(
+    'Pods on old configuration',
+    'workloads',
+    'workloads/configuration',
+    'podConfig',
+    'config secret configmap stale outdated restart',
   ),
-  {
-    title: 'Helm releases',
-    icon: 'workloads',
-    screen: 'workloads/releases',
-    keywords: 'chart upgrade install rollback',
-    endpoint: 'releases',
-  },
-  {
-    title: 'Pods on old configuration',
-    icon: 'workloads',
-    screen: 'workloads/configuration',
-    keywords: 'config secret configmap stale outdated restart',
-    endpoint: 'podConfig',
-  },
-  {
-    title: 'Leaders and leases',
-    icon: 'members',
-    screen: 'members/leases',
-    keywords: 'lock election holder failover controller ttl users roles permissions',
-    endpoint: 'leases',
-  },
-  {
-    title: 'Requests',
-    icon: 'history',
-    screen: 'history/requests',
-    keywords: 'audit log who reads clients refused exec shell secrets apiserver load',
-    endpoint: 'requests',
-  },
-  {
-    title: 'Connect a cluster',
-    icon: 'plus',
-    screen: 'settings/connect',
-    keywords: 'add connection test endpoint tls certificate check tour',
-    endpoint: 'checkConnection',
-  },
-  {
-    title: 'Retention',
-    icon: 'settings',
-    screen: 'settings',
-    keywords: 'keep delete old space disk size',
-    endpoint: 'retention',
-  },
-  { title: 'Redaction', icon: 'settings', screen: 'settings', keywords: 'secrets hide mask', endpoint: 'redaction' },
-  {
-    title: 'Users and tokens',
-    icon: 'user',
-    screen: 'settings/people',
-    keywords: 'people access sign in password api token',
-    endpoint: 'users',
-  },
-  {
-    title: 'Operator log',
-    icon: 'settings',
-    screen: 'settings/log',
-    keywords: 'who changed what audit',
-    endpoint: 'operatorLog',
-  },
-  {
-    title: 'Alert rules',
-    icon: 'alerts',
-    screen: 'alerts/rules',
-    keywords: 'thresholds conditions',
-    endpoint: 'alertRules',
-  },
-  {
-    title: 'New alert rule',
-    icon: 'plus',
-    screen: 'alerts/rules/new',
-    keywords: 'add create alert',
-    endpoint: 'createAlertRule',
-  },
-  {
-    title: 'Silences',
-    icon: 'alerts',
-    screen: 'alerts/silences',
-    keywords: 'mute maintenance quiet',
-    endpoint: 'silences',
-  },
-  {
-    title: 'Channels',
-    icon: 'alerts',
-    screen: 'alerts/channels',
-    keywords: 'slack mail e-mail pagerduty webhook alertmanager notify',
-    endpoint: 'channels',
-  },
-  {
-    title: 'Integrity',
-    icon: 'check',
-    screen: 'record',
-    keywords: 'record missing proof prove verify hash chain audit gaps complete',
-    endpoint: 'verify',
-  },
-  {
-    title: 'Database growth',
-    icon: 'revisions',
-    screen: 'revisions',
-    keywords: 'fills quota space size full',
-    endpoint: 'growth',
-  },
+  page(
+    'Leaders and leases',
+    'members',
+    'members/leases',
+    'leases',
+    'lock election holder failover controller ttl users roles permissions',
+  ),
+  page(
+    'Requests',
+    'history',
+    'history/requests',
+    'requests',
+    'audit log who reads clients refused exec shell secrets apiserver load',
+  ),
+  page(
+    'Connect a cluster',
+    'plus',
+    'settings/connect',
+    'checkConnection',
+    'add connection test endpoint tls certificate check tour',
+  ),
+  page('Retention', 'settings', 'settings', 'retention', 'keep delete old space disk size'),
+  page('Redaction', 'settings', 'settings', 'redaction', 'secrets hide mask'),
+  page('Users and tokens', 'user', 'settings/people', 'users', 'people access sign in password api token'),
+  page('Operator log', 'settings', 'settings/log', 'operatorLog', 'who changed what audit'),
+  page('Alert rules', 'alerts', 'alerts/rules', 'alertRules', 'thresholds conditions'),
+  page('New alert rule', 'plus', 'alerts/rules/new', 'createAlertRule', 'add create alert'),
+  page('Silences', 'alerts', 'alerts/silences', 'silences', 'mute maintenance quiet'),
+  page('Channels', 'alerts', 'alerts/channels', 'channels', 'slack mail e-mail pagerduty webhook alertmanager notify'),
+  page('Integrity', 'check', 'record', 'verify', 'record missing proof prove verify hash chain audit gaps complete'),
+  page('Database growth', 'revisions', 'revisions', 'growth', 'fills quota space size full'),
 ]
 
 export function findPages(options: {
