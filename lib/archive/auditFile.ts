@@ -2,6 +2,7 @@ import { JSONParser, TokenType } from '@streamparser/json'
 import { type Json, maxEventLength, maxValues, parsedOrNull } from '../audit/json'
 import { eventLists, eventsIn } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
+import { badFile } from './badFile'
 import { textChunks, textLines } from './textLines'
 
 /** Reads a saved audit log in bounded memory: one event per line, or JSON documents as the clouds export them. */
@@ -19,16 +20,14 @@ const maxDepth = 20_000
 
 export async function* readAuditBatches(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   let count = 0
-  for await (const batch of (await hasEventLines(file, signal))
-    ? batchesFromLines(file, signal)
-    : batchesFromDocuments(file, signal)) {
+  const readBatches = (await hasEventLines(file, signal)) ? batchesFromLines : batchesFromDocuments
+  for await (const batch of readBatches(file, signal)) {
     count += batch.events.length
     yield batch
   }
   if (count === 0) throw noEvents(file)
 }
 
-const badFile = (message: string) => new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
 const noEvents = (file: string) => badFile(`${file} contains no Kubernetes audit events.`)
 
 async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean> {

@@ -1,8 +1,8 @@
 import { createCollectorStatus, snapshotOf } from '../collector'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
 import type { ClusterRef, ClusterRow, StoreReader, StoreWriter } from '../store'
+import { badFile } from './badFile'
 import { LineReader } from './metrics/exposedLine'
 import { type FileScan, FileScanner, slicesOf } from './metrics/fileScanner'
 import { defaultReadOptions, importedSeries, type MetricReadOptions } from './metrics/importedSeries'
@@ -59,9 +59,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   const row = await reader.cluster(options.cluster)
   const members = membersOf(survey.members, row)
   const targets = [...members.keys()]
-  if (targets.length === 0) {
-    throw new ScopeError('BAD_SETTING', `${file} contains no etcd member metrics.`, { subject: 'FILE' })
-  }
+  if (targets.length === 0) throw badFile(`${file} contains no etcd member metrics.`)
   const archived = row === null || isArchived(row)
   const known = row ?? { ...(await writer.ensureCluster(options.cluster, 'etcd', false)) }
   const firstCollectedMs = await writer.firstSampleMs(known, collectorOnlyMetric)
@@ -70,10 +68,8 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
     toMs: Math.min(survey.lastMs, (firstCollectedMs ?? Number.POSITIVE_INFINITY) - 1),
   }
   if (range.toMs < range.fromMs) {
-    throw new ScopeError(
-      'BAD_SETTING',
+    throw badFile(
       `${options.cluster} already has collected samples from ${isoOf(firstCollectedMs ?? 0)} onward, and ${file} starts after that time. Nothing was imported.`,
-      { subject: 'FILE' },
     )
   }
   if (range.toMs < survey.lastMs)
@@ -83,11 +79,8 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   await writer.beginMetricImport(known, range.toMs)
   const { lanes, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
   if (archived) {
-    await writer.importMemberStates(
-      known,
-      range,
-      lanes.flatMap(({ intervals: stretches }) => stretches),
-    )
+    const laneIntervals = lanes.flatMap((lane) => lane.intervals)
+    await writer.importMemberStates(known, range, laneIntervals)
     await writeArchived(known, range.toMs, options)
   }
   await writer.finishMetricImport(known, range)

@@ -9,6 +9,7 @@ import { ownerName } from '../core/system/ownerName'
 import { connectMember, linearizableRead, RevisionCompactedError } from '../etcd'
 import type { ClusterRef, Ownership, StoreReader, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
+import { badFile } from './badFile'
 import { type RestoredEtcd, startRestored } from './restoredEtcd'
 
 /**
@@ -78,10 +79,8 @@ async function checkNotWatched(name: string, reader: StoreReader): Promise<void>
 }
 
 function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigint): ScopeError {
-  return new ScopeError(
-    'BAD_SETTING',
+  return badFile(
     `${file} ends at revision ${last}, but ${settings.name} is already recorded up to revision ${known}. Import a cluster's snapshots oldest first.`,
-    { subject: 'FILE' },
   )
 }
 

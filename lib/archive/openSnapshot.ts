@@ -8,6 +8,7 @@ import { createUnzip } from 'node:zlib'
 import { errorMessage, ScopeError } from '../core/errors'
 import { findProgram } from '../core/system/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
+import { badFile } from './badFile'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
 
 /**
@@ -79,7 +80,7 @@ async function statOf(path: string): Promise<Stats | null> {
 }
 
 function unreadable(path: string, error: unknown): ScopeError {
-  return new ScopeError('BAD_SETTING', `${path} cannot be read: ${errorMessage(error)}`, { subject: 'FILE' })
+  return badFile(`${path} cannot be read: ${errorMessage(error)}`)
 }
 
 /** The database paths within a data directory, its subdirectories, and the parent directories of k3s and RKE2. */
@@ -87,8 +88,7 @@ const databasePaths = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db',
 
 async function findDatabase(inputPath: string): Promise<{ source: string; mtimeMs: number }> {
   const named = await statOf(inputPath)
-  if (named === null)
-    throw new ScopeError('BAD_SETTING', `The snapshot ${inputPath} does not exist.`, { subject: 'FILE' })
+  if (named === null) throw badFile(`The snapshot ${inputPath} does not exist.`)
   if (named.isFile()) return { source: inputPath, mtimeMs: named.mtimeMs }
   if (!named.isDirectory()) throw unsupportedFile(inputPath, 'is not a regular file. Save it to a file first')
   for (const relativePath of databasePaths) {

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { createGunzip } from 'node:zlib'
 import { ScopeError } from '../core/errors'
+import { badFile } from './badFile'
 
 /** Handles a last line without a line break. It returns an empty list to skip the line. */
 export type LastLineHandler = (line: string) => readonly string[]
@@ -32,7 +33,7 @@ export async function* textLines(
     const limit = skip?.longerThan ?? (start === '{"' ? 256 : 1) * mebibyte
     if (rest.length > limit) {
       const message = `${file} has a line longer than ${limit / mebibyte} MiB. Check that the file is in a supported text format.`
-      if (skip === undefined) throw new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+      if (skip === undefined) throw badFile(message)
       skip.onSkipped()
       rest = ''
       isSkipping = true
@@ -80,9 +81,7 @@ const isGzipped = async (file: string) => beginsWith(await firstBytes(file), 0x1
 async function isUtf16(file: string): Promise<boolean> {
   const bytes = await firstBytes(file)
   if (beginsWith(bytes, 0xfe, 0xff)) {
-    throw new ScopeError('BAD_SETTING', `${file} is big-endian UTF-16, which is not supported. Save it as UTF-8.`, {
-      subject: 'FILE',
-    })
+    throw badFile(`${file} is big-endian UTF-16, which is not supported. Save it as UTF-8.`)
   }
   return beginsWith(bytes, 0xff, 0xfe)
 }
@@ -91,9 +90,7 @@ const beginsWith = (bytes: Uint8Array, first: number, second: number) => bytes[0
 
 async function firstBytes(file: string): Promise<Uint8Array> {
   const handle = await open(file).catch((error: unknown) => {
-    throw new ScopeError('BAD_SETTING', `${file} cannot be read: ${error instanceof Error ? error.message : error}.`, {
-      subject: 'FILE',
-    })
+    throw badFile(`${file} cannot be read: ${error instanceof Error ? error.message : error}.`)
   })
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(2), 0, 2, 0)

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { badFile } from '../badFile'
 import { ClusterDetector } from './clusterDetector'
 import { InvalidLineError, LineReader } from './exposedLine'
 import { type ImportedSeries, importedSeries, type MetricReadOptions, serverIdMetric } from './importedSeries'
@@ -71,11 +71,7 @@ export class FileScanner {
         this.#takeLine(line)
       } catch (error) {
         if (!(error instanceof InvalidLineError)) throw error
-        throw new ScopeError(
-          'BAD_SETTING',
-          `${this.#file}, line ${this.#line}: ${error.message}. Nothing was imported.`,
-          { subject: 'FILE' },
-        )
+        throw badFile(`${this.#file}, line ${this.#line}: ${error.message}. Nothing was imported.`)
       }
     }
   }
@@ -113,14 +109,12 @@ export class FileScanner {
     if (this.#reader.inSeconds && !this.#isEnded) {
       const message =
         'does not end with # EOF, which OpenMetrics requires, so it may be truncated. If it is complete, add that line'
-      throw new ScopeError('BAD_SETTING', `${this.#file} ${message}. Nothing was imported.`, { subject: 'FILE' })
+      throw badFile(`${this.#file} ${message}. Nothing was imported.`)
     }
     const several = this.#clusters.found()
     if (several !== null) {
-      throw new ScopeError(
-        'BAD_SETTING',
+      throw badFile(
         `${this.#file} contains several clusters: ${several.by}. Choose one with --match ${several.match}. Nothing was imported.`,
-        { subject: 'FILE' },
       )
     }
     return {

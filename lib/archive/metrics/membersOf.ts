@@ -14,18 +14,16 @@ export function membersOf(
   const known = document.success ? document.data.members : []
   const found = new Map<string, ImportedMember>()
   for (const [target, id] of targets) {
-    const targetAddress = parseAddress(target)
+    const address = parseAddress(target)
+    const withSame = (part: 'host' | 'name') =>
+      known.filter(({ clientUrls }) =>
+        clientUrls.some((url) => address !== null && parseAddress(url)?.[part] === address[part]),
+      )
     const matches = [
       known.find((member) => member.id === id),
-      known.find(({ clientUrls }) =>
-        clientUrls.some((url) => parseAddress(url)?.host === targetAddress?.host && targetAddress !== null),
-      ),
-      only(
-        known.filter(({ clientUrls }) =>
-          clientUrls.some((url) => parseAddress(url)?.name === targetAddress?.name && targetAddress !== null),
-        ),
-      ),
-      known.find(({ name }) => name === target || name === targetAddress?.name),
+      withSame('host')[0],
+      only(withSame('name')),
+      known.find(({ name }) => name === target || name === address?.name),
     ]
     const member = matches.find((one) => one !== undefined)
     found.set(target, member === undefined ? { id: id ?? target, name: target } : { id: member.id, name: member.name })

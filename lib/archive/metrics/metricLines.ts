@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { badFile } from '../badFile'
 import { type LastLineHandler, textLines } from '../textLines'
 
 /** Yields a metrics file as Prometheus text lines. It converts range query JSON and VictoriaMetrics exports. */
@@ -28,8 +28,7 @@ function detectFormat(line: string, file: string): 'text' | 'series' | 'answer' 
   return 'text'
 }
 
-const unreadable = (file: string, what: string) =>
-  new ScopeError('BAD_SETTING', `${file} ${what}. Nothing was imported.`, { subject: 'FILE' })
+const unreadable = (file: string, what: string) => badFile(`${file} ${what}. Nothing was imported.`)
 
 interface JsonSeries {
   readonly metric?: Readonly<Record<string, string>>

@@ -10,6 +10,14 @@ export interface EventLeases {
 
 const maxRecentEvents = 200
 
+interface RecorderOptions {
+  objects: ObjectStore
+  queue: WriteQueue
+  random: Random
+  leases: EventLeases
+  nowMs: () => number
+}
+
 interface RecentEvent {
   readonly name: string
   readonly uid: string
@@ -23,21 +31,9 @@ interface RecentEvent {
  */
 export class EventRecorder {
   readonly #known = new Map<string, RecentEvent>()
-  readonly #options: {
-    objects: ObjectStore
-    queue: WriteQueue
-    random: Random
-    leases: EventLeases
-    nowMs: () => number
-  }
+  readonly #options: RecorderOptions
 
-  constructor(options: {
-    objects: ObjectStore
-    queue: WriteQueue
-    random: Random
-    leases: EventLeases
-    nowMs: () => number
-  }) {
+  constructor(options: RecorderOptions) {
     this.#options = options
   }
 

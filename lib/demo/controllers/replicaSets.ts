@@ -17,11 +17,8 @@ function addPods(world: World, set: ReplicaSet, count: number): void {
   for (let i = 0; i < count; i++) {
     const generateName = `${set.metadata.name}-`
     const name = `${generateName}${world.random.suffix(5)}`
-    const pod = world.objects.create(
-      'Pod',
-      podOf(set, set.spec.template, { name, generateName }),
-      managers.controllerManager,
-    )
+    const manifest = podOf(set, set.spec.template, { name, generateName })
+    const pod = world.objects.create('Pod', manifest, managers.controllerManager)
     const message = `Created pod: ${pod.metadata.name}`
     world.events.record(set, 'replicaset-controller', 'Normal', 'SuccessfulCreate', message)
   }

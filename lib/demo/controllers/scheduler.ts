@@ -35,12 +35,7 @@ export const scheduler: Controller = (world) => {
       setCondition(draft.status.conditions, { type: 'PodScheduled', status: 'True' }, objects.time())
     })
     const { namespace, name } = pod.metadata
-    events.record(
-      pod,
-      'default-scheduler',
-      'Normal',
-      'Scheduled',
-      `Successfully assigned ${namespace}/${name} to ${node}`,
-    )
+    const message = `Successfully assigned ${namespace}/${name} to ${node}`
+    events.record(pod, 'default-scheduler', 'Normal', 'Scheduled', message)
   }
 }

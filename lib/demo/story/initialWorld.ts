@@ -31,11 +31,8 @@ export function createInitialWorld(world: World): void {
       },
       apply,
     )
-    objects.create(
-      'ServiceAccount',
-      { metadata: { name: 'default', namespace: name } },
-      { manager: 'kube-controller-manager' },
-    )
+    const account = { metadata: { name: 'default', namespace: name } }
+    objects.create('ServiceAccount', account, { manager: 'kube-controller-manager' })
   }
   initialNodes(world)
   for (const shop of shopDeployments) createShop(world, shop)

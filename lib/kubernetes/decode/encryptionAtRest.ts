@@ -25,11 +25,8 @@ export function encryptionOf(value: Uint8Array): Encryption | null {
   if (match === null) return { provider: 'unknown', key: '', contentBytes: null }
   const [all, scheme = '', version = '', name = ''] = match
   if (scheme === 'kms') return kmsEncryption(version, name, bytes.subarray(all.length))
-  return {
-    provider: scheme,
-    key: printable(name),
-    contentBytes: contentLengthBounds(scheme, bytes.length - all.length),
-  }
+  const contentBytes = contentLengthBounds(scheme, bytes.length - all.length)
+  return { provider: scheme, key: printable(name), contentBytes }
 }
 
 /** The bytes that each provider adds to the content: a nonce and an authentication tag. */

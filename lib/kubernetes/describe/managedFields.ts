@@ -21,17 +21,12 @@ export function managersOf(object: JsonObject): ManagerEntry[] {
   if (!isJsonObject(metadata) || !Array.isArray(metadata.managedFields)) return []
   return metadata.managedFields
     .filter(isJsonObject)
-    .map((entry) => ({
-      manager: textOf(entry.manager),
-      operation: textOf(entry.operation),
-      subresource: textOf(entry.subresource),
-      time: textOf(entry.time),
-      fields:
-        typeof entry.fieldsV1 === 'string'
-          ? entry.fieldsV1
-          : entry.fieldsV1 === undefined
-            ? ''
-            : stringifyExactJson(entry.fieldsV1),
+    .map(({ manager, operation, subresource, time, fieldsV1 = '' }) => ({
+      manager: textOf(manager),
+      operation: textOf(operation),
+      subresource: textOf(subresource),
+      time: textOf(time),
+      fields: typeof fieldsV1 === 'string' ? fieldsV1 : stringifyExactJson(fieldsV1),
     }))
 }
 
@@ -54,11 +49,10 @@ export function writerOf(
     .map((e) => e.time)
     .sort()
     .at(-1)
-  if (before === null)
-    return bestOwner(
-      entries.filter((e) => e.time === last),
-      changed,
-    )
+  if (before === null) {
+    const latest = entries.filter((e) => e.time === last)
+    return bestOwner(latest, changed)
+  }
   const old = managersOf(before)
   // A manager that loses a field keeps its timestamp, so only a new timestamp or a new entry identifies the writer.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))

@@ -64,16 +64,13 @@ function isTime(value: unknown): value is string {
 function stampsOf(object: JsonObject): string[] {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {}
   const entries = Array.isArray(metadata.managedFields) ? metadata.managedFields : []
-  return [metadata.creationTimestamp, deletionRequestTime(metadata), ...entries.map((entry) => entry?.time)].filter(
-    isTime,
-  )
+  const stamps = [metadata.creationTimestamp, deletionRequestTime(metadata), ...entries.map((entry) => entry?.time)]
+  return stamps.filter(isTime)
 }
 
 /** The deletion timestamp is the request time plus the grace period. */
-function deletionRequestTime({
-  deletionTimestamp,
-  deletionGracePeriodSeconds: graceSeconds,
-}: JsonObject): string | null {
+function deletionRequestTime(metadata: JsonObject): string | null {
+  const { deletionTimestamp, deletionGracePeriodSeconds: graceSeconds } = metadata
   if (!isTime(deletionTimestamp)) return null
   const ms = Date.parse(deletionTimestamp) - (typeof graceSeconds === 'number' ? graceSeconds * 1000 : 0)
   return Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : null

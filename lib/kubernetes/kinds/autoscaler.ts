@@ -23,11 +23,7 @@ function autoscalerFactsOf(spec: JsonObject, conditions: readonly Condition[]): 
     : atLimit
       ? (limited?.message ?? '')
       : ''
-  return {
-    targetKind: textAt(target, 'kind') ?? '',
-    targetName: textAt(target, 'name') ?? '',
-    atLimit,
-    cannotScale,
-    message,
-  }
+  const targetKind = textAt(target, 'kind') ?? ''
+  const targetName = textAt(target, 'name') ?? ''
+  return { targetKind, targetName, atLimit, cannotScale, message }
 }

@@ -156,11 +156,9 @@ function readySinceMs(pod: JsonObject): number | null {
 
 function containerOf(status: JsonObject): ContainerState {
   const [state, last] = [objectAt(status, 'state'), objectAt(status, 'lastState')]
-  const [waiting, ended, before] = [
-    objectAt(state, 'waiting'),
-    objectAt(state, 'terminated'),
-    objectAt(last, 'terminated'),
-  ]
+  const waiting = objectAt(state, 'waiting')
+  const ended = objectAt(state, 'terminated')
+  const before = objectAt(last, 'terminated')
   return {
     name: textAt(status, 'name') ?? '',
     image: textAt(status, 'image') ?? '',
@@ -181,10 +179,6 @@ function exitCodeText(code: number | null): string {
 
 function problem(kind: InsightKind, reason: string, detail: string, fromMs: number | null): PodProblem {
   const line = detail.replace(/\s+/g, ' ')
-  return {
-    kind,
-    reason,
-    detail: line.length > maxDetailLength ? `${line.slice(0, maxDetailLength - 1)}…` : line,
-    fromMs,
-  }
+  const shortened = line.length > maxDetailLength ? `${line.slice(0, maxDetailLength - 1)}…` : line
+  return { kind, reason, detail: shortened, fromMs }
 }

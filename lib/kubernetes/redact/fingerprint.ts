@@ -50,12 +50,8 @@ export interface ParsedFingerprint {
 
 export function readFingerprint(stored: Uint8Array): ParsedFingerprint {
   const { secret, rest } = readSecretMetadata(stored.subarray(digestBytes))
-  return {
-    whole: stored.subarray(0, digestBytes),
-    secret,
-    entries: readEntries(rest),
-    encryption: readEncryption(rest),
-  }
+  const whole = stored.subarray(0, digestBytes)
+  return { whole, secret, entries: readEntries(rest), encryption: readEncryption(rest) }
 }
 
 /** Fingerprints a Secret entry or a part redacted by path. Equal content gives an equal fingerprint in any object. */

@@ -17,11 +17,8 @@ export function assessment(
   message: string | null = null,
 ): HealthAssessment {
   if (health === 'Healthy') return healthy
-  return {
-    health,
-    reason: reasons.find((word) => /^[\w./-]{1,80}$/.test(word ?? '')) ?? health,
-    message: message || null,
-  }
+  const reason = reasons.find((word) => /^[\w./-]{1,80}$/.test(word ?? '')) ?? health
+  return { health, reason, message: message || null }
 }
 
 /** The kinds of Pod problem that do not resolve by themselves. The first that applies becomes the health reason. */

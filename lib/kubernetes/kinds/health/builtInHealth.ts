@@ -26,11 +26,8 @@ export function builtInHealth(
   const condition = (type: string) => conditionsOf(object)?.find((one) => one.type === type && one.status === 'True')
 
   if (resource === 'pods' && status.phase === 'Failed') {
-    return assessment(
-      'Degraded',
-      [textAt(status, 'reason'), 'PodFailed'],
-      textAt(status, 'message') ?? 'The Pod has failed.',
-    )
+    const message = textAt(status, 'message') ?? 'The Pod has failed.'
+    return assessment('Degraded', [textAt(status, 'reason'), 'PodFailed'], message)
   }
   const failure = resource === 'jobs' ? condition('Failed') : undefined
   if (failure !== undefined)

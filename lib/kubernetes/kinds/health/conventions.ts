@@ -26,10 +26,8 @@ const pastFields = /^(last|previous|desired|operationState)|history/i
 
 /** Includes the conditions of list entries in the status, such as a route's parents. */
 export function statusConditions(status: JsonObject): StatusCondition[] {
-  const parents = [
-    status,
-    ...Object.keys(status).flatMap((name) => (pastFields.test(name) ? [] : objectsAt(status, name))),
-  ]
+  const nested = Object.keys(status).flatMap((name) => (pastFields.test(name) ? [] : objectsAt(status, name)))
+  const parents = [status, ...nested]
   const all = parents.flatMap((parent) => objectsAt(parent, 'conditions'))
   return all.map((one) => ({
     type: textAt(one, 'type') ?? '',

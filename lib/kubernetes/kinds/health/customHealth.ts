@@ -46,11 +46,8 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const conditions = statusConditions(status).filter(({ type }) => !ignored.includes(type))
   const generation = integerAt(metadata, 'generation')
   // A condition that has not changed can keep an old generation, so the newest one counts.
-  const observed = Math.max(
-    0,
-    generationOf(status.observedGeneration) ?? 0,
-    ...conditions.map((one) => one.observedGeneration ?? 0),
-  )
+  const conditionGenerations = conditions.map((one) => one.observedGeneration ?? 0)
+  const observed = Math.max(0, generationOf(status.observedGeneration) ?? 0, ...conditionGenerations)
   const lag =
     generation !== null && observed > 0 && observed < generation
       ? assessment(
@@ -73,12 +70,10 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
       : lag
   if (found !== null) return found
   const hasStatus = Object.keys(status).some((name) => name !== 'observedGeneration' && name !== 'replicas')
-  if (hasStatus)
-    return assessment(
-      'Unknown',
-      ['UnrecognizedStatus'],
-      'The status follows no known convention. Add a health rule for this kind.',
-    )
+  if (hasStatus) {
+    const message = 'The status follows no known convention. Add a health rule for this kind.'
+    return assessment('Unknown', ['UnrecognizedStatus'], message)
+  }
   const expectsStatus = rules.some((rule) => rule.kinds !== undefined)
   return assessment(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
 }
