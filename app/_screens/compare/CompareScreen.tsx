@@ -3,7 +3,8 @@
 import { useCluster } from '@/app/_client/queries'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
-import { EmptyState, LoadingState } from '@/app/_ui/States'
+import { UnknownCluster } from '@/app/_screens/UnknownCluster'
+import { LoadingState } from '@/app/_ui/States'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { pointInTimeLabel, pointInTimeParam } from '../keys/pointInTime'
 import { useSelectedPoint } from '../keys/useSelectedPoint'
@@ -41,13 +42,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
     noise: noise === '1',
   })
   const onNoise = (on: boolean) => setNoise(on ? '1' : null)
-  if (clusterQuery.unknown) {
-    return (
-      <EmptyState title={`No cluster named ${cluster} is watched`}>
-        Choose a cluster at the top of the sidebar.
-      </EmptyState>
-    )
-  }
+  if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack history">
       <CompareHeadline cluster={cluster} other={other} comparison={comparison} />

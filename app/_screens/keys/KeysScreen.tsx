@@ -2,8 +2,8 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
+import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { WithSide } from '@/app/_ui/SidePanel'
-import { EmptyState } from '@/app/_ui/States'
 import { parseSort } from '@/app/_ui/table'
 import type { KeyName } from '@/lib/contract'
 import { KeysHeadline } from './KeysHeadline'
@@ -23,13 +23,7 @@ export function KeysScreen({ cluster }: { cluster: string }) {
   const selected = useSelectedKey()
   const sort = parseSort(sortText, sortable) ?? byName
   const tree = useTree({ cluster, at: shown.at, prefix: prefix ?? '', sort, selectedKey: selected?.key ?? null })
-  if (clusterQuery.unknown) {
-    return (
-      <EmptyState title={`No cluster named ${cluster} is watched`}>
-        Choose a cluster at the top of the sidebar.
-      </EmptyState>
-    )
-  }
+  if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack">
       <KeysHeadline cluster={cluster} shown={shown} root={tree.root} prefix={prefix ?? ''} />

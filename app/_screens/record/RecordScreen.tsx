@@ -1,9 +1,10 @@
 'use client'
 
 import { useCluster } from '@/app/_client/queries'
+import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
-import { EmptyState, LoadingState } from '@/app/_ui/States'
+import { LoadingState } from '@/app/_ui/States'
 import { CoveragePanel } from './CoveragePanel'
 import { NoHistoryPanel } from './NoHistoryPanel'
 import { coverageHeadline } from './prepareRecord'
@@ -13,11 +14,7 @@ import './record.css'
 /** Shows what is recorded and what is missing, and verifies that the history was not altered. */
 export function RecordScreen({ cluster: name }: { cluster: string }) {
   const { data: cluster, unknown } = useCluster(name)
-  if (unknown) {
-    return (
-      <EmptyState title={`No cluster named ${name} is watched`}>Choose a cluster at the top of the sidebar.</EmptyState>
-    )
-  }
+  if (unknown) return <UnknownCluster name={name} />
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence } = coverageHeadline(cluster)
   const [oldest] = cluster.coverage

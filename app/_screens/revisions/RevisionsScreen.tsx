@@ -4,9 +4,9 @@ import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useActivity, useCluster, useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
 import { Headline } from '@/app/_ui/Headline'
-import { EmptyState } from '@/app/_ui/States'
 import { ActivityPanel } from './ActivityPanel'
 import { ConflictsPanel } from './ConflictsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
@@ -27,13 +27,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const keys = useTopWriters(cluster, { by: 'key', limit: 200, ...params })
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
   const headline = revisionsSummary({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
-  if (clusterQuery.unknown) {
-    return (
-      <EmptyState title={`No cluster named ${cluster} is watched`}>
-        Choose a cluster at the top of the sidebar.
-      </EmptyState>
-    )
-  }
+  if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack">
       <Headline {...(headline ?? { sentence: 'Writes' })} />

@@ -1,8 +1,9 @@
 'use client'
 
 import { useCluster, useRetention } from '@/app/_client/queries'
+import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Headline } from '@/app/_ui/Headline'
-import { EmptyState, FailedState, LoadingState } from '@/app/_ui/States'
+import { FailedState, LoadingState } from '@/app/_ui/States'
 import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
@@ -17,11 +18,7 @@ import './settings.css'
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useRetention(name)
-  if (unknown) {
-    return (
-      <EmptyState title={`No cluster named ${name} is watched`}>Choose a cluster at the top of the sidebar.</EmptyState>
-    )
-  }
+  if (unknown) return <UnknownCluster name={name} />
   if (retention.data === undefined) {
     if (!retention.isError) return <LoadingState />
     return <FailedState title="The settings could not be loaded" error={retention.error} onRetry={retention.refetch} />

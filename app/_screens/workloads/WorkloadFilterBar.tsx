@@ -31,6 +31,14 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
     { value: 'notConverged', label: `Not converged${count(notConvergedCount)}` },
     { value: 'insight', label: `With findings${count(list?.withInsight)}` },
   ]
+  const fixed = (name: ListFilter, values: readonly string[]) => (
+    <FilterValues
+      words={name}
+      chosen={filters.lists[name]}
+      onChange={(chosen) => setList(name, chosen)}
+      values={values.map((value) => ({ value }))}
+    />
+  )
   return (
     <Chips>
       <Segmented<View | ''>
@@ -56,16 +64,8 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
             body: () => <CountedValues {...{ cluster, actions }} name="namespace" />,
           },
           { id: 'kind', words: 'kind', body: () => <CountedValues {...{ cluster, actions }} name="kind" /> },
-          {
-            id: 'health',
-            words: 'health',
-            body: () => <FixedValues actions={actions} name="health" values={healthStatuses} />,
-          },
-          {
-            id: 'status',
-            words: 'kstatus',
-            body: () => <FixedValues actions={actions} name="status" values={statuses} />,
-          },
+          { id: 'health', words: 'health', body: () => fixed('health', healthStatuses) },
+          { id: 'status', words: 'kstatus', body: () => fixed('status', statuses) },
         ]}
       />
       <LinkButton href={screenHref(cluster, 'workloads/releases')}>Helm releases</LinkButton>
@@ -98,25 +98,6 @@ function CountedValues({ cluster, actions, name }: CountedValuesProps) {
       onChange={(chosen) => actions.setList(name, chosen)}
       values={values}
       loading={summary.isPending}
-    />
-  )
-}
-
-function FixedValues({
-  actions,
-  name,
-  values,
-}: {
-  actions: FilterActions
-  name: ListFilter
-  values: readonly string[]
-}) {
-  return (
-    <FilterValues
-      words={name}
-      chosen={actions.filters.lists[name]}
-      onChange={(chosen) => actions.setList(name, chosen)}
-      values={values.map((value) => ({ value }))}
     />
   )
 }

@@ -6,6 +6,7 @@ import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -106,15 +107,13 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
           {formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
-          <FormField label="Name" error={errorOf('name')}>
-            <input
-              className="text-field"
-              aria-invalid={errorOf('name') !== null}
-              maxLength={120}
-              value={draft.name}
-              onChange={(event) => change({ name: event.target.value })}
-            />
-          </FormField>
+          <TextField
+            label="Name"
+            error={errorOf('name')}
+            maxLength={120}
+            value={draft.name}
+            onText={(text) => change({ name: text })}
+          />
           <TargetFields
             draft={draft}
             change={change}
@@ -213,18 +212,13 @@ function AdvancedFields({ draft, change, errorOf }: AdvancedFieldsProps) {
     <details className="form-more" open={hasError || undefined}>
       <summary>Grouping and templates</summary>
       <div className="form">
-        <FormField
+        <TextField
           label="Group by"
           hint="Comma-separated labels, in addition to those of the rule."
           error={errorOf('groupBy')}
-        >
-          <input
-            className="text-field"
-            aria-invalid={errorOf('groupBy') !== null}
-            value={draft.groupBy}
-            onChange={(event) => change({ groupBy: event.target.value })}
-          />
-        </FormField>
+          value={draft.groupBy}
+          onText={(text) => change({ groupBy: text })}
+        />
         {[...durationFields, ...templateFields].map(({ field, name, label, hint }) => (
           <FormField key={field} label={label} hint={hint} error={errorOf(name)}>
             {field === 'body' ? (

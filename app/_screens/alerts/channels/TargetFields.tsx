@@ -1,4 +1,5 @@
-import { FormField, FormGroup } from '@/app/_ui/FormParts'
+import { TextField } from '@/app/_screens/TextField'
+import { FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
 import type { ChannelField } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
@@ -68,17 +69,16 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
     )
   }
   return (
-    <FormField label={optional ? `${label}, optional` : label} hint={hint} error={error}>
-      <input
-        className="text-field"
-        type={secret === undefined ? 'text' : 'password'}
-        autoComplete="off"
-        spellCheck={false}
-        aria-invalid={error !== null}
-        placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
-        value={value}
-        onChange={(event) => onChange(event.target.value)}
-      />
-    </FormField>
+    <TextField
+      label={optional ? `${label}, optional` : label}
+      hint={hint}
+      error={error}
+      type={secret === undefined ? 'text' : 'password'}
+      autoComplete="off"
+      spellCheck={false}
+      placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
+      value={value}
+      onText={(text) => onChange(text)}
+    />
   )
 }

@@ -2,6 +2,7 @@
 
 import { useState } from 'react'
 import { useClusters } from '@/app/_client/queries'
+import { TextField } from '@/app/_screens/TextField'
 import { FormField } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
@@ -40,45 +41,31 @@ export function DetailFields({
     >
       <fieldset className="rule-details" disabled={readOnly}>
         <legend className="visually-hidden">Name and notification texts</legend>
-        <FormField label="Name" error={errorOf('name')}>
-          <input
-            className="text-field"
-            aria-invalid={errorOf('name') !== null}
-            value={draft.name}
-            placeholder={namePlaceholder}
-            maxLength={120}
-            onChange={(event) => change({ name: event.target.value })}
-          />
-        </FormField>
-        <FormField
+        <TextField
+          label="Name"
+          error={errorOf('name')}
+          value={draft.name}
+          placeholder={namePlaceholder}
+          maxLength={120}
+          onText={(text) => change({ name: text })}
+        />
+        <TextField
           label="Summary"
           error={errorOf('annotations')}
           hint="Placeholders: {{ cluster }}, {{ value }}, {{ threshold }}, {{ window }}, {{ labels.member }}"
-        >
-          <input
-            className="text-field"
-            aria-invalid={errorOf('annotations') !== null}
-            value={summary}
-            placeholder="Generated from the condition"
-            onChange={(event) => annotate({ summary: event.target.value })}
-          />
-        </FormField>
-        <FormField label="Description">
-          <input
-            className="text-field"
-            value={description}
-            onChange={(event) => annotate({ description: event.target.value })}
-          />
-        </FormField>
-        <FormField label="Runbook URL" error={errorOf('runbookUrl')} hint="Linked from notifications.">
-          <input
-            className="text-field"
-            type="url"
-            aria-invalid={errorOf('runbookUrl') !== null}
-            value={draft.runbookUrl ?? ''}
-            onChange={(event) => change({ runbookUrl: event.target.value === '' ? null : event.target.value })}
-          />
-        </FormField>
+          value={summary}
+          placeholder="Generated from the condition"
+          onText={(text) => annotate({ summary: text })}
+        />
+        <TextField label="Description" value={description} onText={(text) => annotate({ description: text })} />
+        <TextField
+          label="Runbook URL"
+          error={errorOf('runbookUrl')}
+          hint="Linked from notifications."
+          type="url"
+          value={draft.runbookUrl ?? ''}
+          onText={(text) => change({ runbookUrl: text === '' ? null : text })}
+        />
         <FormField
           label="Clusters"
           error={errorOf('clusters')}
@@ -91,18 +78,13 @@ export function DetailFields({
             onChange={(event) => change({ clusters: listOf(event.target.value) ?? [] })}
           />
         </FormField>
-        <FormField
+        <TextField
           label="Group by"
           error={errorOf('groupBy')}
           hint="Comma-separated labels. Alerts with the same values share a notification."
-        >
-          <input
-            className="text-field"
-            aria-invalid={errorOf('groupBy') !== null}
-            defaultValue={draft.groupBy.join(', ')}
-            onChange={(event) => change({ groupBy: listOf(event.target.value) ?? [] })}
-          />
-        </FormField>
+          defaultValue={draft.groupBy.join(', ')}
+          onText={(text) => change({ groupBy: listOf(text) ?? [] })}
+        />
         <FormField label="Additional labels" error={errorOf('labels')} hint="One name=value pair per line.">
           <textarea
             className="text-field mono"

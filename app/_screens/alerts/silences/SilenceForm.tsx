@@ -5,6 +5,7 @@ import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useDenialReason, useSession } from '@/app/_client/session'
+import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -117,25 +118,21 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onChange={(matchers) => change({ matchers })}
             />
           </FormGroup>
-          <FormField label="Reason" error={errorOf('reason')}>
-            <input
-              className="text-field"
-              aria-invalid={errorOf('reason') !== null}
-              maxLength={2000}
-              value={draft.reason}
-              onChange={(event) => change({ reason: event.target.value })}
-            />
-          </FormField>
+          <TextField
+            label="Reason"
+            error={errorOf('reason')}
+            maxLength={2000}
+            value={draft.reason}
+            onText={(text) => change({ reason: text })}
+          />
           {!isSignedIn && (
-            <FormField label="Your name" error={errorOf('author')}>
-              <input
-                className="text-field"
-                aria-invalid={errorOf('author') !== null}
-                maxLength={120}
-                value={draft.author}
-                onChange={(event) => change({ author: event.target.value })}
-              />
-            </FormField>
+            <TextField
+              label="Your name"
+              error={errorOf('author')}
+              maxLength={120}
+              value={draft.author}
+              onText={(text) => change({ author: text })}
+            />
           )}
           <FormField label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
             <input

@@ -44,13 +44,7 @@ export function ObjectScreen({ cluster }: { cluster: string }) {
   return <KeyHistory key={text} cluster={cluster} named={named} />
 }
 
-function KeyHistory({
-  cluster,
-  named,
-}: {
-  cluster: string
-  named: { key?: string | undefined; keyBase64?: string | undefined }
-}) {
+function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
   const log = useVersions(cluster, named)
   const removed = useRemoved(cluster, named)
   const newestEpoch = useCluster(cluster).data?.epoch ?? 1

@@ -6,9 +6,10 @@ import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useClusters } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
-import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
+import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
@@ -60,18 +61,18 @@ export function ConnectScreen() {
           <form className="form" onSubmit={submit}>
             {isFormError && <FieldError>{problemMessage(check.error)}</FieldError>}
             {fields.map(({ name, label, hint }) => (
-              <FormField key={name} label={label} hint={hint} error={errorForField(problem, name)}>
-                <input
-                  className="text-field"
-                  type={name === 'password' ? 'password' : 'text'}
-                  autoComplete="off"
-                  autoCapitalize="none"
-                  spellCheck={false}
-                  aria-invalid={errorForField(problem, name) !== null}
-                  value={draft[name]}
-                  onChange={(event) => setDraft((before) => ({ ...before, [name]: event.target.value }))}
-                />
-              </FormField>
+              <TextField
+                key={name}
+                label={label}
+                hint={hint}
+                error={errorForField(problem, name)}
+                type={name === 'password' ? 'password' : 'text'}
+                autoComplete="off"
+                autoCapitalize="none"
+                spellCheck={false}
+                value={draft[name]}
+                onText={(text) => setDraft((before) => ({ ...before, [name]: text }))}
+              />
             ))}
             <div className="form-foot">
               <Button type="submit" tone="ink" icon="check" disabled={check.isPending || draft.endpoints.trim() === ''}>

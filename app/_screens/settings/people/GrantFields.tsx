@@ -1,4 +1,5 @@
-import { FormField, FormGroup } from '@/app/_ui/FormParts'
+import { TextField } from '@/app/_screens/TextField'
+import { FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { GrantDraft } from './grantDraft'
 
@@ -35,26 +36,22 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
           onChange={(role) => onChange({ role })}
         />
       </FormGroup>
-      <FormField label="Only these clusters" hint="empty: all" error={wrong('clusters')}>
-        <input
-          className="text-field mono"
-          aria-invalid={wrong('clusters') !== null}
-          value={draft.clusters}
-          onChange={(event) => onChange({ clusters: event.target.value })}
-        />
-      </FormField>
-      <FormField
+      <TextField
+        label="Only these clusters"
+        hint="empty: all"
+        error={wrong('clusters')}
+        className="text-field mono"
+        value={draft.clusters}
+        onText={(text) => onChange({ clusters: text })}
+      />
+      <TextField
         label="Only these namespaces"
         hint="Leave empty for all namespaces and cluster-scoped objects"
         error={wrong('namespaces')}
-      >
-        <input
-          className="text-field mono"
-          aria-invalid={wrong('namespaces') !== null}
-          value={draft.namespaces}
-          onChange={(event) => onChange({ namespaces: event.target.value })}
-        />
-      </FormField>
+        className="text-field mono"
+        value={draft.namespaces}
+        onText={(text) => onChange({ namespaces: text })}
+      />
     </>
   )
 }

@@ -4,8 +4,9 @@ import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
-import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
+import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { GrantFields } from './GrantFields'
 import { grantOfDraft, newGrant } from './grantDraft'
@@ -54,29 +55,20 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
           {create.isError && !fields.some((field) => wrong(field) !== null) && (
             <FieldError>{problemMessage(create.error)}</FieldError>
           )}
-          <FormField label="Description" error={wrong('name')}>
-            <input
-              className="text-field"
-              aria-invalid={wrong('name') !== null}
-              maxLength={120}
-              value={name}
-              onChange={(event) => setName(event.target.value)}
-            />
-          </FormField>
+          <TextField label="Description" error={wrong('name')} maxLength={120} value={name} onText={setName} />
           <GrantFields
             draft={grant}
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
             wrong={wrong}
             maySend
           />
-          <FormField label="Expires" hint="such as 90d, a date, or never" error={wrong('expiresAt')}>
-            <input
-              className="text-field"
-              aria-invalid={wrong('expiresAt') !== null}
-              value={expiry}
-              onChange={(event) => setExpiry(event.target.value)}
-            />
-          </FormField>
+          <TextField
+            label="Expires"
+            hint="such as 90d, a date, or never"
+            error={wrong('expiresAt')}
+            value={expiry}
+            onText={setExpiry}
+          />
         </fieldset>
       </form>
     </SidePanel>

@@ -5,8 +5,9 @@ import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { formatTimestamp, plural } from '@/app/_client/format'
+import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
-import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
+import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import type { User } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
@@ -97,16 +98,15 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
           <legend className="visually-hidden">The user</legend>
           {formError != null && <FieldError>{problemMessage(formError)}</FieldError>}
           {!isLocal && <p className="mid">The name and permissions come from the identity provider.</p>}
-          <FormField label="Name" hint="or email address" error={wrong('name')}>
-            <input
-              className="text-field"
-              autoCapitalize="none"
-              spellCheck={false}
-              aria-invalid={wrong('name') !== null}
-              value={name}
-              onChange={(event) => setName(event.target.value)}
-            />
-          </FormField>
+          <TextField
+            label="Name"
+            hint="or email address"
+            error={wrong('name')}
+            autoCapitalize="none"
+            spellCheck={false}
+            value={name}
+            onText={setName}
+          />
           <GrantFields
             draft={grant}
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
