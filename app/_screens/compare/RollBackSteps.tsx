@@ -63,14 +63,7 @@ function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBac
       <FailedState title="The current value is unknown" error={query.error} onRetry={() => void query.refetch()} />
     ) : (
       <div className="diff-body">
-        <DiffTable
-          rows={rows}
-          language={data.language}
-          split={false}
-          foldUnimportant
-          isOnlyVersion={false}
-          isTruncated={false}
-        />
+        <DiffTable rows={rows} language={data.language} split={false} foldUnimportant />
       </div>
     )
   if (!isObject) {

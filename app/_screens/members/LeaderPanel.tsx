@@ -94,29 +94,23 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   )
 })
 
+const laneLabels = {
+  leader: 'leader',
+  follower: 'follower',
+  down: 'down',
+  'no-leader': 'no leader',
+  'leaderless-bound': 'no leader (upper bound)',
+}
+
 function LaneLegend() {
   return (
     <span className="legend lane-key">
-      <span>
-        <i data-state="leader" />
-        leader
-      </span>
-      <span>
-        <i data-state="follower" />
-        follower
-      </span>
-      <span>
-        <i data-state="down" />
-        down
-      </span>
-      <span>
-        <i data-state="no-leader" />
-        no leader
-      </span>
-      <span>
-        <i data-state="leaderless-bound" />
-        no leader (upper bound)
-      </span>
+      {Object.entries(laneLabels).map(([state, label]) => (
+        <span key={state}>
+          <i data-state={state} />
+          {label}
+        </span>
+      ))}
     </span>
   )
 }
@@ -124,18 +118,12 @@ function LaneLegend() {
 function MarkLegend() {
   return (
     <span className="legend">
-      <span>
-        <MarkTag kind="leader" />
-        unplanned
-      </span>
-      <span>
-        <MarkTag kind="planned" />
-        planned
-      </span>
-      <span>
-        <MarkTag kind="unknown" />
-        unknown
-      </span>
+      {(['leader', 'planned', 'unknown'] as const).map((kind) => (
+        <span key={kind}>
+          <MarkTag kind={kind} />
+          {kind === 'leader' ? 'unplanned' : kind}
+        </span>
+      ))}
     </span>
   )
 }

@@ -78,7 +78,7 @@ function TargetField({ field, value, isStored, error, onChange }: TargetFieldPro
       spellCheck={false}
       placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
       value={value}
-      onText={(text) => onChange(text)}
+      onText={onChange}
     />
   )
 }

@@ -23,6 +23,8 @@ const minutes = (ms: number) =>
   ms < 3_600_000 ? `${ms / 60_000} min` : ms < 86_400_000 ? `${ms / 3_600_000} h` : `${ms / 86_400_000} d`
 
 type MeasureOf<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K }>
+type SetMeasure = (next: AlertMeasure) => void
+type Grouping = MeasureOf<'changes'>['by']
 
 /** Edits what a rule measures, laid out as a sentence: "When WAL fsync p99 of each member over 5 min …". */
 export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster: string }) {
@@ -72,15 +74,7 @@ const acrossOptions = [
   { value: 'avg', label: 'average' },
 ] as const
 
-function MetricFields({
-  cluster,
-  measure,
-  set,
-}: {
-  cluster: string
-  measure: MeasureOf<'metric'>
-  set: (next: AlertMeasure) => void
-}) {
+function MetricFields({ cluster, measure, set }: { cluster: string; measure: MeasureOf<'metric'>; set: SetMeasure }) {
   const metrics = useMetrics(cluster)
   return (
     <>
@@ -169,13 +163,7 @@ const groupings = [
 ]
 
 /** Selects which changes are counted together. A custom grouping from a file is added as an extra option. */
-function GroupSelect({
-  by,
-  onChange,
-}: {
-  by: MeasureOf<'changes'>['by']
-  onChange: (by: MeasureOf<'changes'>['by']) => void
-}) {
+function GroupSelect({ by, onChange }: { by: Grouping; onChange: (by: Grouping) => void }) {
   const value = by.length === 0 ? 'none' : by.join(',')
   const options = groupings.some((one) => one.value === value)
     ? groupings
@@ -190,7 +178,7 @@ function GroupSelect({
   )
 }
 
-function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: (next: AlertMeasure) => void }) {
+function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: SetMeasure }) {
   const { where } = measure
   const select = (part: Partial<typeof where>) => {
     const next = Object.entries({ ...where, ...part }).filter(([, value]) => value !== undefined && value !== '')
@@ -254,7 +242,7 @@ function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: (n
 }
 
 /** Edits an expression as JSON. Invalid text stays in the field with an error, and does not change the rule. */
-function ExpressionField({ measure, set }: { measure: MeasureOf<'expression'>; set: (next: AlertMeasure) => void }) {
+function ExpressionField({ measure, set }: { measure: MeasureOf<'expression'>; set: SetMeasure }) {
   const [text, setText] = useState(() => JSON.stringify(measure.expression, null, 2))
   const [problem, setProblem] = useState<string | null>(null)
   const typed = useRef(JSON.stringify(measure.expression))

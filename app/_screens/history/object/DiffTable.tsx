@@ -18,9 +18,9 @@ interface DiffTableProps {
   readonly split: boolean
   readonly foldUnimportant: boolean
   /** True if there is no older version, so the table shows only the value. */
-  readonly isOnlyVersion: boolean
+  readonly isOnlyVersion?: boolean
   /** True if the values were truncated before they were compared. */
-  readonly isTruncated: boolean
+  readonly isTruncated?: boolean
 }
 
 const LINE_PX = 20

@@ -107,11 +107,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
             value={name}
             onText={setName}
           />
-          <GrantFields
-            draft={grant}
-            onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
-            wrong={wrong}
-          />
+          <GrantFields draft={grant} onChange={(part) => setGrant((old) => ({ ...old, ...part }))} wrong={wrong} />
         </fieldset>
       </form>
       {user !== null && (

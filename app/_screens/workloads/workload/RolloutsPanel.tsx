@@ -101,13 +101,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
       id: 'took',
       narrow: 'line',
       head: 'Duration',
-      cell: (rollout) => (
-        <DurationCell
-          rollout={rollout}
-          bar={rolloutBar(rollout, longestMs, endMs)}
-          ms={rolloutDurationMs(rollout, endMs)}
-        />
-      ),
+      cell: (rollout) => <DurationCell rollout={rollout} bar={rolloutBar(rollout, longestMs, endMs)} endMs={endMs} />,
       text: (rollout) => String(rolloutDurationMs(rollout, endMs)),
       sort: (rollout) => rolloutDurationMs(rollout, endMs),
       width: 'minmax(158px, 1.2fr)',
@@ -166,7 +160,7 @@ function ChangeCell({ cluster, objectKey, rollout }: { cluster: string; objectKe
   )
 }
 
-function DurationCell({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar; ms: number }) {
+function DurationCell({ rollout, bar, endMs }: { rollout: Rollout; bar: RolloutBar; endMs: number }) {
   return (
     <>
       <span className="took">
@@ -174,7 +168,7 @@ function DurationCell({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar;
           <i style={{ width: `${bar.share * 100}%` }} />
           {bar.usual !== null && <u style={{ left: `${bar.usual * 100}%` }} />}
         </span>
-        <b>{formatDuration(ms)}</b>
+        <b>{formatDuration(rolloutDurationMs(rollout, endMs))}</b>
       </span>
       <small>{compareWithUsual(rollout) ?? 'no earlier rollout to compare with'}</small>
     </>

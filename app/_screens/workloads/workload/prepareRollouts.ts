@@ -35,12 +35,8 @@ export function rolloutBar(rollout: Rollout, longestMs: number, endMs: number): 
   if (usualMs === null || usualMs === 0)
     return { share: longestMs === 0 ? 0 : took / longestMs, usual: null, over: false, tone: 'neutral' }
   const whole = usualMs / USUAL_POSITION
-  return {
-    share: Math.min(1, took / whole),
-    usual: USUAL_POSITION,
-    over: took > whole,
-    tone: slow ? 'warn' : 'neutral',
-  }
+  const tone = slow ? 'warn' : 'neutral'
+  return { share: Math.min(1, took / whole), usual: USUAL_POSITION, over: took > whole, tone }
 }
 
 /** Compares a rollout with those that converged before it, for example "15 times the usual 48 s". */
