@@ -43,9 +43,8 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
         'The API token is not valid. Check that it was copied completely and has not been deleted.',
       )
     if (token.endsMs !== null && token.endsMs <= nowMs) {
-      return unauthenticated(
-        `The API token expired on ${new Date(token.endsMs).toISOString()}. Ask an admin for a new token.`,
-      )
+      const expiredAt = new Date(token.endsMs).toISOString()
+      return unauthenticated(`The API token expired on ${expiredAt}. Ask an admin for a new token.`)
     }
     if (nowMs - (token.usedMs ?? 0) >= touchEveryMs) await store.touchToken(token.id, nowMs)
     const { name, role, clusters, namespaces } = token

@@ -89,9 +89,8 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
 function isRuleWithinGrant(grant: Grant, document: unknown): boolean {
   if (grant.namespaces !== null) return false
   const clusters = typeof document === 'object' && document !== null && 'clusters' in document ? document.clusters : []
-  return (
-    Array.isArray(clusters) && clusters.length > 0 && clusters.every((name) => canAccessCluster(grant, String(name)))
-  )
+  if (!Array.isArray(clusters)) return false
+  return clusters.length > 0 && clusters.every((name) => canAccessCluster(grant, String(name)))
 }
 
 /** Returns true if the silence can only match alerts that the grant covers. */

@@ -58,11 +58,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
     // An empty list would select every namespace.
     if (allowed?.length === 0) return []
-    return requireCluster(reader.changes)(
-      cluster,
-      allowed === undefined ? filter : { ...filter, namespaces: allowed },
-      page,
-    )
+    const limitedFilter = allowed === undefined ? filter : { ...filter, namespaces: allowed }
+    return requireCluster(reader.changes)(cluster, limitedFilter, page)
   }
 
   async function isKeyVisible(cluster: ClusterRef, key: Uint8Array): Promise<boolean> {

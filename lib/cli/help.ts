@@ -82,10 +82,8 @@ const maxNameWidth = 24
 
 /** Formats names and descriptions in two columns. A long name gets its own line. */
 function twoColumns(rows: readonly (readonly [string, string] | readonly string[])[]): string[] {
-  const widest = Math.max(
-    minNameWidth,
-    ...rows.map(([name = '']) => name.length).filter((length) => length <= maxNameWidth),
-  )
+  const widths = rows.map(([name = '']) => name.length).filter((width) => width <= maxNameWidth)
+  const widest = Math.max(minNameWidth, ...widths)
   const at = indent + widest + 2
   return rows.flatMap(([name = '', text = '']) => {
     const lines = wrapped(text, columns - at).map((line) => ' '.repeat(at) + line)

@@ -18,7 +18,7 @@ export const namespaceOption = {
 export type KeyName = { readonly key: string } | { readonly keyBase64: string }
 
 /** The number of recent changes to check for the same name in several namespaces. */
-const ambiguityCheckLimit = 200
+const recentLimit = 200
 
 /**
  * Resolves `deploy/web -n shop` or `deploy/shop/web` to the key of a recorded object, even a deleted one. Any other
@@ -35,13 +35,7 @@ export async function resolveKey(
   const name = rest.at(-1)
   if (name === undefined || rest.length > 2 || parts.includes('')) return { key: input }
   const within = rest.length === 2 ? rest[0] : namespace
-  const { items } = await source.request('changes', {
-    cluster,
-    resource,
-    namespace: within,
-    name,
-    limit: ambiguityCheckLimit,
-  })
+  const { items } = await source.request('changes', { cluster, resource, namespace: within, name, limit: recentLimit })
   const [found] = items
   if (found === undefined) return { key: input }
   const namespaces = [...new Set(items.map((item) => item.namespace ?? ''))].sort()

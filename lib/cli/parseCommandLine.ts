@@ -101,9 +101,8 @@ function oneOf(choices: readonly string[] | undefined, subject: string, value: s
 
 /** Formats the usage line, such as `etcdscope history KEY [options]`. */
 export function usageOf(spec: CommandSpec): string {
-  const names = Object.values(spec.arguments ?? {}).map(({ placeholder: shown, optional }) =>
-    optional ? `[${shown}]` : shown,
-  )
+  const positionals = Object.values(spec.arguments ?? {})
+  const names = positionals.map(({ placeholder, optional }) => (optional ? `[${placeholder}]` : placeholder))
   const options = Object.entries(spec.options ?? {})
   const needed = options.filter(([, option]) => option.needed).map(([name, { value }]) => `--${name} ${value}`)
   const others = options.length === needed.length ? [] : ['[options]']

@@ -9,7 +9,6 @@ export const projectDir = findPackageRoot(dirname(fileURLToPath(import.meta.url)
 export const isCheckout = existsSync(join(projectDir, 'scripts/prepare.mjs'))
 
 function findPackageRoot(folder: string): string {
-  return existsSync(join(folder, 'package.json')) || folder === dirname(folder)
-    ? folder
-    : findPackageRoot(dirname(folder))
+  const isRoot = existsSync(join(folder, 'package.json')) || folder === dirname(folder)
+  return isRoot ? folder : findPackageRoot(dirname(folder))
 }

@@ -15,13 +15,9 @@ export function withAddressMasking<T extends Pick<AuditStore, 'append'>>(
     append(cluster: ClusterRef, requests: readonly AuditRequest[]) {
       const rule = rules.get(cluster.name) ?? strictest
       if (rule === 'whole') return store.append(cluster, requests)
-      return store.append(
-        cluster,
-        requests.map((request) => ({
-          ...request,
-          from: request.from.flatMap((address) => maskAddress(address, rule)),
-        })),
-      )
+      const mask = (address: string) => maskAddress(address, rule)
+      const masked = requests.map((request) => ({ ...request, from: request.from.flatMap(mask) }))
+      return store.append(cluster, masked)
     },
   }
 }

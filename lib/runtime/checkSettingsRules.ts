@@ -2,12 +2,10 @@ import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
 import { ScopeError } from '../core/errors'
 
+type RuleSettings = Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules'> }
+
 /** Throws BAD_SETTING with the location and field if an alert rule in the configuration file is invalid. */
-export function checkSettingsRules({
-  alerts,
-  clusters,
-  demo,
-}: Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules'> }): void {
+export function checkSettingsRules({ alerts, clusters, demo }: RuleSettings): void {
   for (const { rule, at } of alerts.rules) {
     const unknown = rule.clusters.find((name) => !clusters.some((cluster) => cluster.name === name))
     if (unknown !== undefined && !demo) {

@@ -24,7 +24,7 @@ interface ImportRequest {
 /** Implements `etcdscope import-snapshot`. Imports can run while a server is running, and can be resumed. */
 export async function importSnapshotFile(request: ImportRequest): Promise<void> {
   const { settings, env } = readSettings(process.env, logEnvFile)
-  await runImport(request, settings, async (context) => {
+  await runImport(request.cluster, settings, async (context) => {
     const result = await importSnapshot({
       ...context,
       file: resolve(request.file),
@@ -46,17 +46,12 @@ export async function importSnapshotFile(request: ImportRequest): Promise<void> 
 export async function importMetricsFile(request: ImportRequest & MetricsFlags): Promise<void> {
   const { settings } = readSettings(process.env, logEnvFile)
   const reading = parseMetricsFlags(request)
-  await runImport(request, settings, async (context) => {
-    const result = await importMetrics({
-      ...context,
-      file: resolve(request.file),
-      cluster: request.cluster,
-      reading,
-      log,
-    })
+  await runImport(request.cluster, settings, async (context) => {
+    const { file, cluster } = request
+    const result = await importMetrics({ ...context, file: resolve(file), cluster, reading, log })
     const range = [result.fromMs, result.toMs].map((ms) => new Date(ms).toISOString())
     log(
-      `${request.cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
+      `${cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
         `(${samplesText(result.samples)}).`,
     )
     const others = request.match === undefined ? '' : 'other clusters or '
@@ -74,11 +69,9 @@ export async function importAuditFile(
   request: ImportRequest & { readonly sourceCluster?: string | undefined },
 ): Promise<void> {
   const { settings } = readSettings(process.env, logEnvFile)
-  await runImport(request, settings, async ({ reader, clock, signal }) => {
-    const store = withAddressMasking(
-      settings.clusters,
-      await openAuditStore({ databaseUrl: settings.databaseUrl, clock }),
-    )
+  await runImport(request.cluster, settings, async ({ reader, clock, signal }) => {
+    const { clusters, databaseUrl } = settings
+    const store = withAddressMasking(clusters, await openAuditStore({ databaseUrl, clock }))
     try {
       const { file, cluster, sourceCluster } = request
       const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
@@ -103,17 +96,12 @@ interface MetricsFlags {
 function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): MetricReadOptions {
   const pairs = match.split(',').filter((pair) => pair.trim() !== '')
   const labels = pairs.map((pair) => {
-    const [name = '', ...value] = pair.split('=')
-    if (value.length === 0) {
+    const [name = '', ...rest] = pair.split('=')
+    if (rest.length === 0) {
       throw new ScopeError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
     }
-    return [
-      name.trim(),
-      value
-        .join('=')
-        .trim()
-        .replace(/^"(.*)"$/, '$1'),
-    ]
+    const value = rest.join('=').trim()
+    return [name.trim(), value.replace(/^"(.*)"$/, '$1')]
   })
   const atMs = time === undefined ? null : parseInstant(time, Date.now(), '--time')
   return { match: Object.fromEntries(labels), instance: instance ?? null, atMs }
@@ -126,11 +114,7 @@ interface ImportContext {
   readonly signal: AbortSignal
 }
 
-async function runImport(
-  { cluster }: ImportRequest,
-  settings: Settings,
-  work: (context: ImportContext) => Promise<void>,
-) {
+async function runImport(cluster: string, settings: Settings, work: (context: ImportContext) => Promise<void>) {
   if (!clusterNamePattern.test(cluster)) {
     throw new ScopeError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
       subject: 'cluster',

@@ -27,10 +27,9 @@ export async function listen(
 
 function listenOn(server: Server, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    const failed = (error: Error) => reject(error)
-    server.once('error', failed)
+    server.once('error', reject)
     server.listen({ host, port, exclusive: true }, () => {
-      server.off('error', failed)
+      server.off('error', reject)
       const bound = server.address()
       resolve(typeof bound === 'object' && bound !== null ? bound.port : port)
     })

@@ -51,10 +51,8 @@ export function createLiveEtcd(
       return { found: null, problem }
     }
     let problem = ''
-    const { endpoints, clusterId } = new Membership(
-      settings.endpoints,
-      (await reader?.cluster(name))?.snapshot?.document,
-    )
+    const snapshot = (await reader?.cluster(name))?.snapshot
+    const { endpoints, clusterId } = new Membership(settings.endpoints, snapshot?.document)
     for (const endpoint of endpoints) {
       const connection = connectMember(endpoint, settings, clock)
       try {
@@ -106,14 +104,8 @@ export function createLiveEtcd(
       }
       const endpoints = await checkEndpoints(settings, clock)
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
-      return {
-        endpoints,
-        discovered: await otherMembers(
-          working.map(({ endpoint }) => endpoint),
-          settings,
-          clock,
-        ),
-      }
+      const workingEndpoints = working.map(({ endpoint }) => endpoint)
+      return { endpoints, discovered: await otherMembers(workingEndpoints, settings, clock) }
     },
   }
 }

@@ -62,12 +62,9 @@ function withFailureLogging(exporter: SpanExporter): SpanExporter {
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
+        const reason = result.error?.message ?? 'no response'
         if (result.code === ExportResultCode.SUCCESS) failures.succeeded(operation)
-        else
-          failures.failed(
-            operation,
-            new ScopeError('UNREACHABLE', `${operation}: ${result.error?.message ?? 'no response'}`),
-          )
+        else failures.failed(operation, new ScopeError('UNREACHABLE', `${operation}: ${reason}`))
         done(result)
       }),
     shutdown: () => exporter.shutdown(),

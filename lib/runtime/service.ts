@@ -21,11 +21,7 @@ export interface ServiceOptions {
 
 /** Runs the service until a stop signal (exit code 0) or a fatal error (exit code 1). */
 export async function runService(start: ServiceOptions): Promise<void> {
-  try {
-    await runUntilStopped(start)
-  } catch (error) {
-    exitWithError(error)
-  }
+  await runUntilStopped(start).catch(exitWithError)
 }
 
 async function runUntilStopped({ projectDir, version, role, dev }: ServiceOptions): Promise<void> {

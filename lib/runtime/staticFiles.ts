@@ -59,13 +59,9 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
 /** Returns the best encoding that the client accepts, or null. */
 function encodingOf(accepted: string | string[] | undefined): Encoding | null {
   const acceptedNames = String(accepted ?? '')
+    .toLowerCase()
     .split(',')
-    .map((one) =>
-      one
-        .trim()
-        .toLowerCase()
-        .split(/\s*;\s*q\s*=\s*/),
-    )
+    .map((one) => one.trim().split(/\s*;\s*q\s*=\s*/))
     .filter(([, weight]) => weight === undefined || Number(weight) > 0)
     .map(([name]) => name)
   return (['br', 'gzip'] as const).find((encoding) => acceptedNames.includes(encoding)) ?? null

@@ -54,11 +54,8 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
     }
     if (reader.engine === 'sqlite')
       firing.push(...lowSpace(await statfs(settings.dataDir).catch(() => null), settings.dataDir))
-    const channels = await loadChannels(
-      { channels: async () => stored },
-      keys,
-      configuration.settings.alerts.notify.channels,
-    )
+    const configured = configuration.settings.alerts.notify.channels
+    const channels = await loadChannels({ channels: async () => stored }, keys, configured)
     if (!stop.signal.aborted) await alerts.update(firing, channels, clock.nowMs())
   }
 

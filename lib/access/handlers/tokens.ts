@@ -17,12 +17,9 @@ export async function createToken(
   { access, operator, caller, nowMs }: AccessScope,
   { body }: InputOf<'createToken'>,
 ): Promise<ResponseOf<'createToken'>> {
-  const existing = await access.store.tokens()
-  if (existing.length >= tokensLimit)
-    throw badRequest(
-      'body',
-      `The limit of ${existing.length} API tokens has been reached. Delete an unused token first.`,
-    )
+  const count = (await access.store.tokens()).length
+  if (count >= tokensLimit)
+    throw badRequest('body', `The limit of ${count} API tokens has been reached. Delete an unused token first.`)
   const { expiresAt, ...fields } = body
   const token = `${tokenPrefix}${newSecret()}`
   const row: TokenRow = {

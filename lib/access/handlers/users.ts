@@ -12,15 +12,12 @@ export async function users({ access }: Pick<AccessScope, 'access'>): Promise<Re
   return { items: rows.map((row) => itemOf(row, sessions)), nextCursor: null }
 }
 
-export async function createUser(
-  scope: AccessScope,
-  { body }: InputOf<'createUser'>,
-): Promise<ResponseOf<'createUser'>> {
+export async function createUser(scope: AccessScope, input: InputOf<'createUser'>): Promise<ResponseOf<'createUser'>> {
   const existing = await scope.access.store.users()
   if (existing.length >= usersLimit)
     throw badRequest('body', `The limit of ${existing.length} users has been reached. Delete an unused user first.`)
   const row: UserRow = {
-    ...body,
+    ...input.body,
     id: `user-${randomUUID()}`,
     subject: null,
     password: null,

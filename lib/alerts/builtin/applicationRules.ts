@@ -1,4 +1,4 @@
-import { type BuiltInRule, minute, rule } from './build'
+import { type BuiltInRule, minute, rule, stateMeasure } from './build'
 
 const failoverPage =
   'Open the leader change from Members, under Leaders and leases. It shows whether etcd had an election or a slow disk just before.'
@@ -6,7 +6,7 @@ const failoverPage =
 export const applicationRules: readonly BuiltInRule[] = [
   rule(
     'ApplicationLeaderChurn',
-    { kind: 'state', state: 'unplanned-application-leader-changes', windowMs: 15 * minute },
+    stateMeasure('unplanned-application-leader-changes', 15 * minute),
     '>=',
     [['warning', 4, 0]],
     {
@@ -19,21 +19,15 @@ export const applicationRules: readonly BuiltInRule[] = [
       mitigation: ['Fix the cause. If etcd is often slow for a few seconds, give the application a longer lease.'],
     },
   ),
-  rule(
-    'ApplicationFailover',
-    { kind: 'state', state: 'application-failovers', windowMs: 5 * minute },
-    '>=',
-    [['warning', 1, 0]],
-    {
-      summary: '{{ cluster }}: {{ labels.application }} failed over from {{ labels.from }} to {{ labels.to }}',
-      description: 'Nobody requested this change of primary.',
-      meaning: 'Patroni promoted a replica without a switchover or failover request.',
-      impact: 'Connections were dropped. With asynchronous replication, the latest transactions can be lost.',
-      diagnosis: [failoverPage, 'Read the Patroni log of the previous primary.'],
-      mitigation: ['Check with `patronictl list` that the previous primary has returned as a replica.'],
-    },
-  ),
-  rule('ApplicationNoPrimary', { kind: 'state', state: 'application-no-primary-seconds' }, '>', [['critical', 60, 0]], {
+  rule('ApplicationFailover', stateMeasure('application-failovers', 5 * minute), '>=', [['warning', 1, 0]], {
+    summary: '{{ cluster }}: {{ labels.application }} failed over from {{ labels.from }} to {{ labels.to }}',
+    description: 'Nobody requested this change of primary.',
+    meaning: 'Patroni promoted a replica without a switchover or failover request.',
+    impact: 'Connections were dropped. With asynchronous replication, the latest transactions can be lost.',
+    diagnosis: [failoverPage, 'Read the Patroni log of the previous primary.'],
+    mitigation: ['Check with `patronictl list` that the previous primary has returned as a replica.'],
+  }),
+  rule('ApplicationNoPrimary', stateMeasure('application-no-primary-seconds'), '>', [['critical', 60, 0]], {
     summary: '{{ cluster }}: {{ labels.application }} has had no primary for {{ value }}',
     description: '{{ labels.message }}',
     meaning: 'No running member of a Patroni cluster holds the leader key.',
@@ -46,19 +40,13 @@ export const applicationRules: readonly BuiltInRule[] = [
       'If the cluster was retired, remove its keys with `patronictl remove`.',
     ],
   }),
-  rule(
-    'ApplicationNotConverged',
-    { kind: 'state', state: 'application-unconverged-seconds' },
-    '>',
-    [['warning', 900, minute]],
-    {
-      summary: '{{ cluster }}: {{ labels.application }} has not converged for {{ value }}',
-      description: '{{ labels.message }}',
-      meaning:
-        'The actual state of an application has differed from its desired state for a long time. Replication lag is not included.',
-      impact: 'A setting may not be in effect, or the application may have too few replicas.',
-      diagnosis: ['Open Applications, or Workloads in a Kubernetes cluster, to compare the desired and actual state.'],
-      mitigation: ['Restart the members with a pending restart, or bring back the missing ones.'],
-    },
-  ),
+  rule('ApplicationNotConverged', stateMeasure('application-unconverged-seconds'), '>', [['warning', 900, minute]], {
+    summary: '{{ cluster }}: {{ labels.application }} has not converged for {{ value }}',
+    description: '{{ labels.message }}',
+    meaning:
+      'The actual state of an application has differed from its desired state for a long time. Replication lag is not included.',
+    impact: 'A setting may not be in effect, or the application may have too few replicas.',
+    diagnosis: ['Open Applications, or Workloads in a Kubernetes cluster, to compare the desired and actual state.'],
+    mitigation: ['Restart the members with a pending restart, or bring back the missing ones.'],
+  }),
 ]

@@ -42,6 +42,9 @@ export const state = (name: AlertStateName, windowMs?: number): AlertExpression 
   return { op: 'state', state: name, ...(windowMs === undefined ? {} : { windowMs }) }
 }
 export const expression = (of: AlertExpression): AlertMeasure => ({ kind: 'expression', expression: of })
+export const stateMeasure = (name: AlertStateName, windowMs?: number): AlertMeasure => {
+  return { kind: 'state', state: name, ...(windowMs === undefined ? {} : { windowMs }) }
+}
 
 type Threshold = readonly [severity: Severity, value: number, forMs: number]
 

@@ -1,9 +1,9 @@
-import { type BuiltInRule, minute, rule } from './build'
+import { type BuiltInRule, minute, rule, stateMeasure } from './build'
 
 export const certificateRules: readonly BuiltInRule[] = [
   rule(
     'etcdCertificateExpiring',
-    { kind: 'state', state: 'certificate-days-left' },
+    stateMeasure('certificate-days-left'),
     '<',
     [
       ['warning', 14, 10 * minute],

@@ -7,7 +7,8 @@ const quota = 'etcd_server_quota_backend_bytes'
 const quotaSet = compared(latest(quota), '>', number(0))
 const quotaShare = divided(latest(dbSize), quotaSet)
 
-const quotaRunbook = {
+const quotaTexts = {
+  description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
   impact: 'At the quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes.',
   diagnosis: [
     'Open Revisions to see which prefix is growing and which client writes to it.',
@@ -40,9 +41,8 @@ export const databaseRules: readonly BuiltInRule[] = [
   }),
   rule('etcdDatabaseQuotaLowSpace', expression(quotaShare), '>', [['critical', 0.95, 10 * minute]], {
     summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
-    description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
     meaning: "A member's database file has almost reached its quota.",
-    ...quotaRunbook,
+    ...quotaTexts,
   }),
   rule(
     'etcdDatabaseQuotaLowSpaceOpenShift',
@@ -55,10 +55,9 @@ export const databaseRules: readonly BuiltInRule[] = [
     ],
     {
       summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
-      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
       meaning:
         "A member's database file is approaching its quota. This rule uses OpenShift's thresholds, which warn earlier than etcdDatabaseQuotaLowSpace.",
-      ...quotaRunbook,
+      ...quotaTexts,
     },
   ),
   rule(
@@ -73,10 +72,9 @@ export const databaseRules: readonly BuiltInRule[] = [
     [['warning', 1, 10 * minute]],
     {
       summary: '{{ cluster }}: the database on {{ labels.member }} is growing toward its quota',
-      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
       meaning:
         'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota.',
-      ...quotaRunbook,
+      ...quotaTexts,
     },
   ),
   rule(
@@ -89,10 +87,9 @@ export const databaseRules: readonly BuiltInRule[] = [
     ],
     {
       summary: '{{ cluster }}: database full in about {{ value }}',
-      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
       meaning:
         'The database will reach its quota soon. The forecast is linear and uses the last 4 hours, or the time since the last defragmentation.',
-      ...quotaRunbook,
+      ...quotaTexts,
     },
   ),
   rule(

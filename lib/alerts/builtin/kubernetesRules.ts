@@ -1,9 +1,9 @@
-import { type BuiltInRule, hour, minute, rule, second } from './build'
+import { type BuiltInRule, hour, minute, rule, second, stateMeasure } from './build'
 
 export const kubernetesRules: readonly BuiltInRule[] = [
   rule(
     'WorkloadNotConverged',
-    { kind: 'state', state: 'workload-unconverged-seconds' },
+    stateMeasure('workload-unconverged-seconds'),
     '>',
     [['warning', 900, minute]],
     {
@@ -23,7 +23,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
   ),
   rule(
     'WorkloadRolloutFailed',
-    { kind: 'state', state: 'rollout-failed' },
+    stateMeasure('rollout-failed'),
     '>',
     [['warning', 0, 30 * second]],
     {
@@ -38,7 +38,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
   ),
   rule(
     'DeletionHangs',
-    { kind: 'state', state: 'deletion-hangs-seconds' },
+    stateMeasure('deletion-hangs-seconds'),
     '>',
     [['warning', 900, minute]],
     {
@@ -51,7 +51,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
     },
     { groupBy: ['namespace'] },
   ),
-  rule('WritersFight', { kind: 'state', state: 'writers-fight', windowMs: hour }, '>=', [['warning', 10, 0]], {
+  rule('WritersFight', stateMeasure('writers-fight', hour), '>=', [['warning', 10, 0]], {
     summary: '{{ cluster }}: {{ labels.field }} of {{ labels.resource }} {{ labels.name }} keeps changing back',
     description:
       'It returned to an earlier value {{ value }} times in the last {{ window }}, written by {{ labels.managers }}.',
@@ -62,7 +62,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
       'Give the field one owner. For example, remove `spec.replicas` from the manifest of an autoscaled Deployment.',
     ],
   }),
-  rule('NodeNotReady', { kind: 'state', state: 'node-not-ready' }, '>', [['warning', 0, 5 * minute]], {
+  rule('NodeNotReady', stateMeasure('node-not-ready'), '>', [['warning', 0, 5 * minute]], {
     summary: '{{ cluster }}: Node {{ labels.name }} is not ready',
     description: '{{ labels.message }}',
     meaning: 'The Ready condition of a Node is false or unknown.',

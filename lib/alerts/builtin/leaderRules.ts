@@ -1,4 +1,4 @@
-import { type BuiltInRule, compared, expression, latest, minute, number, rule, second } from './build'
+import { type BuiltInRule, compared, expression, latest, minute, number, rule, second, stateMeasure } from './build'
 
 export const leaderRules: readonly BuiltInRule[] = [
   rule(
@@ -28,7 +28,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   rule(
     'etcdHighNumberOfLeaderChanges',
     // etcd's own counter is not used: it rises with every handover and restart, so a rolling upgrade would fire.
-    { kind: 'state', state: 'recent-leader-changes' },
+    stateMeasure('recent-leader-changes'),
     '>=',
     [['warning', 4, 5 * minute]],
     {
@@ -45,7 +45,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdUnexplainedLeaderChurn',
-    { kind: 'state', state: 'unplanned-leader-changes', windowMs: 15 * minute },
+    stateMeasure('unplanned-leader-changes', 15 * minute),
     '>=',
     [
       ['warning', 3, 30 * second],
@@ -69,18 +69,12 @@ export const leaderRules: readonly BuiltInRule[] = [
       ],
     },
   ),
-  rule(
-    'etcdUnplannedLeaderChange',
-    { kind: 'state', state: 'unplanned-leader-changes', windowMs: 5 * minute },
-    '>=',
-    [['info', 1, 0]],
-    {
-      summary: '{{ cluster }}: unplanned leader change from {{ labels.from }} to {{ labels.to }}',
-      description: 'The leader changed without a planned handover.',
-      meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
-      impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
-      diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],
-      mitigation: ['No action is needed if the cluster is healthy and the change does not repeat.'],
-    },
-  ),
+  rule('etcdUnplannedLeaderChange', stateMeasure('unplanned-leader-changes', 5 * minute), '>=', [['info', 1, 0]], {
+    summary: '{{ cluster }}: unplanned leader change from {{ labels.from }} to {{ labels.to }}',
+    description: 'The leader changed without a planned handover.',
+    meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
+    impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
+    diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],
+    mitigation: ['No action is needed if the cluster is healthy and the change does not repeat.'],
+  }),
 ]

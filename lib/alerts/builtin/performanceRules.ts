@@ -17,9 +17,12 @@ const failedCodes = 'Unknown|FailedPrecondition|ResourceExhausted|Internal|Unava
 const handled = 'grpc_server_handled_total'
 const without = ['grpc_type', 'grpc_code']
 
-const quantile99 = (metric: string): AlertMeasure => {
-  return { kind: 'metric', metric, where: [], agg: 'p99', windowMs: 5 * minute, across: 'each' }
+type Metric = Extract<AlertMeasure, { kind: 'metric' }>
+
+function metricMeasure(metric: string, agg: Metric['agg'], windowMs: number, across: Metric['across']): Metric {
+  return { kind: 'metric', metric, where: [], agg, windowMs, across }
 }
+const quantile99 = (metric: string) => metricMeasure(metric, 'p99', 5 * minute, 'each')
 const calls = aggregated('sum', rate(handled, 5 * minute), { without })
 const failedCalls = (windowMs: number) =>
   aggregated('sum', rate(handled, windowMs, [{ name: 'grpc_code', op: '=~', value: failedCodes }]), { without })
@@ -123,14 +126,7 @@ export const performanceRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfFailedProposals',
-    {
-      kind: 'metric',
-      metric: 'etcd_server_proposals_failed_total',
-      where: [],
-      agg: 'rate',
-      windowMs: 15 * minute,
-      across: 'each',
-    },
+    metricMeasure('etcd_server_proposals_failed_total', 'rate', 15 * minute, 'each'),
     '>',
     [['warning', 5, 15 * minute]],
     {
@@ -183,14 +179,7 @@ export const performanceRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdSlowWatchers',
-    {
-      kind: 'metric',
-      metric: 'etcd_debugging_mvcc_slow_watcher_total',
-      where: [],
-      agg: 'min',
-      windowMs: 2 * minute,
-      across: 'each',
-    },
+    metricMeasure('etcd_debugging_mvcc_slow_watcher_total', 'min', 2 * minute, 'each'),
     '>',
     [['warning', 0, 5 * minute]],
     {
@@ -208,14 +197,7 @@ export const performanceRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdLeaseStorm',
-    {
-      kind: 'metric',
-      metric: 'etcd_debugging_lease_granted_total',
-      where: [],
-      agg: 'rate',
-      windowMs: 5 * minute,
-      across: 'max',
-    },
+    metricMeasure('etcd_debugging_lease_granted_total', 'rate', 5 * minute, 'max'),
     '>',
     [['warning', 50, 5 * minute]],
     {

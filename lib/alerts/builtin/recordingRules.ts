@@ -1,9 +1,9 @@
-import { type BuiltInRule, minute, rule } from './build'
+import { type BuiltInRule, minute, rule, stateMeasure } from './build'
 
 export const recordingRules: readonly BuiltInRule[] = [
   rule(
     'etcdscopeSourceUnreachable',
-    { kind: 'state', state: 'source-reachable' },
+    stateMeasure('source-reachable'),
     '<',
     [['critical', 1, 2 * minute]],
     {
@@ -24,7 +24,7 @@ export const recordingRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdscopeWatchdog',
-    { kind: 'state', state: 'source-reachable' },
+    stateMeasure('source-reachable'),
     '>=',
     [['info', 0, 0]],
     {
@@ -39,7 +39,7 @@ export const recordingRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdscopeRecordingBehind',
-    { kind: 'state', state: 'recording-lag-seconds' },
+    stateMeasure('recording-lag-seconds'),
     '>',
     [
       ['warning', 60, 2 * minute],
@@ -60,19 +60,13 @@ export const recordingRules: readonly BuiltInRule[] = [
       ],
     },
   ),
-  rule(
-    'etcdscopeRecordingGap',
-    { kind: 'state', state: 'gap-revisions', windowMs: 15 * minute },
-    '>',
-    [['warning', 0, 0]],
-    {
-      summary: '{{ cluster }}: {{ value }} revision(s) missing from the history',
-      description: '{{ labels.reason }}',
-      meaning:
-        'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped.',
-      impact: 'The individual changes in the gap cannot be recovered. The history after the gap is complete.',
-      diagnosis: ['Open Settings > Integrity to see the range and the cause of the gap.'],
-      mitigation: ['Keep etcdscope running continuously, or configure etcd to keep more history before it compacts.'],
-    },
-  ),
+  rule('etcdscopeRecordingGap', stateMeasure('gap-revisions', 15 * minute), '>', [['warning', 0, 0]], {
+    summary: '{{ cluster }}: {{ value }} revision(s) missing from the history',
+    description: '{{ labels.reason }}',
+    meaning:
+      'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped.',
+    impact: 'The individual changes in the gap cannot be recovered. The history after the gap is complete.',
+    diagnosis: ['Open Settings > Integrity to see the range and the cause of the gap.'],
+    mitigation: ['Keep etcdscope running continuously, or configure etcd to keep more history before it compacts.'],
+  }),
 ]

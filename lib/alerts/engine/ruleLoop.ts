@@ -84,20 +84,15 @@ async function evaluateAll(options: LoopOptions, entries: WeakMap<LeasedCluster,
 }
 
 /** Restores the cluster's open alerts. Alerts of deleted rules go to the `measures` group, which ends them. */
-async function resume(
-  { store, ruleCache, group, openView }: LoopOptions,
-  { cluster }: LeasedCluster,
-): Promise<ClusterEntry> {
+async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise<ClusterEntry> {
+  const { store, ruleCache, group, openView } = options
   const events = new Set((await ruleCache.rules('events', cluster)).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
   return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null }
 }
 
-async function evaluate(
-  options: LoopOptions,
-  { cluster, lease, faults }: LeasedCluster,
-  entry: ClusterEntry,
-): Promise<void> {
+async function evaluate(options: LoopOptions, leased: LeasedCluster, entry: ClusterEntry): Promise<void> {
+  const { cluster, lease, faults } = leased
   const { clock, signal, store, group } = options
   const { intervalMs } = options.settings()
   const rules = await options.ruleCache.rules(group, cluster)

@@ -56,9 +56,8 @@ function hasRecentScrape(view: View): boolean {
     const end = series.firstAfter(view.nowMs)
     const times = series.rows.slice(Math.max(0, end - intervalSamples), end).map(({ atMs }) => atMs)
     const scrapeIntervalMs = median(times.slice(1).map((atMs, index) => atMs - (times[index] ?? atMs))) ?? 0
-    return times
-      .slice(-1)
-      .map((atMs) => view.nowMs - atMs - Math.max(unobservedAfterMs, unobservedAfterScrapes * scrapeIntervalMs))
+    const graceMs = Math.max(unobservedAfterMs, unobservedAfterScrapes * scrapeIntervalMs)
+    return times.slice(-1).map((atMs) => view.nowMs - atMs - graceMs)
   })
   return overdueMs.length === 0 || overdueMs.some((beyondMs) => beyondMs <= 0)
 }
@@ -74,8 +73,6 @@ export function evaluateRule(
   options: StepOptions,
 ): Evaluated {
   const measured = evaluate(prepared.expression, view)
-  return {
-    measured,
-    ...advanceRuleState(prepared.rule, measured, previous, view.nowMs, stepOptionsAt(prepared, view, options)),
-  }
+  const stepOptions = stepOptionsAt(prepared, view, options)
+  return { measured, ...advanceRuleState(prepared.rule, measured, previous, view.nowMs, stepOptions) }
 }

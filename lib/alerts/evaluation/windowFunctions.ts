@@ -109,10 +109,8 @@ function extrapolation(firstMs: number, lastMs: number, intervals: number, { now
   const measuredMs = lastMs - firstMs
   if (measuredMs <= 0 || intervals === 0) return 0
   const intervalMs = measuredMs / intervals
-  return (
-    (measuredMs + extensionMs(firstMs - (nowMs - windowMs), intervalMs) + extensionMs(nowMs - lastMs, intervalMs)) /
-    measuredMs
-  )
+  const beforeMs = extensionMs(firstMs - (nowMs - windowMs), intervalMs)
+  return (measuredMs + beforeMs + extensionMs(nowMs - lastMs, intervalMs)) / measuredMs
 }
 
 const extensionMs = (gapMs: number, intervalMs: number) => (gapMs >= intervalMs * 1.1 ? intervalMs / 2 : gapMs)

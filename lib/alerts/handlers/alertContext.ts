@@ -6,14 +6,11 @@ import { labelsOf } from '../notify/notification'
 import { compileSilences } from '../notify/silencing'
 
 export type AlertContext = Pick<Alert, 'silencedBy' | 'notified'>
+export type AlertWithContext = { row: AcknowledgeableAlert; context: AlertContext }
+type ContextLookup = (alerts: readonly AcknowledgeableAlert[]) => Promise<AlertWithContext[]>
 
 /** Returns a function that looks up the matching silence and the notified channels of each alert. */
-export async function alertContext(
-  scope: Scope,
-): Promise<
-  (alerts: readonly AcknowledgeableAlert[]) => Promise<{ row: AcknowledgeableAlert; context: AlertContext }[]>
-> {
-  const { reader, nowMs } = scope
+export async function alertContext({ reader, nowMs }: Scope): Promise<ContextLookup> {
   const silencing = compileSilences(await reader.silences(nowMs))
   const names = new Map((await reader.channels()).map(({ id, name }) => [id, name]))
   return async (alerts) => {

@@ -44,7 +44,7 @@ export async function createAlertRule(scope: WriteScope, input: InputOf<'createA
 export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeAlertRule'>): Promise<AlertRule> {
   const rule = await ruleOf(scope, input.id)
   rejectIfConfigured(rule)
-  rejectDuplicateName(input.body, await loadEffectiveRules(scope), rule)
+  rejectDuplicateName(input.body, await loadEffectiveRules(scope), rule.id)
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
     throw badRule('A built-in rule cannot be renamed. Create a new rule instead.', 'name')
   }
@@ -92,12 +92,8 @@ function rejectIfConfigured({ source }: EffectiveRule): void {
   })
 }
 
-function rejectDuplicateName(
-  rule: AlertRuleInput,
-  rules: readonly EffectiveRule[],
-  current: EffectiveRule | null,
-): void {
-  if (rules.some((other) => other.id !== current?.id && other.rule.name === rule.name)) {
+function rejectDuplicateName(rule: AlertRuleInput, rules: readonly EffectiveRule[], ownId: string | null): void {
+  if (rules.some((other) => other.id !== ownId && other.rule.name === rule.name)) {
     throw badRule(`A rule named ${JSON.stringify(rule.name)} already exists.`, 'name')
   }
 }
@@ -123,17 +119,14 @@ async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
 /** If `clusterId` is null, alert counts and errors cover all clusters. */
 async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId: number | null): Promise<AlertRule[]> {
   const { reader } = scope
-  const [counts, failures, engine] = await Promise.all([
-    reader.alertCounts(),
-    reader.ruleFaults(),
-    reader.alertEngine(),
-  ])
+  const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleFaults(), reader.alertEngine()])
   const inCluster = (one: { clusterId: number }) => clusterId === null || one.clusterId === clusterId
   return rules.map((effective) => {
     const { rule } = effective
     const own = counts.filter((count) => count.ruleId === effective.id && inCluster(count))
     const sum = (phase: 'pending' | 'firing') => own.reduce((total, count) => total + count[phase], 0)
     const used = rule.enabled && effective.unused === null
+    const fault = faults.find((one) => one.ruleId === effective.id && inCluster(one))
     const printed = printMeasure(rule)
     return {
       ...rule,
@@ -151,12 +144,7 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       state: !used ? 'disabled' : sum('firing') > 0 ? 'firing' : sum('pending') > 0 ? 'pending' : 'inactive',
       firing: sum('firing'),
       evaluatedAt: used && engine.evaluatedMs !== null ? timeOf(engine.evaluatedMs) : null,
-      error:
-        effective.unused ??
-        (used
-          ? (engine.error ?? failures.find((failure) => failure.ruleId === effective.id && inCluster(failure))?.error)
-          : null) ??
-        null,
+      error: effective.unused ?? (used ? (engine.error ?? fault?.error ?? null) : null),
       updatedAt: timeOrNull(effective.updatedMs),
     }
   })

@@ -3,8 +3,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { pageFrom, readCursor, writeCursor } from '../../query/common/pageCursor'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
-import type { AcknowledgeableAlert } from '../../store'
-import { type AlertContext, alertContext } from './alertContext'
+import { type AlertContext, type AlertWithContext, alertContext } from './alertContext'
 import { alertItem, eventItem } from './alertItem'
 
 const alertPosition = z.tuple([z.number().int(), z.string().max(200)])
@@ -25,7 +24,7 @@ export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<Re
   const contextOf = await alertContext(scope)
   const matchesFilter = ({ silencedBy }: AlertContext) =>
     input.silenced === undefined || (silencedBy !== null) === (input.silenced === 'true')
-  const found: { row: AcknowledgeableAlert; context: AlertContext }[] = []
+  const found: AlertWithContext[] = []
   // The store cannot match silences against labels, so filling one page may take several reads.
   for (let after = position === null ? null : { activeMs: position[0], id: position[1] }; ; ) {
     const rows = await scope.reader.alerts(filter, { limit: input.limit + 1, after })

@@ -33,8 +33,6 @@ export async function backtestAlertRule(
 export async function alertRuleFile(scope: Scope): Promise<string> {
   const rules = (await loadEffectiveRules(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
   const clusters = await scope.reader.clusters()
-  return ruleFileOf(
-    rules,
-    clusters.flatMap((cluster) => snapshotOf(cluster, scope.nowMs)?.document.members ?? []),
-  )
+  const members = clusters.flatMap((cluster) => snapshotOf(cluster, scope.nowMs)?.document.members ?? [])
+  return ruleFileOf(rules, members)
 }

@@ -31,12 +31,8 @@ export async function createSilence(scope: WriteScope, { body }: InputOf<'create
     throw badRequest('body', `The limit of ${existing.length} silences has been reached. End one first.`)
   }
   const author = scope.caller.name ?? body.author
-  const row = {
-    ...validateSilence(body, scope.nowMs, null),
-    author,
-    id: `silence-${randomUUID()}`,
-    createdMs: scope.nowMs,
-  }
+  const id = `silence-${randomUUID()}`
+  const row = { ...validateSilence(body, scope.nowMs, null), author, id, createdMs: scope.nowMs }
   await scope.operator.saveSilence(row)
   return itemOf(scope, row)
 }

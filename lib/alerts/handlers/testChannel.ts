@@ -15,18 +15,15 @@ import { channelOf } from './channels'
  */
 export async function testChannel(
   scope: WriteScope,
-  input: InputOf<'testChannel'>,
+  { id }: InputOf<'testChannel'>,
 ): Promise<ResponseOf<'testChannel'>> {
-  const channel = await channelOf(scope, input.id)
+  const channel = await channelOf(scope, id)
   const { settings } = scope.notify
   const check = compilePolicy({ allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets })
   const network = { check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: Date.now, ca: settings.ca }
   const startedMs = performance.now()
-  const delivery = {
-    key: randomUUID(),
-    notification: testMessage(channel, scope.nowMs),
-    externalUrl: settings.externalUrl,
-  }
+  const notification = testMessage(channel, scope.nowMs)
+  const delivery = { key: randomUUID(), notification, externalUrl: settings.externalUrl }
   const outcome = channel.fault === null ? await createDeliver(network)(channel, delivery) : notSent(channel.fault)
   const atMs = scope.nowMs + Math.round(performance.now() - startedMs)
   await scope.operator.recordChannelTest(channel.id, { atMs, error: outcome.ok ? null : outcome.detail })

@@ -71,9 +71,8 @@ export function startNotifier(options: NotifierOptions): Notifier {
       const dropped = await writer.dropEnded({ ...before, silencesMs: nowMs - silencesKeptMs })
       if (dropped === 0) nextCleanUpMs = nowMs + cleanUpEveryMs
     }
-    return planned.dueMs === null
-      ? pollIntervalMs
-      : Math.max(0, Math.min(pollIntervalMs, planned.dueMs - clock.nowMs()))
+    if (planned.dueMs === null) return pollIntervalMs
+    return Math.max(0, Math.min(pollIntervalMs, planned.dueMs - clock.nowMs()))
   }
 
   const syncWorkers = (kicked: ReadonlySet<string>): void => {

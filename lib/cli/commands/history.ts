@@ -49,11 +49,8 @@ async function versionsOf(source: Source, parameters: KeyName & { cluster: strin
   const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)
   const { first } = await newest(1)
-  const significance = 'spec,metadata'
-  const significant = await firstItems(
-    (page) => source.request('changes', { ...parameters, ...page, significance }),
-    count,
-  )
+  const filter = { ...parameters, significance: 'spec,metadata' }
+  const significant = await firstItems((page) => source.request('changes', { ...filter, ...page }), count)
   return significant.items.length === 0 ? newest(count) : { ...significant, first }
 }
 

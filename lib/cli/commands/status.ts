@@ -139,10 +139,8 @@ function formatHistory(cluster: Cluster): string {
   const { storedRevision, firstTime } = cluster
   const gaps = cluster.gaps.filter(isMissing)
   // The headline or a problem line already shows why recording stopped.
-  const text =
-    cluster.state === 'reconnecting' || cluster.state === 'stopped'
-      ? cluster.state
-      : formatRecordingStatus(cluster, gaps)
+  const isInterrupted = cluster.state === 'reconnecting' || cluster.state === 'stopped'
+  const text = isInterrupted ? cluster.state : formatRecordingStatus(cluster, gaps)
   if (storedRevision === null) return `empty, ${text}`
   const since = firstTime === null ? '' : ` since ${formatTimestampWithSeconds(Date.parse(firstTime), Date.now())}`
   return `up to revision ${storedRevision}${since}, ${text}`

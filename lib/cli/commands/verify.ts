@@ -40,12 +40,9 @@ export const verify = queryCommand(
       const verified = { cluster, record, etcd: await source.compareWithEtcd(name) }
       terminal.progress(null)
       found.push(verified)
-      if (!asJson)
-        await terminal.write(
-          linesOf(verified, knownHead)
-            .map((line) => `${visibleText(line)}\n`)
-            .join(''),
-        )
+      if (asJson) continue
+      const lines = linesOf(verified, knownHead).map((line) => `${visibleText(line)}\n`)
+      await terminal.write(lines.join(''))
     }
     const log = await verifyOperatorLog(source, knownHead)
     const heads = [...found.map(({ record }) => record.chain.holdsHead), log?.holdsHead]

@@ -24,13 +24,8 @@ export async function compareWithEtcd(settings: ClusterSettings, reader: StoreRe
         continue
       }
       const { epoch, storedRevision: revision } = newest
-      const { keys, firstDifference } = await compareState(
-        connection,
-        reader,
-        cluster,
-        { epoch, revision },
-        scopeFilter(newest.scope ?? null, settings.kubernetesPrefixes),
-      )
+      const inScope = scopeFilter(newest.scope ?? null, settings.kubernetesPrefixes)
+      const { keys, firstDifference } = await compareState(connection, reader, cluster, { epoch, revision }, inScope)
       const difference = firstDifference && { ...keyFieldsOf(firstDifference.key), reason: firstDifference.reason }
       return { revision: String(revision), keys, difference }
     } catch (error) {

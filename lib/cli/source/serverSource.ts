@@ -22,12 +22,8 @@ export function openServerSource(server: Server): Source {
       checkedInput(name, parameters)
       const response = await get(server, requestPath(name, parameters), 'application/json', server.signal)
       const schema: z.ZodType = endpoints[name].response
-      const parsed = schema.safeParse(
-        await response
-          .text()
-          .then(parseExactJson)
-          .catch(() => null),
-      )
+      const body = response.text().then(parseExactJson)
+      const parsed = schema.safeParse(await body.catch(() => null))
       // The cast is safe because ResponseOf is inferred from the same schema.
       if (parsed.success) return parsed.data as ResponseOf<N>
       throw new ScopeError(

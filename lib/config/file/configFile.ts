@@ -29,9 +29,8 @@ export function readConfig(fileName: string, yamlText: string): ReadConfig {
   const parsed = configFile.safeParse(value)
   if (parsed.success) return { content: parsed.data, where }
   const issue = parsed.error.issues[0]
-  throw issue === undefined
-    ? badSetting(fileName, `${fileName} is not a valid configuration.`)
-    : errorFromIssue(issue, where)
+  if (issue === undefined) throw badSetting(fileName, `${fileName} is not a valid configuration.`)
+  throw errorFromIssue(issue, where)
 }
 
 /** Returns the YAML document, its plain value and its first error. The error never quotes the text. */
