@@ -5,6 +5,13 @@ import { Tracks } from '@/app/_charts/Tracks'
 import { useCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { HolderLanes } from '@/app/_screens/applications/HolderLanes'
+import {
+  hasLeaderElection,
+  isLock,
+  leadersHeadline,
+  sortByChurn,
+  takeoversOf,
+} from '@/app/_screens/applications/prepareApplications'
 import { TakeoversPanel } from '@/app/_screens/applications/TakeoversPanel'
 import { useApplications } from '@/app/_screens/applications/useApplications'
 import { PrunedNote } from '@/app/_screens/PrunedNote'
@@ -12,13 +19,6 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Application } from '@/lib/contract'
-import {
-  hasLeaderElection,
-  isLock,
-  leadersHeadline,
-  sortByChurn,
-  takeoversOf,
-} from '../../applications/prepareApplications'
 import { EtcdUsersPanel } from './EtcdUsersPanel'
 import { LeasesPanel } from './LeasesPanel'
 import './leases.css'
