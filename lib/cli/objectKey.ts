@@ -40,11 +40,8 @@ export async function resolveKey(
   if (found === undefined) return { key: input }
   const namespaces = [...new Set(items.map((item) => item.namespace ?? ''))].sort()
   if (namespaces.length === 1) return keyNameOf(found)
-  throw new ScopeError(
-    'BAD_REQUEST',
-    `${input} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`,
-    { subject: 'KEY' },
-  )
+  const message = `${input} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`
+  throw new ScopeError('BAD_REQUEST', message, { subject: 'KEY' })
 }
 
 export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>): KeyName {

@@ -29,11 +29,10 @@ runChild(async (child) => {
   const clusters =
     demoEndpoints === null ? settings.clusters : [demoCluster(demoEndpoints, join(settings.dataDir, 'demo'))]
 
-  const clock = createSteadyClock(undefined, (byMs) =>
-    log(
-      `The system clock jumped by ${Math.round(byMs / 1000)} s. The new time is accepted after it has persisted for two minutes.`,
-    ),
-  )
+  const clock = createSteadyClock(undefined, (byMs) => {
+    const seconds = Math.round(byMs / 1000)
+    log(`The system clock jumped by ${seconds} s. The new time is accepted after it has persisted for two minutes.`)
+  })
   const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)
   await checkFingerprintKey(writer, fingerprintKey)

@@ -34,11 +34,8 @@ export async function importSnapshotFile(request: ImportRequest): Promise<void> 
       log,
     })
     const isUpToDate = result.fromRevision > result.throughRevision
-    log(
-      isUpToDate
-        ? `${request.cluster} already contains everything in ${request.file}, up to revision ${result.throughRevision}.`
-        : `${request.cluster} is recorded up to revision ${result.throughRevision}.`,
-    )
+    const outcome = isUpToDate ? `already contains everything in ${request.file},` : 'is recorded'
+    log(`${request.cluster} ${outcome} up to revision ${result.throughRevision}.`)
   })
 }
 

@@ -84,12 +84,8 @@ export function createLiveEtcd(
         firstKeys: [...lease.keys].sort(Buffer.compare).slice(0, firstKeys).map(keyFieldsOf),
         holder: null,
       }))
-      return {
-        at: now(),
-        problem,
-        total: found?.total ?? null,
-        items: items.toSorted((a, b) => a.ttlSeconds - b.ttlSeconds),
-      }
+      items.sort((a, b) => a.ttlSeconds - b.ttlSeconds)
+      return { at: now(), problem, total: found?.total ?? null, items }
     },
     async users(name, signal) {
       const call = { deadlineMs, ...(signal && { signal }) }

@@ -195,9 +195,8 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const { reader } = stores
   const { operator, access: accessStore, audit: auditStore } = await stores.openForWeb()
   const [fingerprintKey, keys] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
-  const databaseUrl = settings.databaseUrl.startsWith('file:')
-    ? settings.databaseUrl
-    : displayDatabaseUrl(settings.databaseUrl)
+  const isFile = settings.databaseUrl.startsWith('file:')
+  const databaseUrl = isFile ? settings.databaseUrl : displayDatabaseUrl(settings.databaseUrl)
   // Queries cache by reader, so a new reader also drops results from before a new redaction rule.
   const reloadable = ({ clusters, alerts }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),

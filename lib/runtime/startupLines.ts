@@ -42,8 +42,6 @@ export function addressOf({ host, port, tls }: Listener): string {
 
 /** All clients of an untrusted proxy share one IP address. Without sign-in, they also all have full access. */
 export function untrustedProxyWarning(address: string, signIn: boolean): string {
-  const purpose = signIn
-    ? 'so that clients are identified by their own IP addresses'
-    : 'so that its clients must sign in'
-  return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES ${purpose}.`
+  const purpose = signIn ? 'clients are identified by their own IP addresses' : 'its clients must sign in'
+  return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES so that ${purpose}.`
 }

@@ -59,12 +59,8 @@ function requireFuture(endsMs: number, nowMs: number): number {
 
 function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): ApiToken {
   const timeOrNull = (ms: number | null) => (ms === null ? null : new Date(ms).toISOString())
-  return {
-    ...rest,
-    createdAt: new Date(createdMs).toISOString(),
-    expiresAt: timeOrNull(endsMs),
-    usedAt: timeOrNull(usedMs),
-  }
+  const createdAt = new Date(createdMs).toISOString()
+  return { ...rest, createdAt, expiresAt: timeOrNull(endsMs), usedAt: timeOrNull(usedMs) }
 }
 
 function badRequest(field: string, message: string): ScopeError {

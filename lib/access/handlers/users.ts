@@ -32,11 +32,8 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
   const row = await rowOf(scope, id)
   rejectSelf(scope, row, 'You cannot change your own permissions. Ask another admin.')
   if (row.subject !== null) {
-    throw new ScopeError(
-      'PERMISSION_DENIED',
-      "This user's permissions come from identity provider groups. Change the user's groups there.",
-      { subject: 'id' },
-    )
+    const message = "This user's permissions come from identity provider groups. Change the user's groups there."
+    throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
   }
   const changed = { ...row, ...body }
   await scope.operator.saveUser(changed)
@@ -57,11 +54,8 @@ export async function createUserLink(
 ): Promise<ResponseOf<'createUserLink'>> {
   const row = await rowOf(scope, id)
   if (row.subject === null) return linkFor(scope, row)
-  throw new ScopeError(
-    'PERMISSION_DENIED',
-    'This user signs in through an identity provider and has no etcdscope password.',
-    { subject: 'id' },
-  )
+  const message = 'This user signs in through an identity provider and has no etcdscope password.'
+  throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
 }
 
 export async function endUserSessions(

@@ -19,11 +19,8 @@ const rulesLimit = 2_000
 export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Promise<ResponseOf<'alertRules'>> {
   const cluster = input.cluster === undefined ? null : await clusterOf(scope, input.cluster)
   const rules = await loadEffectiveRules(scope)
-  const items = await itemsOf(
-    scope,
-    rules.filter((one) => cluster === null || one.rule.clusters.length === 0 || appliesTo(one, cluster.name)),
-    cluster?.id ?? null,
-  )
+  const own = rules.filter((one) => cluster === null || one.rule.clusters.length === 0 || appliesTo(one, cluster.name))
+  const items = await itemsOf(scope, own, cluster?.id ?? null)
   return { items: items.filter((item) => input.state === undefined || item.state === input.state), nextCursor: null }
 }
 

@@ -32,6 +32,7 @@ function withoutDefaults(rule: AlertRuleInput): object {
   )
 }
 
+type Outcome = 'created' | 'changed' | 'unchanged' | 'removed'
 const ruleCode = z.object({ alerts: z.object({ rules: z.array(z.unknown()) }) })
 const named = z.object({ name: z.string().max(200) })
 const maxRules = 2_000
@@ -48,12 +49,7 @@ export async function importAlertRules(
   const clusters = new Set((await scope.reader.clusters()).map(({ name }) => name))
   const existingByName = new Map((await loadEffectiveRules(scope)).map((one) => [one.rule.name, one]))
   const originals = new Map(builtInRules.map((rule) => [rule.name, rule]))
-  const result = {
-    created: [] as string[],
-    changed: [] as string[],
-    unchanged: [] as string[],
-    removed: [] as string[],
-  }
+  const result: Record<Outcome, string[]> = { created: [], changed: [], unchanged: [], removed: [] }
   const saves: (() => Promise<unknown>)[] = []
   for (const rule of imported) {
     const existing = existingByName.get(rule.name)

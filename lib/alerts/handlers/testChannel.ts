@@ -57,11 +57,10 @@ function testMessage(channel: DecryptedChannel, nowMs: number): Notification {
     runbookUrl: null,
     acknowledged: null,
   }
-  const labels = { alertname: 'etcdscopeTest' }
   return {
     reason: 'test',
     groupKey: `test ${channel.id}`,
-    groupLabels: labels,
+    groupLabels: { alertname: 'etcdscopeTest' },
     stillFiring: false,
     firingSeverities: [],
     alerts: [alert],

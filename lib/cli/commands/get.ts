@@ -31,11 +31,8 @@ export const get = queryCommand(
   },
   async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
-      throw new ScopeError(
-        'BAD_REQUEST',
-        '--raw output can contain terminal control characters. Redirect it to a file or a pipe.',
-        { subject: '--raw' },
-      )
+      const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
+      throw new ScopeError('BAD_REQUEST', message, { subject: '--raw' })
     }
     const { name } = await chosenCluster(source, cluster)
     const response = await source.request('value', {

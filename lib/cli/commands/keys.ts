@@ -27,12 +27,8 @@ export const keys = queryCommand(
   },
   async ({ prefix, at, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const parameters = {
-      cluster: name,
-      prefix,
-      at: parseRevisionOrTime(at, 'at'),
-      delimiter: recursive ? undefined : '/',
-    }
+    const delimiter = recursive ? undefined : '/'
+    const parameters = { cluster: name, prefix, at: parseRevisionOrTime(at, 'at'), delimiter }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('keys', { ...parameters, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),

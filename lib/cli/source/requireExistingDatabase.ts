@@ -7,9 +7,6 @@ export function requireExistingDatabase(databaseUrl: string): string {
   if (!databaseUrl.startsWith('file:')) return databaseUrl
   const path = databaseUrl.slice('file:'.length)
   if (existsSync(path)) return path
-  throw new ScopeError(
-    'BAD_SETTING',
-    `No database exists at ${path}. Set DATABASE_URL, or use --server URL to query a running etcdscope.`,
-    { subject: 'DATABASE_URL' },
-  )
+  const message = `No database exists at ${path}. Set DATABASE_URL, or use --server URL to query a running etcdscope.`
+  throw new ScopeError('BAD_SETTING', message, { subject: 'DATABASE_URL' })
 }
