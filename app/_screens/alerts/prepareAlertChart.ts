@@ -35,12 +35,10 @@ export function alertSeries(alert: Alert, response: BacktestResponse | undefined
   const matching = (response?.series ?? []).filter(({ labels }) =>
     Object.entries(labels).every(([name, value]) => alert.labels[name] === value),
   )
-  return matching
-    .slice(0, 8)
-    .map(({ labels, points }, index) => ({
-      id: JSON.stringify(labels),
-      name: labels.member ?? labels.name ?? (Object.values(labels).join(' ') || 'cluster'),
-      points,
-      ...seriesAppearance(index),
-    }))
+  return matching.slice(0, 8).map(({ labels, points }, index) => ({
+    id: JSON.stringify(labels),
+    name: labels.member ?? labels.name ?? (Object.values(labels).join(' ') || 'cluster'),
+    points,
+    ...seriesAppearance(index),
+  }))
 }

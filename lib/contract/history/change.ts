@@ -276,9 +276,7 @@ export const verifyResponse = z.object({
 })
 export type VerifyResponse = z.infer<typeof verifyResponse>
 
-export const exportChangesQuery = changesQuery
-  .omit({ order: true, limit: true, cursor: true })
-  .extend({
-    format: z.enum(['csv', 'ndjson']).default('csv'),
-    preset: z.enum(presetNames).optional().describe('Selects the RBAC, Secret or admission resources.'),
-  })
+export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
+  format: z.enum(['csv', 'ndjson']).default('csv'),
+  preset: z.enum(presetNames).optional().describe('Selects the RBAC, Secret or admission resources.'),
+})

@@ -44,13 +44,11 @@ async function costOf(
     overMs,
     changesPerDay: perDay(sum('changes')),
     bytesPerDay: perDay(sum('bytes')),
-    resources: resources
-      .slice(0, limit)
-      .map(({ resource, changes, bytes }) => ({
-        resource,
-        changesPerDay: perDay(changes),
-        bytesPerDay: perDay(bytes),
-      })),
+    resources: resources.slice(0, limit).map(({ resource, changes, bytes }) => ({
+      resource,
+      changesPerDay: perDay(changes),
+      bytesPerDay: perDay(bytes),
+    })),
     total: resources.length,
   }
 }

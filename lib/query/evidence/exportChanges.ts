@@ -52,12 +52,10 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
   for await (const rows of matchingRows(scope, cluster, filter)) {
     const byOf = await authorsOf(scope, cluster, rows)
     for (let from = 0; from < rows.length; from += concurrentValues) {
-      const changes = rows
-        .slice(from, from + concurrentValues)
-        .map(async (row) => ({
-          ...changeItem(row, kinds, byOf(row)),
-          ...(await changedFields(scope.reader, cluster, row)),
-        }))
+      const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
+        ...changeItem(row, kinds, byOf(row)),
+        ...(await changedFields(scope.reader, cluster, row)),
+      }))
       for (const change of await Promise.all(changes)) {
         totals.changes++
         if (change.atSource !== 'observed') totals.estimatedTimes++

@@ -8,25 +8,23 @@ import type { StoreReader } from '../../store'
 const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])
 
 /** The collector stores these settings with its status. They are not in the contract, so no response contains them. */
-const recorded = clusterSnapshot
-  .pick({ profiles: true })
-  .extend({
-    kubernetesPrefixes: z.array(z.string()),
-    redact: z
-      .object({
-        credentialConfigMaps: z.boolean(),
-        disabledDefaults: z.array(z.enum(redactionDefaultNames)).default([]),
-        rules: z.array(
-          z.object({
-            typed: z.string(),
-            resource: z.object({ name: z.string(), group: z.string().nullable() }).nullable(),
-            keyPrefix: z.string().nullable(),
-            path: z.array(step).nullable(),
-          }),
-        ),
-      })
-      .optional(),
-  })
+const recorded = clusterSnapshot.pick({ profiles: true }).extend({
+  kubernetesPrefixes: z.array(z.string()),
+  redact: z
+    .object({
+      credentialConfigMaps: z.boolean(),
+      disabledDefaults: z.array(z.enum(redactionDefaultNames)).default([]),
+      rules: z.array(
+        z.object({
+          typed: z.string(),
+          resource: z.object({ name: z.string(), group: z.string().nullable() }).nullable(),
+          keyPrefix: z.string().nullable(),
+          path: z.array(step).nullable(),
+        }),
+      ),
+    })
+    .optional(),
+})
 
 /** Returns the redaction rules for reads. An unconfigured cluster keeps the rules it was last recorded with. */
 export async function redactionForReading(

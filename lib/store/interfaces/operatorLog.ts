@@ -36,9 +36,7 @@ export interface OperatorLogReader {
    * Recomputes the hash of every entry. `head` is the newest hash in hex, or empty if the log is empty.
    * `holdsKnownHead` is whether the log still contains the previously saved `knownHead`, or null if none was given.
    */
-  verifyOperatorLog(
-    knownHead?: string,
-  ): Promise<{
+  verifyOperatorLog(knownHead?: string): Promise<{
     entries: number
     head: string
     firstBad: { seq: number; reason: string } | null

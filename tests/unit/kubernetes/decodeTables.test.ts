@@ -22,20 +22,17 @@ it('the table generator adds definitions, and keeps fields that were removed', (
     'Note string `json:"note,omitempty" protobuf:"bytes,4,opt,name=note"`',
   ]
   writeFileSync(file('types.go'), `type Oven struct {\n\t${fields.join('\n\t')}\n}\n`)
-  execFileSync(process.execPath, [
-    path.resolve(import.meta.dirname, '../../../scripts/decodeTables.mjs'),
-    folder,
-    folder,
-  ])
+  execFileSync(
+    process.execPath,
+    [path.resolve(import.meta.dirname, '../../../scripts/decodeTables.mjs'), folder, folder],
+    { stdio: 'pipe' },
+  )
 
   const read = (name: string) => JSON.parse(readFileSync(file(name), 'utf8'))
-  expect(Object.keys(read('descriptors.json').nested.bakery.nested.Oven.fields)).toEqual([
-    'door',
-    'heat',
-    'trays',
-    'note',
-    'old',
-  ])
+  expect(Object.keys(read('descriptors.json').nested.bakery.nested.Oven.fields)).toEqual(
+    ['door', 'heat', 'trays', 'note', 'old'],
+    { stdio: 'pipe' },
+  )
   expect(read('json-rules.json')['bakery.Oven']).toEqual({
     door: { inline: true, kind: 'struct' },
     heat: { kind: 'ptr' },
