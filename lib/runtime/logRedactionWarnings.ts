@@ -1,4 +1,3 @@
-/** How often to check whether the collector has caught up. */
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
@@ -6,6 +5,7 @@ import { snapshotOf } from '../query/common/recordedSnapshot'
 import { redactionOf } from '../query/redaction/redaction'
 import type { ClusterRow, StoreReader } from '../store'
 
+/** How often to check whether the collector has caught up. */
 const pollIntervalMs = 1_000
 
 interface Options {

@@ -63,7 +63,7 @@ export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'statu
   insight: { health: null, status: null, insight: 'true' },
 }
 
-/** Whether a kind, namespace or text filter is set. Those change the headline's counts, and others only the list. */
+/** Whether a kind, namespace or text filter is set. Only these filters change the counts in the headline. */
 export function limitsCounts({ q, lists }: WorkloadFilters): boolean {
   return q !== '' || lists.kind.length > 0 || lists.namespace.length > 0
 }
@@ -73,7 +73,7 @@ export interface ActiveFilter {
   readonly value: string
 }
 
-/** Returns one chip per active filter, except for a health filter that the view switch already shows. */
+/** Returns one chip per active list filter, except for a health filter that the view switch already shows. */
 export function activeFilters(filters: WorkloadFilters): readonly ActiveFilter[] {
   return listFilters
     .filter((filter) => filter !== 'health' || viewOf(filters) === null)

@@ -15,7 +15,7 @@ interface IdentifyContext {
   readonly clock: Clock
 }
 
-/** How long the other endpoints may take once the recorded cluster has responded. */
+/** How long to wait for the other endpoints after the recorded cluster responds, or any cluster if none is recorded. */
 const graceMs = 1_000
 
 /** Finds the cluster to record and the endpoints where it responds. Rejects with the cause if there are none. */
@@ -76,7 +76,7 @@ function countVoters({ members }: Pick<Membership, 'members'>): number {
   return members.filter(({ id, isLearner }) => id !== '0' && !isLearner).length
 }
 
-/** Returns 0 (unknown) on a denial. Other errors are rethrown, so a timeout cannot hide a stray member's size. */
+/** Returns 0 (unknown) if the member list is denied or unsupported. A timeout is rethrown, not counted as unknown. */
 function unknownIfDenied(error: unknown): number {
   if (error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNSUPPORTED')) return 0
   throw error

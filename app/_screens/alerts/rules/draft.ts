@@ -58,7 +58,7 @@ export function freeSeverity(draft: AlertRuleInput): Severity | null {
   return severities.find((one) => draft.thresholds.every(({ severity }) => severity !== one)) ?? null
 }
 
-/** Suggests the value of an added threshold. A critical one is harder to reach than the rest, and any other easier. */
+/** Suggests a value for a new threshold: harder to reach than the existing ones if it is critical, and easier if not. */
 export function suggestedThreshold({ comparison, thresholds }: AlertRuleInput, severity: Severity): number {
   const values = thresholds.map(({ value }) => value)
   const isHigher = comparison.startsWith('<') !== (severity === 'critical')

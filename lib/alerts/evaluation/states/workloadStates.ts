@@ -14,14 +14,14 @@ import type {
 import type { Measured } from '../measured'
 import type { RecordedState, StateRange } from './state'
 
-/** The derived status of workloads or Nodes within one epoch. During a gap, they are neither healthy nor unhealthy. */
+/** The derived status of workloads or Nodes within one epoch. Their health is unknown during a gap in the history. */
 
 interface EpochStatus {
   readonly fromMs: number
   readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
   readonly rollouts: ReadonlyMap<number, readonly RolloutRow[]>
-  /** The known problems of each workload at the end of the range. */
+  /** The known problems of each unhealthy object. They are read only for a live evaluation (`isNow`). */
   readonly insights: ReadonlyMap<number, readonly StoredInsight[]>
 }
 
@@ -139,7 +139,7 @@ function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
   })
 }
 
-/** Unknown health alone is no problem. The status `Unknown` is one, because it means that the object is unreadable. */
+/** True if the health needs attention, or if the status is `Unknown`, which means that the object is unreadable. */
 function isUnhealthy({ status, health }: StatusStepRow): boolean {
   return needsAttention(health) || status === 'Unknown'
 }
