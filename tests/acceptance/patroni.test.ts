@@ -38,6 +38,7 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   })
   await patroni.start('alder')
   await patroni.start('birch')
+  await patroni.streaming('alder', 'birch')
   const orders = async () => (await api('clusters/default/applications')).items.find(({ name }) => name === 'orders')
   const converged = () =>
     until('convergence', async () => (await orders())?.checks.filter(({ state }) => state === 'met').length === 4)
@@ -46,6 +47,7 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   const switchoverMs = Date.now()
   await patroni.patronictl('switchover', '--leader', 'alder', '--candidate', 'birch', '--force')
   await patroni.ready('alder', 'replica')
+  await patroni.streaming('birch', 'alder')
   await converged()
 
   const config = await patroni.patronictl('show-config')

@@ -49,11 +49,18 @@ export async function startPatroni(etcdUrl: string) {
     nodes.set(name, spawn(program('patroni'), [`${name}.yml`], { ...options, stdio: 'ignore' }))
     await ready(name, name === 'alder' ? 'primary' : 'replica')
   }
-  const ready = (name: string, role: string) => {
+  const get = (name: string, route: string) => {
     const { restapi } = JSON.parse(readFileSync(path.join(folder, `${name}.yml`), 'utf8'))
-    const isReady = async () => (await fetch(`http://${restapi.listen}/${role}`).catch(() => null))?.ok
-    return until(`${name} to be the ${role}`, isReady, 120_000)
+    return fetch(`http://${restapi.listen}/${route}`).catch(() => null)
   }
+  const ready = (name: string, role: string) =>
+    until(`${name} to be the ${role}`, async () => (await get(name, role))?.ok)
+  /** Waits until the replica has caught up. A former primary is a ready replica before it follows the new timeline. */
+  const streaming = (primary: string, replica: string) =>
+    until(`${replica} to stream from ${primary}`, async () => {
+      const status = await (await get(primary, 'patroni'))?.json()
+      return status?.replication?.some((row) => row.application_name === replica && row.state === 'streaming')
+    })
   /** Kills the node's Patroni and PostgreSQL processes with SIGKILL. */
   function kill(name: string) {
     nodes.get(name)?.kill('SIGKILL')
@@ -71,5 +78,5 @@ export async function startPatroni(etcdUrl: string) {
   }
   const patronictl = async (...args: string[]) =>
     (await promisify(execFile)(program('patronictl'), ['-c', 'alder.yml', ...args], options)).stdout
-  return { start, ready, kill, stop, patronictl }
+  return { start, ready, streaming, kill, stop, patronictl }
 }
