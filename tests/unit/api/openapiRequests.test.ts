@@ -9,11 +9,10 @@ import { accessSettings, noChannels } from '../../support/fakes/fakeOperator'
 import { createRequestMaker, type GeneratedRequest } from '../../support/generators/openapiRequests'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
-import { byRun } from '../../support/longRun'
 import { callRoute } from './routes'
 
 /** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
-const requests = Number(process.env.FUZZ_REQUESTS ?? byRun(800, 2_000))
+const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
 /** Only a runaway request uses this much CPU time. One that hangs fails the test by its timeout. */
 const maxCpuMs = 20_000
@@ -132,5 +131,5 @@ it(`responds to ${requests} generated requests in time and without an internal e
   }
   expect(failures).toEqual([])
   // Confirms that the requests get past validation and reach the handlers.
-  expect(succeeded.size).toBeGreaterThan(Object.keys(endpoints).length * byRun(0.7, 0.8))
+  expect(succeeded.size).toBeGreaterThan(Object.keys(endpoints).length * 0.8)
 }, 600_000)
