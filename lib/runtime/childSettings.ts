@@ -7,7 +7,7 @@ import { configureMessage } from './messages'
 export interface ChildSettings {
   readonly settings: Settings
   readonly demoEndpoints: readonly string[] | null
-  /** Calls `apply` after each reload. Resolves when the process is told to stop. */
+  /** Calls `apply` after each reload. Resolves when the process receives a request to stop. */
   follow(apply: (settings: Settings) => void): Promise<void>
 }
 

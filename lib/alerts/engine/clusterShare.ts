@@ -2,7 +2,7 @@ import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../..
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
-/** A cluster whose rules this process evaluates. A new lease gets a new object, so its rule state is loaded anew. */
+/** A cluster whose rules this process evaluates. A new lease gets a new object, so its rule state is reloaded. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease

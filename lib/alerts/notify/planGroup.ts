@@ -31,7 +31,7 @@ export type GroupDocument = z.infer<typeof groupDocument>
 
 /** Why an alert is muted, and when to check again. */
 export interface Mute {
-  readonly by: 'silence' | 'quiet hours' | 'graver alert'
+  readonly by: 'silence' | 'quiet hours' | 'inhibition'
   readonly untilMs: number
 }
 

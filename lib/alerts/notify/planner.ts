@@ -237,7 +237,7 @@ export class Planner {
     const silence = this.#silencing.of(alert.labels, nowMs)
     if (silence !== null) return { by: 'silence', untilMs: silence.endsMs }
     if (supersededBy !== null && (alert.firing || !told)) {
-      return { by: 'graver alert', untilMs: nowMs + inhibitionCheckMs }
+      return { by: 'inhibition', untilMs: nowMs + inhibitionCheckMs }
     }
     if (!isQuiet(channel.quietHours, alert.severity, nowMs)) return null
     return { by: 'quiet hours', untilMs: (Math.floor(nowMs / quietStepMs) + 1) * quietStepMs }

@@ -85,7 +85,7 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
 async function databaseUsage({ reader, row, cluster }: ExplainInput): Promise<string | null> {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   if (dbSizeBytes === null || quotaBytes === null) return null
-  // The prefix is read anew, because the forecast's cached one can predate the writes that filled the database.
+  // The prefix is read again, because the forecast's cached one can predate the writes that filled the database.
   const prefix = await mainPrefix(reader, row)
   return [
     `Database: ${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used.`,

@@ -142,7 +142,7 @@ export class LivenessTracker {
     const silence = this.#silences.get(id) ?? { sinceMs: startedMs, missedPolls: 0, isDown: false }
     this.#silences.set(id, silence)
     if (silent?.silence === 'foreign') {
-      // Metrics from this address come from the other cluster and are not a sign of life.
+      // Metrics from this address come from the other cluster and do not show that this member is running.
       Object.assign(silence, { sinceMs: startedMs, isDown: true })
       return 'silent'
     }

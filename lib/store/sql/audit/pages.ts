@@ -34,7 +34,7 @@ export function createPageReader(statements: Statements): PageReader {
 /** A row of `audit_match`, without its revision. */
 export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
-/** Stands in for the previous page's hash when the first page is hashed. */
+/** The first page has no previous page, so it is chained to this hash. */
 export const auditGenesisHash: Uint8Array = new Uint8Array(32)
 
 /** Each page's hash covers the hash of the previous page. */

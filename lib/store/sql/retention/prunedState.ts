@@ -17,7 +17,7 @@ export interface PrunedState {
    * below the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
    */
   throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void
-  /** Whether the revision lies in a pruned range of the key. */
+  /** Whether the revision is in a pruned range of the key. */
   isUnknown(keyId: number, epochId: number, revision: bigint): boolean
 }
 
