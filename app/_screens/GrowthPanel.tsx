@@ -39,11 +39,6 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
       }
       flush
       className={className}
-      actions={
-        <a className="link text-xs" href={screenHref(cluster, 'revisions', {}, shared)}>
-          Top writers
-        </a>
-      }
     >
       {queryState(query, {
         failed: 'The growth could not be loaded',

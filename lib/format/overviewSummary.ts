@@ -43,8 +43,8 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
   const [last] = [...unplanned].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
     reasons.push({ tone: 'warn', text: `had an unplanned leader change at ${formatClockShort(Date.parse(last.at))}` })
-  const failed = facts.workloads?.healthCounts.Degraded ?? 0
-  if (failed > 0) reasons.push({ tone: 'critical', text: `has ${plural(failed, 'failed workload')}` })
+  const degraded = facts.workloads?.healthCounts.Degraded ?? 0
+  if (degraded > 0) reasons.push({ tone: 'critical', text: `has ${plural(degraded, 'degraded workload')}` })
   const { otherProblems = 0 } = facts
   if (otherProblems > 0) reasons.push({ tone: 'warn', text: `has ${plural(otherProblems, 'Kubernetes problem')}` })
   const alert = alertReason(facts.alerts ?? [])
@@ -147,7 +147,7 @@ function healthySummary(clusters: readonly Cluster[], nowMs: number): OverviewSu
   }
 }
 
-/** Joins clauses: "tolerates no further failure, has 7 failed workloads and 3 critical alerts". */
+/** Joins clauses: "tolerates no further failure, has 7 degraded workloads and 3 critical alerts". */
 function joinClauses(parts: readonly string[]): string {
   const clauses = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
   const last = clauses[clauses.length - 1]

@@ -2,20 +2,14 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useDenialReason } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
-import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { Deferred } from '@/app/_ui/Deferred'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { Headline } from '@/app/_ui/Headline'
 import { LoadingState } from '@/app/_ui/States'
 import { overviewSummary } from '@/lib/format/overviewSummary'
-import { takeoversOf } from '../applications/prepareApplications'
-import { TakeoversPanel } from '../applications/TakeoversPanel'
 import { useApplications } from '../applications/useApplications'
-import { RecentIncidents } from '../incidents/RecentIncidents'
 import { RecordingNotes } from '../RecordingNotes'
-import { FiringNow } from './FiringNow'
 import { KeyFigures } from './KeyFigures'
 import { OverviewCharts } from './OverviewCharts'
 import { ProblemsPanel, useProblems } from './ProblemsPanel'
@@ -23,12 +17,11 @@ import { RecentChangesPanel } from './RecentChangesPanel'
 import { useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
-/** Shows the health, leader changes and workload convergence of one cluster. */
+/** Shows one cluster's health, its problems with their causes, the main charts and recent changes. */
 export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
   const { nowMs } = useRange()
   const factsOf = useClusterFacts()
-  const mayReadGrowth = useDenialReason('growth') === null
   const applications = useApplications(name).data?.items
   const problems = useProblems(name, useHasKubernetes(name) && cluster?.state !== 'archived')
   if (cluster === undefined) return <LoadingState />
@@ -43,7 +36,6 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       {cluster.demo && <DemoBanner cluster={name} />}
       <Headline reservesLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <RecordingNotes cluster={cluster} />
-      <RecentIncidents cluster={name} />
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
       <ProblemsPanel cluster={name} query={problems} />
       <OverviewCharts
@@ -51,18 +43,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
         hasMembers={cluster.source === 'etcd' && (cluster.state !== 'archived' || cluster.quorum.voters > 0)}
       />
       <Deferred>
-        <TakeoversPanel cluster={name} takeovers={takeoversOf(applications ?? [])} limit={5} />
-        <div className="grid-12">
-          <div className="stack col-span-12 lg:col-span-4">
-            <FiringNow clusters={[cluster]} />
-          </div>
-          <div className="stack col-span-12 lg:col-span-8">
-            <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
-          </div>
-        </div>
-        {mayReadGrowth && cluster.state !== 'archived' && cluster.coverage.length > 0 && (
-          <GrowthPanel cluster={name} named={false} />
-        )}
+        <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
       </Deferred>
     </>
   )

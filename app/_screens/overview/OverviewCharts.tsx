@@ -69,9 +69,9 @@ function useOpen(cluster: string) {
   const halfMs = Math.max(10_000, (span.toMs - span.fromMs) / 50)
   return {
     around: (ms: number): Span => ({ fromMs: ms - halfMs, toMs: ms + halfMs }),
-    open: (screen: string, { fromMs, toMs }: Span) => {
+    open: (screen: string, { fromMs, toMs }: Span, params = {}) => {
       const { zoom } = urlStateParams({ ...state, zoom: { fromMs: Math.round(fromMs), toMs: Math.round(toMs) } })
-      goTo(screenHref(cluster, screen, { zoom }, shared))
+      goTo(screenHref(cluster, screen, { zoom, ...params }, shared))
     },
   }
 }
@@ -100,7 +100,7 @@ function Revisions({ cluster }: ClusterProps) {
       series={series}
       heightPx={CHART_PX}
       track={{ title: `${name} per second` }}
-      onPick={(ms) => open('history', around(ms))}
+      onPick={(ms) => open('history', around(ms), { noise: '1' })}
       state={queryState(isCounted ? counted : measured, {
         plot: true,
         failed: 'The write rate could not be loaded',

@@ -9,11 +9,11 @@ import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
-import { Summary } from '@/app/_ui/Summary'
 import { useDeferredRows } from '@/app/_ui/useStableRows'
 import type { Change, Cluster } from '@/lib/contract'
 import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
-import { Writer } from '../history/change/ChangeParts'
+import { ChangeSummary, Writer } from '../history/change/ChangeParts'
+import { objectNameParts } from '../history/objectNames'
 import {
   helmReleaseOf,
   type RecentChange,
@@ -153,7 +153,7 @@ function ChangeList({
                 <ObjectName cluster={cluster} change={change} times={times} several={several} />
               </td>
               <td>
-                <Summary text={change.summary === '' ? change.op : change.summary} />
+                <ChangeSummary change={change} />
               </td>
               {hasAuthors && (
                 <td className="mid">
@@ -176,13 +176,12 @@ function ObjectName({ cluster, change, times, several }: RecentChange & { severa
     .filter((part) => part !== null)
     .join(', ')
   const release = helmReleaseOf(change)
-  const name = showLine(release?.name ?? change.name ?? change.key ?? change.keyBase64 ?? '')
+  const { kind, name } =
+    release === null ? objectNameParts(change) : { kind: 'Helm release', name: showLine(release.name) }
   return (
     <a href={objectHref(cluster, change, { to: change.revision })} className="lately-object" title={change.key ?? name}>
-      {change.name !== null && change.resource !== null && (
-        <span className="dim">{release === null ? change.resource : 'Helm release'} </span>
-      )}
-      <b className={change.name === null ? 'mono' : undefined}>{name}</b>
+      {kind !== null && <span className="dim">{kind}</span>}{' '}
+      <b className={kind === null ? 'mono' : undefined}>{name}</b>
       {where !== '' && <small>{where}</small>}
     </a>
   )

@@ -4,6 +4,8 @@ import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useActivity, useCluster, useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useDenialReason } from '@/app/_client/session'
+import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
 import { Headline } from '@/app/_ui/Headline'
@@ -15,10 +17,11 @@ import { hotLoops, revisionsSummary } from './revisionsSummary'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
-/** Shows the write volume, the top writers and redundant writes. */
+/** Shows the write volume, the top writers, the database growth and redundant writes. */
 export function RevisionsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const clusterQuery = useCluster(cluster)
+  const mayReadGrowth = useDenialReason('growth') === null
   const spanMs = span.toMs - span.fromMs
   const recordedMs = recordedSpan(spanMs, span.toMs, clusterQuery.data?.firstTime ?? null)
   const stepMs = stepForSpan(spanMs, 60)
@@ -33,8 +36,9 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
       <Headline {...(headline ?? { sentence: 'Writes' })} />
       <ActivityPanel cluster={cluster} />
       <div className="grid-12">
-        <div className="col-span-12 lg:col-span-7">
+        <div className="stack col-span-12 lg:col-span-7">
           <WritersPanel cluster={cluster} />
+          {mayReadGrowth && clusterQuery.data?.state !== 'archived' && <GrowthPanel cluster={cluster} />}
         </div>
         <div className="stack col-span-12 lg:col-span-5">
           <HotLoopsPanel cluster={cluster} loops={loops} />

@@ -205,14 +205,14 @@ describe('overview headline', () => {
   const healthCounts = { total: 12, Healthy: 5, Degraded: 7, Progressing: 0, Unknown: 0, Suspended: 0 }
   const alertsWith = (...severities: Severity[]) => severities.map((severity) => ({ severity }))
   it.each<[string, Partial<ClusterFacts>, string, string]>([
-    ['failed workloads', { workloads: { healthCounts } }, 'critical', 'prod has 7 failed workloads.'],
+    ['degraded workloads', { workloads: { healthCounts } }, 'critical', 'prod has 7 degraded workloads.'],
     ['a critical alert', { alerts: alertsWith('warning', 'critical') }, 'critical', 'prod has 1 critical alert.'],
     ['warnings', { alerts: alertsWith('warning', 'info', 'warning') }, 'warn', 'prod has 2 warnings.'],
     [
-      'failed workloads and an alert',
+      'degraded workloads and an alert',
       { workloads: { healthCounts }, alerts: alertsWith('critical') },
       'critical',
-      'prod has 7 failed workloads and 1 critical alert.',
+      'prod has 7 degraded workloads and 1 critical alert.',
     ],
     [
       'an open incident',
