@@ -1,4 +1,5 @@
 import type { AlertRuleInput, Comparison } from '../../contract'
+import { severityRank } from '../../format/severity'
 import { type Labels, labelsKey, type Measured } from './measured'
 import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleState'
 
@@ -22,8 +23,6 @@ export const outageToleranceMs = 3_600_000
 /** A series that has been absent for this long is forgotten and no longer counts as missing. */
 export const knownForMs = 86_400_000
 const maxKnownSeries = 1_000
-
-const severityRank = { critical: 2, warning: 1, info: 0 } as const
 
 type Threshold = RuleCondition['thresholds'][number]
 

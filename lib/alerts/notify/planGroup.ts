@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
 import { type Notification, type NotificationReason, notifiedAlert } from './notification'
 
@@ -66,7 +67,6 @@ export interface GroupPlan {
   readonly message: Pick<Notification, 'reason' | 'alerts' | 'stillFiring' | 'firingSeverities'> | null
 }
 
-const severityRank = { info: 0, warning: 1, critical: 2 }
 const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
 const outboxRetryMs = 5_000

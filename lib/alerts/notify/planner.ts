@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { severityRank } from '../../format/severity'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
 import { firingAlerts } from '../handlers/firingAlerts'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
@@ -245,7 +246,6 @@ export class Planner {
   }
 }
 
-const severityRank = { info: 0, warning: 1, critical: 2 }
 const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
 
 /** Discards an unreadable group from another etcdscope release. A duplicate notification is better than a lost one. */

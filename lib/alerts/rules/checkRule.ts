@@ -1,6 +1,7 @@
 import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { regexError } from '../../core/parse/linearRegex'
+import { severityRank } from '../../format/severity'
 import { windowedStates } from './describeExpression'
 import { expressionOf } from './expressionOf'
 import { unknownPlaceholder } from './template'
@@ -25,8 +26,6 @@ const isQuantile = (agg: string) => /^p\d\d$/.test(agg)
 function reject(subject: string, reason: string): never {
   throw new ScopeError('BAD_REQUEST', `${subject}: ${reason}.`, { subject })
 }
-
-const severityRank = { info: 0, warning: 1, critical: 2 } as const
 
 function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
   for (const [at, { value }] of thresholds.entries()) {

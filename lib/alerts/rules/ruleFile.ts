@@ -79,6 +79,9 @@ function escapeTemplate(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}')
 }
 
+/** Escapes single braces too, because the template text that follows the value may start with another brace. */
+const inlined = (value: string) => value.replace(/\{+/g, '{{ "$&" }}')
+
 /** Matches the Go template actions that users commonly copy from Prometheus. They run no queries, so they are kept. */
 const safeActions = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
 
@@ -105,13 +108,12 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
     window: windowText(rule.measure),
     cluster: '{{ $labels.job }}',
     severity: threshold.severity,
-    rule: rule.name,
+    rule: inlined(rule.name),
   }
   const labelPlaceholder = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
-    // Prometheus adds a rule's own labels after templating, so their values are inlined. Single braces are escaped too,
-    // because the text after the value may start with another brace.
-    if (own !== undefined) return own.replace(/\{+/g, '{{ "$&" }}')
+    // Prometheus adds a rule's own labels after templating, so their values are inlined.
+    if (own !== undefined) return inlined(own)
     return `{{ $labels.${etcdLabelsOf(metricsIn(expression), [label])[0] ?? label} }}`
   }
   return text.replace(

@@ -24,13 +24,16 @@ export const ruleThreshold = z.object({
 const text = z.string().max(4_000)
 const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
 
+/** The name becomes the `alertname` label, whose value can be any text in Prometheus. */
 export const ruleName = z
   .string()
-  .regex(/^[A-Za-z][A-Za-z0-9_ .:()%/-]{0,119}$/, 'a name that begins with a letter, at most 120 characters')
+  .max(120, 'a name of at most 120 characters')
+  .refine((name) => name.trim() !== '', 'a name is required')
+  .refine((name) => !/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]/u.test(name), 'a name without line breaks or control characters')
 
 /** A rule definition: the body of POST and PUT, and an entry of `alerts.rules` in the configuration file. */
 export const alertRuleInput = z.strictObject({
-  name: ruleName.describe('Unique rule name. It must begin with a letter.'),
+  name: ruleName.describe('Unique rule name, in any language.'),
   enabled: z.boolean().default(true).describe('Whether the rule is evaluated.'),
   measure: alertMeasure.describe('What the rule measures.'),
   comparison: comparison.describe('How the measured value is compared with the thresholds.'),
