@@ -118,7 +118,9 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             title={lane.holder}
             data-state={order.includes(lane.id) ? lane.now : undefined}
           >
-            {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneStateLabel(lane.now))}
+            <bdi>
+              {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneStateLabel(lane.now))}
+            </bdi>
           </div>
         ))}
       </div>

@@ -1,7 +1,6 @@
 'use client'
 
-import { Fragment } from 'react'
-import { digitGroups, formatClock } from '../_client/format'
+import { formatClock } from '../_client/format'
 import { useDebouncedRevision } from '../_client/useRevisions'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
@@ -22,21 +21,11 @@ export function XAxisRow() {
       {width > 0 &&
         scale.ticks(count).map(({ position, label, revision }) => (
           <span key={label} data-edge={edge(position)} style={{ left: `${position * 100}%` }}>
-            {revision === null ? label : <GroupedDigits digits={revision} />}
+            {revision === null ? label : <span className="rev">{revision}</span>}
           </span>
         ))}
       <CursorLabel />
     </div>
-  )
-}
-
-function GroupedDigits({ digits }: { digits: string }) {
-  return (
-    <span className="rev">
-      {digitGroups(digits).map((group, index) => (
-        <Fragment key={index}>{index === 0 ? group : <i>{group}</i>}</Fragment>
-      ))}
-    </span>
   )
 }
 
@@ -54,7 +43,7 @@ export function CursorLabel() {
       style={{ left: `${position * 100}%` }}
     >
       {formatClock(ms)}
-      {revision !== null && <GroupedDigits digits={revision} />}
+      {revision !== null && <span className="rev">{revision}</span>}
     </div>
   )
 }

@@ -43,6 +43,7 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<ScreenComponent>>> = {
   settings: async () => (await import('./settings/SettingsScreen')).SettingsScreen,
   'settings/connect': async () => (await import('./settings/connect/ConnectScreen')).ConnectScreen,
   'settings/people': async () => (await import('./settings/people/PeopleScreen')).PeopleScreen,
+  'settings/general': async () => (await import('./settings/GeneralScreen')).GeneralScreen,
   'settings/log': async () => (await import('./settings/log/LogScreen')).LogScreen,
 }
 /** Caches the loaded screens. Each screen is loaded when it is first opened. */

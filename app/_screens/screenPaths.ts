@@ -39,6 +39,7 @@ const clusterScreenPaths = [
   'settings/connect',
   'settings/people',
   'settings/log',
+  'settings/general',
 ] as const
 export type ScreenPath = (typeof clusterScreenPaths)[number] | (typeof globalScreens)[keyof typeof globalScreens]
 

@@ -1,8 +1,6 @@
 'use client'
 
-import { Fragment } from 'react'
 import {
-  digitGroups,
   exactBytes,
   exactNumber,
   exactTimestamp,
@@ -27,7 +25,7 @@ export function Bytes({ value }: { value: number | null }) {
 
 export function Count({ value }: { value: number | null }) {
   if (value === null) return <Unknown />
-  return <span title={exactNumber(value)}>{formatCount(value)}</span>
+  return <span>{formatCount(value)}</span>
 }
 
 export function Duration({ ms }: { ms: number | null }) {
@@ -35,16 +33,10 @@ export function Duration({ ms }: { ms: number | null }) {
   return <span title={`${exactNumber(ms)} ms`}>{formatDuration(ms)}</span>
 }
 
-/** Digits are grouped with CSS margins, so that copied text has no separators. */
+/** A revision is an identifier, so it has no separators, as in etcdctl and kubectl. */
 export function Revision({ value }: { value: string | null }) {
   if (value === null) return <Unknown />
-  return (
-    <span className="rev">
-      {digitGroups(value).map((group, index) => (
-        <Fragment key={index}>{index === 0 ? group : <i>{group}</i>}</Fragment>
-      ))}
-    </span>
-  )
+  return <span className="rev">{value}</span>
 }
 
 export interface TimeProps {

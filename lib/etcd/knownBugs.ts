@@ -19,7 +19,7 @@ const serverBugs: readonly ServerBug[] = [
   {
     title: 'A member that is killed under load may skip writes',
     meaning:
-      'After a restart, the member lacks writes that the others have. After upgrading, check Agreement on Members for existing differences.',
+      'After a restart, the member lacks writes that the others have. After upgrading, check Consistency on Members for existing differences.',
     since: '3.5.0',
     fixedIn: ['3.5.3'],
     losesData: true,

@@ -3,7 +3,7 @@ import { clusterHealth, clusterProblems, formatHealth, type Problem } from './cl
 import { formatBacklog } from './clusterStatus'
 import { highestSeverity } from './severity'
 import type { StatusTone } from './statusTone'
-import { formatClockShort, plural } from './units'
+import { formatTimestamp, plural } from './units'
 
 /** Builds the headline of the overview page from the most severe problems of all clusters. */
 
@@ -42,7 +42,10 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
   )
   const [last] = [...unplanned].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
-    reasons.push({ tone: 'warn', text: `had an unplanned leader change at ${formatClockShort(Date.parse(last.at))}` })
+    reasons.push({
+      tone: 'warn',
+      text: `had an unplanned leader change at ${formatTimestamp(Date.parse(last.at), nowMs)}`,
+    })
   const degraded = facts.workloads?.healthCounts.Degraded ?? 0
   if (degraded > 0) reasons.push({ tone: 'critical', text: `has ${plural(degraded, 'degraded workload')}` })
   const { otherProblems = 0 } = facts

@@ -26,13 +26,8 @@ function roundTo3(value: number): number {
   return value === 0 ? 0 : Number(value.toPrecision(3))
 }
 
-/** Formats a count: exact up to 9,999, then three significant figures. Millions use M, and billions use G. */
-export function formatCount(value: number): string {
-  if (Math.abs(value) < 10_000) return grouped.format(Math.round(value))
-  if (Math.abs(value) < 1_000_000) return grouped.format(roundTo3(value))
-  const [scaled, unit] = Math.abs(value) < 1e9 ? [value / 1e6, 'M'] : [value / 1e9, 'G']
-  return `${grouped.format(roundTo3(scaled))} ${unit}`
-}
+/** Counts are never abbreviated, so that the same count reads the same everywhere. */
+export const formatCount = (value: number): string => grouped.format(Math.round(value) || 0)
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
@@ -96,13 +91,13 @@ export function formatSpan(ms: number): string {
 
 /** Formats recording lag. Short lags show tenths of a second (0.2 s), so that a live page visibly updates. */
 export function formatLag(ms: number): string {
-  if (ms < 50) return 'under 0.1 s'
+  if (ms < 50) return '< 0.1 s'
   return ms < 10 * SECOND_MS ? `${(ms / SECOND_MS).toFixed(1)} s` : formatSpan(ms)
 }
 
 export function formatShare(share: number): string {
   const percent = share * 100
-  if (percent > 0 && percent < 1) return 'under 1%'
+  if (percent > 0 && percent < 1) return '< 1%'
   return `${Math.round(percent)}%`
 }
 
@@ -129,14 +124,6 @@ export function formatMetric(value: number, unit: string): string {
     default:
       return unit === '' ? formatNumber(value) : `${formatNumber(value)} ${unit}`
   }
-}
-
-/** Splits a revision into groups of three digits, from the right. Revisions are never rounded. */
-export function digitGroups(revision: string): readonly string[] {
-  const head = revision.length % 3
-  const groups = head === 0 ? [] : [revision.slice(0, head)]
-  for (let i = head; i < revision.length; i += 3) groups.push(revision.slice(i, i + 3))
-  return groups
 }
 
 const padTwoDigits = (n: number) => String(n).padStart(2, '0')

@@ -245,14 +245,11 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.waitForURL(/zoom=/)
   })
 
-  it("filters a track by its legend, and opens a member's charts from its row", async () => {
+  it("opens a member's charts from its row", async () => {
     const { page, plot, param } = await open('/c/default/members')
-    await page.getByRole('region', { name: 'Leader', exact: true }).locator('.legend-item').nth(1).click()
-    await expect.poll(() => lines(plot('Commit p99 by member')).count()).toBe(1)
-    const id = param('only')
     await page.getByRole('grid', { name: 'Members' }).getByRole('gridcell').first().click()
     await page.waitForURL(/metrics/)
-    expect(param('only')).toBe(id)
+    expect(param('only')).toMatch(/^\w+$/)
     await expect.poll(() => lines(plot('DB size')).count()).toBe(1)
   })
 

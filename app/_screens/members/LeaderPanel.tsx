@@ -33,7 +33,10 @@ export interface LeaderPanelProps {
 /** A leader change's chart mark has this prefix and the Raft term as its ID. Clicking any other mark does nothing. */
 const LEADER_MARK_PREFIX = 'leader-'
 
-/** Shows member roles above metric charts on one time axis. Memoized so that member polls do not redraw it. */
+/**
+ * Shows member roles over time. A selected leader change adds the metrics that can explain it. Memoized so that member
+ * polls do not redraw it.
+ */
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   const { cluster, members, changes, selected, onSelect } = props
   const { params, span } = useRange()
@@ -84,9 +87,9 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
               selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${selected.term}`}
             />
           )}
-          <MetricTracks cluster={cluster} members={members} bands={bands} />
+          {selected !== null && <MetricTracks cluster={cluster} members={members} bands={bands} />}
         </ChartScope>
-        <ActivityTrack cluster={cluster} bands={bands} />
+        {selected !== null && <ActivityTrack cluster={cluster} bands={bands} />}
       </Tracks>
     </Panel>
   )

@@ -10,7 +10,6 @@ import { Deferred } from '@/app/_ui/Deferred'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { DatabasePanel } from './DatabasePanel'
 import { LeaderPanel } from './LeaderPanel'
 import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
@@ -29,7 +28,7 @@ const LeaderChangePanel = dynamic(async () => (await import('./leaderChanges/Lea
 
 const noChanges: readonly LeaderChange[] = []
 
-/** Shows the current leader, member health, and leader changes with their likely causes. */
+/** Shows the members, their roles over time, and leader changes with their likely causes. */
 export function MembersScreen({ cluster: name }: { cluster: string }) {
   const range = useRange()
   const cluster = useSteadyCluster(name)
@@ -54,6 +53,11 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             )
           }
         >
+          <MembersTable
+            cluster={cluster}
+            members={ordered}
+            leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
+          />
           <LeaderPanel
             cluster={name}
             members={named}
@@ -62,17 +66,9 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             onSelect={setTerm}
           />
           <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
-          <MembersTable
-            cluster={cluster}
-            members={ordered}
-            leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
-          />
           <MaintenancePanel name={name} members={ordered} />
           <Deferred>
-            <div className="grid-12">
-              <RoundTripPanel cluster={name} members={named} />
-              <DatabasePanel cluster={cluster} />
-            </div>
+            <RoundTripPanel cluster={name} members={named} />
           </Deferred>
         </WithSide>
       ) : (

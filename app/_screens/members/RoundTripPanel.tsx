@@ -22,12 +22,12 @@ export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }:
   const shorts = shortNames(members.map(memberName))
   const fallback = queryState(query, { failed: 'Round trips could not be loaded' })
   return (
-    <Panel title="Peer round trip" note="p99, worst of the last 5 min" flush className="matrix-panel">
+    <Panel title="Peer round trip" note="p99, worst of the last 5 min" flush>
       {fallback ??
         (members.length < 2 ? (
           <EmptyState title="One member has no peers" />
         ) : (
-          <div className="table-scroll">
+          <div className="overflow-x-auto">
             <table className="plain-table matrix">
               <thead>
                 <tr>
@@ -60,7 +60,7 @@ export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }:
 
 function Cell({ cell: { self, seconds, shade, tone } }: { cell: MatrixCell }) {
   if (self) return <td className="num dim">self</td>
-  if (seconds === null) return <td className="num dim">none</td>
+  if (seconds === null) return <td className="num dim">No data</td>
   const ms = seconds * 1000
   return (
     <td className="num" data-heat={shade} title={`${exactNumber(Number(ms.toFixed(3)))} ms`}>

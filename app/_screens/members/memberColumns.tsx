@@ -107,10 +107,10 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
     },
     {
       id: 'hash',
-      head: 'Agreement',
+      head: 'Consistency',
       width: 'minmax(90px, 1fr)',
       text: ({ member }) => member.hash?.value ?? '',
-      cell: ({ member, role }) => (role === 'down' ? <Missing /> : <Agreement member={member} />),
+      cell: ({ member, role }) => (role === 'down' ? <Missing /> : <Consistency member={member} />),
     },
     {
       id: 'alarms',
@@ -178,13 +178,13 @@ function Database({ member }: { member: MemberRow['member'] }) {
 }
 
 /** Shows whether a member's data matches the others: by hash if etcdscope has etcd's root role, or else by revision. */
-function Agreement({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
+function Consistency({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
   if (agrees === null) return <Missing label="not compared" />
   const title =
     hash === null ? 'same raft entries, same revision' : `hash ${hash.value}, compacted at ${hash.compactRevision}`
   return (
     <span title={difference ?? title}>
-      <Status tone={agrees ? 'ok' : 'critical'}>{agrees ? 'agrees' : 'differs'}</Status>
+      <Status tone={agrees ? 'ok' : 'critical'}>{agrees ? 'OK' : 'Differs'}</Status>
       <small>
         {hash === null || hash.agrees !== agrees ? (
           'by revision'

@@ -14,7 +14,7 @@ export function AboutPanel() {
   const about = useAbout()
   const configuration = useConfiguration()
   return (
-    <Panel title="About" className="col-span-12 lg:col-span-7">
+    <Panel title="About">
       {about.data === undefined ? (
         about.isError ? (
           <FailedState title="Unknown" error={about.error} onRetry={about.refetch} />

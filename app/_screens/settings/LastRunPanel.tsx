@@ -10,7 +10,7 @@ import type { RetentionResponse } from '@/lib/contract'
 export function LastRunPanel({ retention }: { retention: RetentionResponse }) {
   const run = retention.lastRun
   return (
-    <Panel title="Last run" note="runs hourly and after the policy changes" className="col-span-12 lg:col-span-5">
+    <Panel title="Last retention run" note="runs hourly and after the policy changes">
       {run === null ? (
         <EmptyState title="It has not run yet">No retention policy is set.</EmptyState>
       ) : (

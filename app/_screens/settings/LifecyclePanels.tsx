@@ -47,7 +47,7 @@ function RenamePanel({ name, isArchived }: { name: string; isArchived: boolean }
     async onSuccess(response) {
       lastRename = response
       await client.invalidateQueries({ queryKey: ['state', '*'] })
-      goTo(screenHref(response.name, 'settings'))
+      goTo(screenHref(response.name, 'settings/general'))
     },
   })
   const [notes] = useState(() => (lastRename?.name === name ? lastRename.notes : []))

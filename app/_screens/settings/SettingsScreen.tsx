@@ -4,17 +4,15 @@ import { useCluster, useRetention } from '@/app/_client/queries'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Headline } from '@/app/_ui/Headline'
 import { FailedState, LoadingState } from '@/app/_ui/States'
-import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
-import { LifecyclePanels } from './LifecyclePanels'
 import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionHeadline } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
 import './settings.css'
 
-/** Shows retention, storage growth, redaction, instance details and cluster administration. */
+/** Shows retention, storage growth and redaction. */
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useRetention(name)
@@ -34,14 +32,10 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       />
       {/* The key resets the draft when the saved policy is changed elsewhere. */}
       <RetentionPanel key={JSON.stringify(status.policy)} cluster={name} retention={status} />
+      <LastRunPanel retention={status} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
       <ProbableCredentialsPanel cluster={name} />
-      <div className="grid-12">
-        <LastRunPanel retention={status} />
-        <AboutPanel />
-      </div>
-      <LifecyclePanels cluster={name} />
     </div>
   )
 }

@@ -3,12 +3,10 @@
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useWorkloadSummary, type WorkloadList } from '@/app/_client/workloadQueries'
-import { LinkButton } from '@/app/_ui/Button'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { Segmented } from '@/app/_ui/Segmented'
-import { screenHref } from '@/lib/contract/plain'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 import { notConverged } from '@/lib/format/clusterStatus'
 import type { FilterActions } from './useWorkloadFilters'
@@ -68,8 +66,6 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
           { id: 'status', words: 'kstatus', body: () => fixed('status', statuses) },
         ]}
       />
-      <LinkButton href={screenHref(cluster, 'workloads/releases')}>Helm releases</LinkButton>
-      <LinkButton href={screenHref(cluster, 'workloads/configuration')}>Old configuration</LinkButton>
       {active.length + (filters.q === '' ? 0 : 1) > 1 && (
         <button type="button" className="link text-xs" onClick={clear}>
           Clear all

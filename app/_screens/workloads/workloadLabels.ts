@@ -59,7 +59,7 @@ export const insightLabels: Readonly<Record<InsightKind, string>> = {
   CronJobFailing: 'Jobs failing',
   JobLong: 'Running longer than usual',
   Flapping: 'Flapping',
-  StaleConfig: 'Outdated configuration',
+  StaleConfig: 'Stale config',
 }
 
 export const outcomeLabels: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {

@@ -1,5 +1,6 @@
 'use client'
 
+import dynamic from 'next/dynamic'
 import { usePathname } from 'next/navigation'
 import { Fragment, type ReactNode, useEffect, useMemo, useState } from 'react'
 import { flushSync } from 'react-dom'
@@ -26,6 +27,8 @@ import { Rail } from './Rail'
 import { SectionTabs } from './SectionTabs'
 import { Tour } from './Tour'
 
+const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
+
 /** These sections chart member measurements, so their default range starts when polling began. */
 const measuredSections = ['overview', 'members', 'metrics']
 
@@ -49,8 +52,11 @@ export function Frame() {
   }, [found, hasKubernetes])
   const { asOfMs } = useConnectivity()
   const [isSearchOpen, setSearchOpen] = useState(false)
+  const [showsShortcuts, setShowsShortcuts] = useState(false)
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
+      const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select') !== null
+      if (event.key === '?' && !isTyping) setShowsShortcuts(true)
       if (event.key.toLowerCase() !== 'k' || !(event.ctrlKey || event.metaKey)) return
       event.preventDefault()
       // Render the dialog synchronously, so that its input has the focus before the next keystroke.
@@ -99,6 +105,7 @@ export function Frame() {
           </div>
         </div>
         <CommandPalette open={isSearchOpen} onOpenChange={setSearchOpen} cluster={cluster} />
+        {showsShortcuts && <ShortcutsDialog onClose={() => setShowsShortcuts(false)} />}
       </CursorProvider>
     </RangeProvider>
   )

@@ -44,7 +44,17 @@ export const navSections: readonly NavSection[] = [
   },
   { id: 'metrics', title: 'Metrics', icon: 'metrics', endpoint: 'series' },
   { id: 'revisions', title: 'Revisions', icon: 'revisions', endpoint: 'activity' },
-  { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
+  {
+    id: 'workloads',
+    title: 'Workloads',
+    icon: 'workloads',
+    endpoint: 'workloads',
+    tabs: [
+      ['workloads', 'Workloads', 'workloads'],
+      ['workloads/releases', 'Helm releases', 'releases'],
+      ['workloads/configuration', 'Stale config', 'podConfig'],
+    ],
+  },
   {
     id: 'history',
     title: 'History',
@@ -82,6 +92,7 @@ export const navSections: readonly NavSection[] = [
       ['settings/connect', 'Connection', 'checkConnection'],
       ['settings/people', 'Users and tokens', 'users'],
       ['settings/log', 'Operator log', 'operatorLog'],
+      ['settings/general', 'General', 'about'],
     ],
   },
 ]

@@ -36,11 +36,11 @@ const entries: readonly IndexEntry[] = [
   })),
   page('Helm releases', 'workloads', 'workloads/releases', 'releases', 'chart upgrade install rollback'),
   page(
-    'Pods on old configuration',
+    'Stale config',
     'workloads',
     'workloads/configuration',
     'podConfig',
-    'config secret configmap stale outdated restart',
+    'pods old configuration secret configmap outdated restart',
   ),
   page('etcd log', 'members', 'members/log', 'logLines', 'logs lines slow expensive requests crash panic'),
   page(
@@ -67,6 +67,7 @@ const entries: readonly IndexEntry[] = [
   page('Retention', 'settings', 'settings', 'retention', 'keep delete old space disk size'),
   page('Redaction', 'settings', 'settings', 'redaction', 'secrets hide mask'),
   page('Users and tokens', 'user', 'settings/people', 'users', 'people access sign in password api token'),
+  page('General settings', 'settings', 'settings/general', 'about', 'about version rename archive delete cluster'),
   page('Operator log', 'settings', 'settings/log', 'operatorLog', 'who changed what audit'),
   page('Alert rules', 'alerts', 'alerts/rules', 'alertRules', 'thresholds conditions'),
   page('New alert rule', 'plus', 'alerts/rules/new', 'createAlertRule', 'add create alert'),

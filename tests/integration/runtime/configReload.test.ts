@@ -191,7 +191,7 @@ it('lets an admin rename a recorded cluster and delete an archived one', { tags:
   expect(await api('/clusters/extra?confirm=yes', 'DELETE')).toMatchObject({ http: 400, parameter: 'confirm' })
 
   await reload('clusters: 5', /not reloaded/)
-  await page.goto(`${product.address}/c/steady/settings`)
+  await page.goto(`${product.address}/c/steady/settings/general`)
   await page.getByText('line 1 column 11, clusters must be a list').waitFor()
   await page.getByLabel('New name').fill('prod')
   await logged(/"steady" was renamed to "prod"/, () => page.getByRole('button', { name: 'Rename' }).click())
@@ -201,7 +201,7 @@ it('lets an admin rename a recorded cluster and delete an archived one', { tags:
   await recorded('prod', '/while-paused')
   expect(await api('/clusters/prod/verify')).toMatchObject({ ok: true })
 
-  await page.goto(`${product.address}/c/extra/settings`)
+  await page.goto(`${product.address}/c/extra/settings/general`)
   const button = page.getByRole('button', { name: 'Delete cluster and history' })
   expect(await button.isDisabled()).toBe(true)
   await page.getByLabel('Type extra to confirm').fill('extra')

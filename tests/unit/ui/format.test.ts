@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import {
-  digitGroups,
   formatBytes,
   formatCount,
   formatDuration,
@@ -25,9 +24,9 @@ describe('number formatting', () => {
   it.each([
     [0, '0'],
     [9999, '9,999'],
-    [41906, '41,900'],
-    [2_680_000, '2.68 M'],
-    [1_400_000_000, '1.4 G'],
+    [41906, '41,906'],
+    [2_680_417, '2,680,417'],
+    [1_400_000_001, '1,400,000,001'],
   ])('formats the count %s as %s', (value, text) => expect(formatCount(value)).toBe(text))
 
   it.each([
@@ -76,13 +75,7 @@ it.each([
 ])('formats %s in %s as %s', (value, unit, text) => expect(formatMetric(value, unit)).toBe(text))
 
 it('does not round a share under one percent to zero', () => {
-  expect([formatShare(0), formatShare(0.004), formatShare(0.41)]).toEqual(['0%', 'under 1%', '41%'])
-})
-
-it.each(['7', '42', '999', '1000', '4388177843', '9223372036854775807'])('keeps every digit of %s', (revision) => {
-  const groups = digitGroups(revision)
-  expect(groups.join('')).toBe(revision)
-  expect(groups.slice(1).every((group) => group.length === 3)).toBe(true)
+  expect([formatShare(0), formatShare(0.004), formatShare(0.41)]).toEqual(['0%', '< 1%', '41%'])
 })
 
 it('uses the singular only for one', () => {

@@ -67,9 +67,9 @@ export function FilterBar({
           Versions of this key
         </LinkButton>
       )}
-      {cluster !== null && (
+      {cluster !== null && filters.texts.prefix !== '' && (
         <LinkButton href={compareHref(cluster, { prefix: filters.texts.prefix }, shared)} icon="split">
-          Compare two times
+          Compare this prefix
         </LinkButton>
       )}
       {active.length + (filters.q === '' ? 0 : 1) > 1 && (

@@ -19,10 +19,10 @@ const roles = [
 const tokenRoles = [...roles, { value: 'sender', label: 'Sender' }] as const
 
 const hints = {
-  viewer: 'reads',
-  editor: 'can also edit alert rules, silences and channels',
-  admin: 'can also manage retention, users and tokens',
-  sender: "can only send audit events and etcd's log",
+  viewer: 'Read-only',
+  editor: 'Can also edit alert rules, silences and channels',
+  admin: 'Can also manage retention, users and tokens',
+  sender: "Can only send audit events and etcd's log",
 } as const
 
 export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFieldsProps) {
@@ -38,7 +38,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
       </FormGroup>
       <TextField
         label="Only these clusters"
-        hint="empty: all"
+        hint="Leave empty for all clusters"
         error={wrong('clusters')}
         className="text-field mono"
         value={draft.clusters}

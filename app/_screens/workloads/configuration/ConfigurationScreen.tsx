@@ -5,13 +5,12 @@ import { goTo } from '@/app/_client/navigation'
 import { usePodConfig } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
-import { LinkButton } from '@/app/_ui/Button'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import { objectHref, screenHref } from '@/lib/contract/plain'
+import { objectHref } from '@/lib/contract/plain'
 import { EncryptionPanel } from './EncryptionPanel'
 import { groupUses, type OldConfig, oldConfigHeadline } from './groupUses'
 
@@ -51,7 +50,7 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
     {
       id: 'which',
       narrow: 'line',
-      head: 'Which',
+      head: 'Pod names',
       width: 'minmax(220px, 3fr)',
       cell: ({ pods }) => (
         <span title={pods.join('\n')}>
@@ -63,11 +62,11 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
     },
     {
       id: 'revisions',
-      head: 'At start, now',
+      head: 'Revision at start → now',
       width: 'minmax(170px, 1.2fr)',
       cell: ({ oldestRevision, currentRevision }) => (
         <span>
-          {oldestRevision === null ? <span className="dim">not there</span> : <Revision value={oldestRevision} />} →{' '}
+          {oldestRevision === null ? <span className="dim">none</span> : <Revision value={oldestRevision} />} →{' '}
           {currentRevision === null ? <span className="dim">deleted</span> : <Revision value={currentRevision} />}
         </span>
       ),
@@ -84,21 +83,19 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
   ]
 }
 
-/** Lists the Pods in all namespaces that run on an outdated ConfigMap or Secret. */
+/** Lists the Pods in all namespaces that run on a stale ConfigMap or Secret. */
 export function ConfigurationScreen({ cluster }: ScreenProps) {
   const query = usePodConfig(cluster, { stale: 'true' })
   const configs = useMemo(() => groupUses(query.data?.items ?? []), [query.data])
   const columns = useMemo(() => columnsOf(cluster), [cluster])
   const mayRead = useDenialReason('encryption') === null
-  const headline =
-    query.data === undefined ? { sentence: 'Pods on old configuration' } : oldConfigHeadline(configs, query.data)
+  const headline = query.data === undefined ? { sentence: 'Stale config' } : oldConfigHeadline(configs, query.data)
   const isComplete = query.data?.unknownPods === 0 && !query.data.truncated
   return (
     <div className="stack">
       <Headline
         {...headline}
         {...(query.data !== undefined && { tone: configs.length > 0 ? 'warn' : isComplete ? 'ok' : 'unknown' })}
-        actions={<LinkButton href={screenHref(cluster, 'workloads')}>All workloads</LinkButton>}
       />
       <Panel
         title="Changed since the containers started"
@@ -115,11 +112,11 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
         {queryState(query, {
           failed: 'The containers’ configuration could not be determined',
           isEmpty: configs.length === 0,
-          empty: { title: isComplete ? 'Nothing' : 'Nothing among the recorded changes' },
+          empty: { title: isComplete ? 'No stale config' : 'No stale config among the recorded changes' },
         }) ?? (
           <DataTable
             id="old-configuration"
-            label="Old configuration"
+            label="Stale config"
             rows={configs}
             columns={columns}
             rowKey={({ key }) => key}

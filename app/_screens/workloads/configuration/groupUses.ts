@@ -63,15 +63,15 @@ export function oldConfigHeadline(
     ...(truncated ? ['Not all Pods were checked.'] : []),
   ]
   if (pods === 0 && caveats.length > 0)
-    return { sentence: 'Some Pods may run on old configuration', reasons: caveats.join(' ') }
+    return { sentence: 'Some Pods may have stale config', reasons: caveats.join(' ') }
   if (pods === 0) {
     return {
-      sentence: 'No Pod runs on old configuration',
+      sentence: 'No Pod has stale config',
       reasons: 'Every running container started with the current configuration.',
     }
   }
   return {
-    sentence: `${pods} ${pods === 1 ? 'Pod runs' : 'Pods run'} on old configuration`,
+    sentence: `${plural(pods, 'Pod has', 'Pods have')} stale config`,
     reasons: [
       `${counts.join(' and ')} changed since the containers started. A restart brings them up to date.`,
       ...caveats,

@@ -18,7 +18,7 @@ const use = (name: string, pod: string, more: Partial<PodConfigItem> = {}): PodC
   ...more,
 })
 
-it('groups outdated configuration by object, with the most Pods first', () => {
+it('groups stale config by object, with the most Pods first', () => {
   const configs = groupUses([
     use('flags', 'web-1', { way: 'volume' }),
     use('checkout', 'web-2', { revisionAtStart: '101' }),
@@ -32,15 +32,15 @@ it('groups outdated configuration by object, with the most Pods first', () => {
     ['db', ['web-1'], null, false],
   ])
   expect(oldConfigHeadline(configs)).toEqual({
-    sentence: '2 Pods run on old configuration',
+    sentence: '2 Pods have stale config',
     reasons: '2 ConfigMaps and 1 Secret changed since the containers started. A restart brings them up to date.',
   })
-  expect(oldConfigHeadline([]).sentence).toBe('No Pod runs on old configuration')
+  expect(oldConfigHeadline([]).sentence).toBe('No Pod has stale config')
 })
 
 it.each([
   [{ unknownPods: 2, truncated: false }, '2 Pods started with a ConfigMap or Secret version that is not recorded.'],
   [{ unknownPods: 0, truncated: true }, 'Not all Pods were checked.'],
 ])('gives no all-clear for %j', (response, reasons) => {
-  expect(oldConfigHeadline([], response)).toEqual({ sentence: 'Some Pods may run on old configuration', reasons })
+  expect(oldConfigHeadline([], response)).toEqual({ sentence: 'Some Pods may have stale config', reasons })
 })
