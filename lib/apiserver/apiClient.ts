@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { RequestOptions } from 'node:https'
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
 import type { KubernetesSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
@@ -18,6 +20,8 @@ export interface ApiClient {
   /** Returns the body as text. Rejects if it exceeds the size limit. */
   text(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<string>
   json(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<Json>
+  /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
+  metrics(signal: AbortSignal): Promise<string>
   /** The server URL. Null until the credentials have been read. */
   server(): string | null
 }
@@ -136,7 +140,8 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       if (!responded.signal.aborted) late.abort(new Error(`no response within ${limits.responseTimeoutMs / 1000} s`))
     })
     try {
-      const headers = { ...used.options.headers, accept, 'user-agent': 'etcdscope' }
+      const encoding = path === metricsPath && { 'accept-encoding': 'gzip' }
+      const headers = { ...used.options.headers, accept, ...encoding, 'user-agent': 'etcdscope' }
       const proxy = used.usesProxyVariables ? proxyFor(url) : null
       return await sendRequest(url, { ...used.options, method: 'GET', headers, signal: requestSignal, proxy })
     } catch (error) {
@@ -159,6 +164,8 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     server: () => server,
     open,
     text,
+    metrics: (signal) =>
+      text(metricsPath, {}, AbortSignal.any([signal, AbortSignal.timeout(2 * limits.responseTimeoutMs)]), 'text/plain'),
     json: async (path, query, signal, accept) =>
       parseJson(await text(path, query, signal, accept), `the response from ${path}`),
   }
@@ -166,6 +173,8 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
 
 /** Credentials are renewed this long before they expire, so that they do not expire during a request. */
 const renewBeforeMs = 10_000
+
+const metricsPath = '/metrics'
 
 const bearer = (token: string) => ({ Authorization: `Bearer ${token}` })
 
@@ -179,7 +188,9 @@ async function readBody(response: IncomingMessage, limitBytes: number): Promise<
   }
   // A truncated response would otherwise look like a complete, shorter one.
   if (!response.complete) throw new Error('the response was truncated')
-  return Buffer.concat(chunks).toString('utf8')
+  const body = Buffer.concat(chunks)
+  const isCompressed = response.headers['content-encoding'] === 'gzip'
+  return (isCompressed ? await promisify(gunzip)(body, { maxOutputLength: limitBytes }) : body).toString('utf8')
 }
 
 const longestRetryMs = 60_000

@@ -10,6 +10,7 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
 import { watchKinds } from './apiserver/watchKinds'
+import { watchStorage } from './apiserver/watchStorage'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
 import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
@@ -152,7 +153,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       ),
     )
     .finally(() => ownedAbort.abort())
-  const kinds = settings.kubernetes ? watchKinds({ ...owned, kubernetes: settings.kubernetes }) : null
+  const { kubernetes, metricsIntervalMs: intervalMs } = settings
+  const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
+  const storage = kubernetes && api && watchStorage({ ...owned, kubernetes, intervalMs, view: api })
 
   try {
     let endpoint: string | null = null
@@ -186,7 +189,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   } finally {
     ownedAbort.abort()
     ingestAbort.abort()
-    await Promise.all([writing, ingesting, kinds, members.stop()])
+    await Promise.all([writing, ingesting, kinds, storage, members.stop()])
     status.stopped()
     await write()
     await writer.release(cluster, ownership)
@@ -257,5 +260,6 @@ export function snapshotOf(
     alarmsKnown: view?.alarmsKnown ?? false,
     endpoint: collector.endpoint,
     restrictions: [...(view?.restrictions ?? [])],
+    ...(view?.storage && { storage: view.storage }),
   }
 }

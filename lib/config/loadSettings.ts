@@ -147,6 +147,7 @@ const kubernetesVariables = {
   kubeconfig: 'ETCDSCOPE_KUBECONFIG',
   context: 'ETCDSCOPE_KUBE_CONTEXT',
   inCluster: 'ETCDSCOPE_IN_CLUSTER',
+  etcdQuota: 'ETCDSCOPE_ETCD_QUOTA',
 } as const
 
 /** KUBECONFIG is ignored on purpose. It is set for other work and may point to production. */
@@ -156,7 +157,8 @@ function environmentKubernetes(env: Environment, cwd: string): KubernetesSetting
   const inCluster = readFlag(env, kubernetesVariables.inCluster)
   if (kubeconfig === null && context === null && !inCluster) return null
   const subject = (name: keyof typeof kubernetesVariables) => kubernetesVariables[name]
-  return kubernetesSource({ kubeconfig, context, inCluster, subject }, { env, folder: cwd })
+  const etcdQuota = readText(env, kubernetesVariables.etcdQuota)
+  return kubernetesSource({ kubeconfig, context, inCluster, etcdQuota, subject }, { env, folder: cwd })
 }
 
 function clusterWithoutEtcd(name: string): ClusterSettings {

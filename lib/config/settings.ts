@@ -29,6 +29,8 @@ export interface KubernetesSettings {
   readonly kubeconfig: string | null
   /** Null selects the kubeconfig's current context. */
   readonly context: string | null
+  /** The quota of the API server's etcd. If absent, it is assumed. */
+  readonly etcdQuotaBytes?: number
   /** Overrides the file system root of the service account directory in tests. */
   readonly accountRoot?: string | undefined
 }

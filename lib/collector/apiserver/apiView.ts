@@ -12,6 +12,8 @@ export interface ApiView extends MemberWatch {
   /** Advances the head revision. An older revision is ignored. */
   reached(revision: bigint): void
   setError(message: string | null): void
+  /** Sets the result of the latest scrape. The restrictions say what it could not read. */
+  setStorage(storage: MembersView['storage'] | null, restrictions: MembersView['restrictions']): void
 }
 
 const unknown: MembersView = {
@@ -46,6 +48,9 @@ export function createApiView(): ApiView {
     },
     reached: (revision) => {
       view = { ...view, revision: maxBigInt(view.revision ?? 0n, revision) }
+    },
+    setStorage: (storage, restrictions) => {
+      view = { ...view, storage: storage ?? undefined, restrictions }
     },
     setError: (error) => {
       if (view.error !== error) view = { ...view, error }

@@ -1,4 +1,4 @@
-import type { ForeignEndpoint, Member, Restriction } from '../../contract'
+import type { ClusterSnapshot, ForeignEndpoint, Member, Restriction } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import { compareVersions, knownBugs } from '../../etcd'
 import type { ClusterAlarms } from './alarms'
@@ -24,6 +24,8 @@ export interface MembersView extends ClusterAlarms {
   readonly foreign: readonly ForeignEndpoint[]
   /** Information that this cluster does not expose to the collector, without duplicates. */
   readonly restrictions: readonly Restriction[]
+  /** Only an API server source sets it. */
+  readonly storage?: ClusterSnapshot['storage']
   readonly error: string | null
 }
 

@@ -119,9 +119,9 @@ function discoveryOf(cluster: ConfigCluster, where: Where): DiscoverySettings | 
 
 function clusterKubernetes({ kubernetes }: ConfigCluster, where: Where, configContext: ConfigContext) {
   if (kubernetes === undefined) return null
-  const { kubeconfig = null, context = null, inCluster = false } = kubernetes
+  const { kubeconfig = null, context = null, inCluster = false, etcdQuota = null } = kubernetes
   const subject = (name: string) => where('kubernetes', name)
-  return kubernetesSource({ kubeconfig, context, inCluster, subject }, configContext)
+  return kubernetesSource({ kubeconfig, context, inCluster, etcdQuota, subject }, configContext)
 }
 
 /** Normalizes the prefix, so that `/registry` and `/registry/` are not treated as different prefixes. */

@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs'
 import { z } from 'zod'
+import { readSize } from '../../core/parse/quantity'
 import { badSetting } from '../badSetting'
 import type { Environment } from '../environment'
 import { parseYaml } from '../file/configFile'
@@ -12,7 +13,8 @@ export interface KubernetesInput {
   readonly kubeconfig: string | null
   readonly context: string | null
   readonly inCluster: boolean
-  readonly subject: (name: 'kubeconfig' | 'context' | 'inCluster') => string
+  readonly etcdQuota: string | null
+  readonly subject: (name: 'kubeconfig' | 'context' | 'inCluster' | 'etcdQuota') => string
 }
 
 const cluster = z.looseObject({ server: z.string(), 'insecure-skip-tls-verify': z.boolean().optional() })
@@ -43,8 +45,13 @@ export function kubernetesSource(
       `${subject('inCluster')} and ${subject('kubeconfig')} are mutually exclusive.`,
     )
   }
+  const quota = quotaOf(written)
   if (kubeconfig !== null)
-    return { kubeconfig: checkKubeconfig(written, kubeconfig, configContext.folder), context: written.context }
+    return {
+      kubeconfig: checkKubeconfig(written, kubeconfig, configContext.folder),
+      context: written.context,
+      ...quota,
+    }
   if (written.context !== null) {
     throw badSetting(subject('context'), `${subject('context')} needs ${subject('kubeconfig')}.`)
   }
@@ -55,7 +62,14 @@ export function kubernetesSource(
     )
   }
   if (!configContext.runsElsewhere) checkAccount(subject('inCluster'), configContext.env)
-  return { kubeconfig: null, context: null }
+  return { kubeconfig: null, context: null, ...quota }
+}
+
+function quotaOf({ etcdQuota, subject }: KubernetesInput): Pick<KubernetesSettings, 'etcdQuotaBytes'> {
+  if (etcdQuota === null) return {}
+  const read = readSize(etcdQuota)
+  if ('value' in read && read.value >= 2 ** 20) return { etcdQuotaBytes: read.value }
+  throw badSetting(subject('etcdQuota'), `${subject('etcdQuota')} must be a size of at least 1MiB, such as 8GiB.`)
 }
 
 function checkAccount(at: string, env: Environment): void {

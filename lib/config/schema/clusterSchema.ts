@@ -77,6 +77,11 @@ const kubernetes = z.strictObject({
   kubeconfig: optionalKey(text, 'Path of the kubeconfig file.'),
   context: optionalKey(text, 'The kubeconfig context to use.', 'the current context'),
   inCluster: optionalKey(z.boolean(), 'Uses the service account of the Pod that etcdscope runs in.', 'false'),
+  etcdQuota: optionalKey(
+    quantity,
+    "etcd's size limit, such as `8GiB`, which the API server does not report.",
+    '[assumed](../guides/managed-clusters.md#the-quota)',
+  ),
 })
 
 const keptFor = (what: string) => optionalKey(quantity, `How long to keep ${what}, from 1h to 100y.`, 'forever')

@@ -77,6 +77,15 @@ export const clockOffsetMetric = 'etcdscope_member_clock_offset_seconds'
 export const revisionsMetric = 'etcdscope_revisions_total'
 export const activeStreamsMetric = 'etcdscope_grpc_active_streams'
 
+/** The API server's metrics about its storage. Latency and errors are added up over all resources. */
+export const storageLatencyMetric = 'etcd_request_duration_seconds'
+export const storageErrorsMetric = 'etcd_request_errors_total'
+export const storageObjectsMetric = 'apiserver_storage_objects'
+/** An API server's metrics are megabytes of text, so they are read less often than those of etcd. */
+export const apiServerScrapeMs = 30_000
+/** The start of each restriction that is about the API server's metrics. */
+export const storageMetricsMessage = 'Storage metrics are missing'
+
 /** The functions that each kind of metric supports. The first is the default. */
 export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', readonly Aggregation[]>> = {
   gauge: ['max', 'avg', 'min', 'last', 'sum'],

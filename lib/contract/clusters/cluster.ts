@@ -121,6 +121,10 @@ export const cluster = z.object({
   dbSizeBytes: z.number().nullable(),
   dbSizeInUseBytes: z.number().nullable(),
   quotaBytes: z.number().nullable(),
+  quotaAssumed: z
+    .boolean()
+    .optional()
+    .describe('True if quotaBytes is an assumption. An API server does not report the quota of its etcd.'),
   noQuota: z
     .boolean()
     .default(false)

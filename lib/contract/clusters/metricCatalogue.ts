@@ -6,6 +6,9 @@ import {
   readProbesMetric,
   revisionsMetric,
   stallMetric,
+  storageErrorsMetric,
+  storageLatencyMetric,
+  storageObjectsMetric,
 } from '../api/constants'
 import type { Metric } from './series'
 
@@ -232,6 +235,10 @@ const rows: readonly Row[] = [
   ['go_memstats_heap_sys_bytes', 'bytes', 'gauge', 'Heap obtained from the system.'],
   ['go_gc_duration_seconds', 'seconds', 'gauge', 'Garbage collection pauses.'],
   ['go_info', 'count', 'gauge', 'Go version, as a label.'],
+  // reported by the API server, if it is the source
+  [storageLatencyMetric, 'seconds', 'histogram', "Latency of an API server's requests to etcd, by operation."],
+  [storageErrorsMetric, '1/s', 'counter', "An API server's requests to etcd that failed, by operation."],
+  [storageObjectsMetric, 'count', 'gauge', 'Stored objects of the 30 resources that have the most.'],
   // added in etcd 3.6
   ['etcd_debugging_server_alarms', 'count', 'gauge', 'Alarms raised, by type.'],
   ['etcd_server_feature_enabled', 'ratio', 'gauge', 'Feature gates: 1 when enabled.'],

@@ -40,6 +40,10 @@ export const clusterSnapshot = z.object({
   endpoint: z.string().nullable().describe('The endpoint that the watch reads from.'),
   // Snapshots written by earlier etcdscope releases lack this field.
   restrictions: z.array(restriction).default([]),
+  /** The database size and quota of a cluster whose source is the API server. */
+  storage: z
+    .object({ dbSizeBytes: z.number(), quotaBytes: z.number().nullable(), quotaAssumed: z.boolean() })
+    .optional(),
   membership: storedMembership.optional(),
   /** The user's profiles, so that every reader interprets the keys as the collector did. */
   profiles: z.array(profile).readonly().optional(),

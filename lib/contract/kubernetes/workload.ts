@@ -161,7 +161,7 @@ const listOf = z
 export const workloadsQuery = z.object({
   at: atParam.default('now'),
   epoch: z.coerce.number().int().min(1).optional(),
-  kind: listOf.describe('Comma-separated kinds, case-insensitive.'),
+  kind: listOf.describe('Comma-separated kinds, case-insensitive. Nodes are listed only if Node is the only kind.'),
   namespace: listOf.describe('Comma-separated namespaces. A leading minus excludes one.'),
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
   health: listOf.describe('Comma-separated health values.'),

@@ -37,7 +37,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
-  const sizes = sizesOf(members)
+  const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
   const forecast = await quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)
   return {
     name: row.name,

@@ -23,7 +23,8 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const at = position === null ? input.at : position[1]
   const point = await resolveTimedPoint(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
   const { epoch, revision, atMs } = point
-  const tracked = await scope.reader.trackedAt(cluster, epoch, revision, 'workload')
+  const role = input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload'
+  const tracked = await scope.reader.trackedAt(cluster, epoch, revision, role)
   const all = (await withPodRejections(scope.reader, cluster, point, tracked)).map((row) => ({
     row,
     status: shownStatus(row.step.status),

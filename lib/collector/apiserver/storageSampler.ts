@@ -1,0 +1,50 @@
+import type { ClusterSnapshot } from '../../contract'
+import type { SampleInput } from '../../store'
+import { maxSpanMs, samplesBetween } from '../members/metrics/counterRates'
+import { gauge } from '../members/metrics/scrape'
+import type { StorageScrape } from './storageScrape'
+
+/** Converts the scrapes of the API servers behind one address to samples. ADR 0039 explains the design. */
+
+const gib = 1024 ** 3
+/** Each scrape reports the size of an arbitrary etcd member. The largest in this window stands for the fullest one. */
+const sizeWindowMs = 15 * 60_000
+/** The size and the quota use etcd's own metric names, so that the forecast and the database rules apply to them. */
+const databaseLabels = { member: 'etcd' }
+
+type Storage = NonNullable<ClusterSnapshot['storage']>
+
+export function createStorageSampler(configuredQuotaBytes: number | undefined) {
+  /** The latest scrape of each API server process, by its start time. */
+  const previous = new Map<number, StorageScrape>()
+  let recent: readonly { readonly atMs: number; readonly bytes: number }[] = []
+  let largestBytes = 0
+  return (scrape: StorageScrape, version: string | null): { samples: SampleInput[]; storage: Storage | null } => {
+    const { atMs, processStart, sizeBytes } = scrape
+    for (const [start, old] of previous) if (atMs - old.atMs > maxSpanMs) previous.delete(start)
+    // Without a start time, two scrapes may come from different processes, so their counters are not subtracted.
+    const samples = samplesBetween(previous.get(processStart ?? Number.NaN) ?? null, scrape)
+    if (processStart !== null) previous.set(processStart, scrape)
+    if (sizeBytes === null) return { samples, storage: null }
+
+    recent = [...recent.filter((one) => atMs - one.atMs < sizeWindowMs), { atMs, bytes: sizeBytes }]
+    const dbSizeBytes = Math.max(...recent.map(({ bytes }) => bytes))
+    largestBytes = Math.max(largestBytes, sizeBytes)
+    const quotaBytes = configuredQuotaBytes ?? assumedQuotaBytes(version, largestBytes)
+    samples.push(gauge('etcd_mvcc_db_total_size_in_bytes', dbSizeBytes, databaseLabels))
+    // As in etcd, a negative quota tells the rules that no limit applies.
+    samples.push(gauge('etcd_server_quota_backend_bytes', quotaBytes ?? -1, databaseLabels))
+    const quotaAssumed = configuredQuotaBytes === undefined && quotaBytes !== null
+    return { samples, storage: { dbSizeBytes, quotaBytes, quotaAssumed } }
+  }
+}
+
+/**
+ * The API server does not report etcd's quota. This returns the provider's limit, or else etcd's default. etcd stops
+ * growing close to its quota, so a clearly larger database disproves an assumption. The next one is then etcd's
+ * suggested maximum, and after that the quota is unknown.
+ */
+function assumedQuotaBytes(version: string | null, sizeBytes: number): number | null {
+  const usualGib = version?.includes('-eks') ? 8 : version?.includes('-gke') ? 6 : 2
+  return [usualGib * gib, 8 * gib].find((quota) => sizeBytes <= quota * 1.05) ?? null
+}

@@ -1,0 +1,69 @@
+import { apiLimits, createApiClient } from '../../apiserver'
+import type { KubernetesSettings } from '../../config/settings'
+import { apiServerScrapeMs, type Restriction, storageMetricsMessage } from '../../contract'
+import type { Clock } from '../../core/clock'
+import { errorMessage, ScopeError } from '../../core/errors'
+import { FailureLog } from '../../core/failureLog'
+import type { Log } from '../../core/log'
+import type { ClusterRef, StoreWriter } from '../../store'
+import type { ApiView } from './apiView'
+import { createStorageSampler } from './storageSampler'
+import { storageScrape } from './storageScrape'
+
+interface StorageContext {
+  readonly kubernetes: KubernetesSettings
+  /** The configured scrape interval. It applies only if it is longer than `apiServerScrapeMs`. */
+  readonly intervalMs: number
+  readonly cluster: ClusterRef
+  readonly view: Pick<ApiView, 'view' | 'setStorage'>
+  readonly writer: Pick<StoreWriter, 'writeSamples'>
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly log: Log
+}
+
+/** The first scrapes are closer together, because latencies and rates need two scrapes of the same process. */
+const firstDelayMs = 2_000
+
+/** Periodically stores what the API server's metrics say about etcd. History is recorded whether or not this works. */
+export async function watchStorage(context: StorageContext): Promise<void> {
+  const { kubernetes, cluster, view, writer, clock, signal } = context
+  const client = createApiClient({ settings: kubernetes, clock, limits: apiLimits })
+  const sample = createStorageSampler(kubernetes.etcdQuotaBytes)
+  const failureLog = new FailureLog((message, level) => context.log(`${cluster.name}: ${message}`, level))
+  const intervalMs = Math.max(apiServerScrapeMs, context.intervalMs)
+
+  async function scrape(): Promise<void> {
+    const text = await client.metrics(signal).catch((error: unknown) => {
+      if (signal.aborted) return null
+      const restriction = restrictionOf(error)
+      view.setStorage(null, [restriction])
+      throw new ScopeError('UNREACHABLE', restriction.what, { cause: error })
+    })
+    if (text === null) return
+    const atMs = clock.nowMs()
+    const { samples, storage } = sample(storageScrape(text, atMs), view.view()?.version ?? null)
+    const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
+    view.setStorage(storage, storage === null ? [noSize] : [])
+    await writer.writeSamples(cluster, atMs, samples)
+  }
+
+  // The assumed quota depends on the version, which is known after the first contact.
+  while (!signal.aborted && view.view()?.revision == null) await clock.sleep(firstDelayMs / 2, signal)
+  for (let delayMs = firstDelayMs; !signal.aborted; delayMs = Math.min(intervalMs, 2 * delayMs)) {
+    await failureLog.run("failed to store the API server's metrics", scrape)
+    await clock.sleep(delayMs, signal)
+  }
+}
+
+function restrictionOf(error: unknown): Restriction {
+  if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) {
+    return { what: `${storageMetricsMessage}. ${errorMessage(error).replace(/\.$/, '')}`, remedy: null }
+  }
+  return {
+    what: `${storageMetricsMessage}: grant get on the non-resource URL /metrics`,
+    remedy:
+      'kubectl create clusterrole etcdscope-metrics --verb=get --non-resource-url=/metrics && ' +
+      'kubectl create clusterrolebinding etcdscope-metrics --clusterrole=etcdscope-metrics --serviceaccount=NAMESPACE:NAME',
+  }
+}
