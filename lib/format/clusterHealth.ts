@@ -1,6 +1,6 @@
 import { type Cluster, hasLeader } from '../contract/plain'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatSpan, plural } from './units'
+import { formatBytes, formatRoundedDuration, plural } from './units'
 
 /** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
 
@@ -165,17 +165,27 @@ function recordingProblems(cluster: Cluster, nowMs: number): Problem[] {
 export function timeToQuota({ quota }: Cluster, nowMs: number) {
   if (quota.fullAt === null) return null
   const leftMs = Math.max(0, Date.parse(quota.fullAt) - nowMs)
-  return { leftMs, tone: leftMs < quotaCriticalMs ? 'critical' : leftMs < quotaWarnMs ? 'warn' : 'neutral' } as const
+  const tone = leftMs < quotaCriticalMs ? 'critical' : leftMs < quotaWarnMs ? 'warn' : 'neutral'
+  const left = leftMs < 60_000 ? 'less than a minute' : `about ${formatRoundedDuration(leftMs)}`
+  return { leftMs, left, tone } as const
 }
 
-function quotaProblems(cluster: Cluster, nowMs: number): Problem[] {
-  const { dbSizeBytes, quotaBytes, quota, alarms } = cluster
+/** "1.5 GiB of 2 GiB used, /jobs/ is growing fastest, never compacted". Null if the size or quota is unknown. */
+export function formatQuotaUsage(cluster: Cluster): string | null {
+  const { dbSizeBytes, quotaBytes, quota } = cluster
+  if (dbSizeBytes === null || quotaBytes === null) return null
+  return [
+    `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used`,
+    ...(quota.mainPrefix === null ? [] : [`${quota.mainPrefix} is growing fastest`]),
+    ...(wasNeverCompacted(cluster) ? ['never compacted'] : []),
+  ].join(', ')
+}
+
+export function quotaProblems(cluster: Cluster, nowMs: number): Problem[] {
   const forecast = timeToQuota(cluster, nowMs)
-  if (forecast === null || forecast.tone === 'neutral' || dbSizeBytes === null || quotaBytes === null) return []
-  if (alarms.some(({ type }) => type === 'NOSPACE')) return []
-  const left = forecast.leftMs < 60_000 ? 'less than a minute' : `about ${formatSpan(forecast.leftMs)}`
-  const prefix = quota.mainPrefix === null ? '' : `, most writes go to ${quota.mainPrefix}`
-  const detail = `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used${prefix}`
-  const predicate = `reaches its quota in ${left} (${detail})`
-  return [{ tone: forecast.tone, label: `Database full in ${left}`, detail, predicate }]
+  const detail = formatQuotaUsage(cluster)
+  if (forecast === null || forecast.tone === 'neutral' || detail === null) return []
+  if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
+  const { tone, left } = forecast
+  return [{ tone, label: `Database full in ${left}`, detail, predicate: `reaches its quota in ${left} (${detail})` }]
 }

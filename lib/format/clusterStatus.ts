@@ -1,5 +1,5 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
-import { hasFreeSpace, timeToQuota } from './clusterHealth'
+import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units'
 
@@ -15,6 +15,11 @@ export interface QuotaStatus {
 }
 
 export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
+  const { tone, label } = quotaOutlook(cluster, nowMs)
+  return { tone, label: [label, wasNeverCompacted(cluster) ? 'never compacted' : ''].filter(Boolean).join(', ') }
+}
+
+function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = cluster
   if (cluster.alarms.some((alarm) => alarm.type === 'NOSPACE')) {
     const label = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
@@ -22,7 +27,7 @@ export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
   }
   const forecast = timeToQuota(cluster, nowMs)
   if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
-    return { tone: forecast.tone, label: `full in ${formatSpan(forecast.leftMs)} at this rate` }
+    return { tone: forecast.tone, label: `full in ${forecast.left}` }
   }
   if (dbSizeBytes === null) return { tone: 'neutral', label: 'size unknown' }
   if (quotaBytes !== null && cluster.quota.growthBytesPerDay !== null)

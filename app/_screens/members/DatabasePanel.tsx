@@ -4,11 +4,12 @@ import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
-import { formatBytes, formatShare, formatSpan } from '@/app/_client/format'
+import { formatBytes, formatShare } from '@/app/_client/format'
 import { type SteadyCluster, useCluster, useMemberStates, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import { timeToQuota, wasNeverCompacted } from '@/lib/format/clusterHealth'
 import { missingQuotaLabel } from '@/lib/format/clusterStatus'
 import { memberMetrics } from './memberMetrics'
 import { isUnmeasured, maxSeries } from './prepareMemberSeries'
@@ -73,10 +74,14 @@ function QuotaForecast({ cluster: name }: { cluster: string }) {
     dbSizeBytes === null || quotaBytes === null
       ? missingQuotaLabel(cluster)
       : `${formatShare(dbSizeBytes / quotaBytes)} of the quota of ${formatBytes(quotaBytes)}`
-  const full = quota.fullAt === null ? null : `full in ${formatSpan(Date.parse(quota.fullAt) - nowMs)} at this rate`
+  const forecast = timeToQuota(cluster, nowMs)
+  const isWaiting = dbSizeBytes !== null && quotaBytes !== null && quota.growthBytesPerDay === null
+  const full = forecast === null ? (isWaiting ? 'too little data for a forecast' : null) : `full in ${forecast.left}`
+  const growing = quota.mainPrefix === null ? null : `${quota.mainPrefix} is growing fastest`
+  const compaction = wasNeverCompacted(cluster) ? 'never compacted' : null
   const reclaimable =
     quota.reclaimableBytes === null
       ? null
       : `${formatBytes(quota.reclaimableBytes)} can be reclaimed by defragmentation`
-  return <span>{[used, full, reclaimable].filter((part) => part !== null).join(', ')}</span>
+  return <span>{[used, full, growing, compaction, reclaimable].filter((part) => part !== null).join(', ')}</span>
 }

@@ -7,6 +7,8 @@ const quota = 'etcd_server_quota_backend_bytes'
 const quotaSet = compared(latest(quota), '>', number(0))
 const quotaShare = divided(latest(dbSize), quotaSet)
 
+export const quotaFullSummary = '{{ cluster }}: database full in about {{ value }}'
+
 const quotaTexts = {
   description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
   impact: 'At the quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes.',
@@ -86,7 +88,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       ['critical', 4, 10 * minute],
     ],
     {
-      summary: '{{ cluster }}: database full in about {{ value }}',
+      summary: quotaFullSummary,
       meaning:
         'The database will reach its quota soon. The forecast is linear and uses the last 4 hours, or the time since the last defragmentation.',
       ...quotaTexts,

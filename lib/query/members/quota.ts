@@ -1,30 +1,45 @@
 import type { Cluster } from '../../contract'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import { timeOf } from '../common/instant'
-import { prefixOfKey } from '../common/prefixOfKey'
+import { timeOrNull } from '../common/instant'
+import { growingPrefix } from './growingPrefix'
 
-/** Forecasts when the database reaches its quota with a linear fit of recent sizes, and finds the busiest prefix. */
+/** Forecasts when the database reaches its quota with a linear fit of recent sizes. Pages and rules both use it. */
 
 const hourMs = 3_600_000
-const fitWindowMs = 4 * hourMs
-const fitStepMs = 5 * 60_000
+const dayMs = 24 * hourMs
+export const fitWindowMs = 4 * hourMs
+export const fitStepMs = 60_000
 /** A fit over less history is not meaningful. */
-const fitMinimumMs = 20 * 60_000
+const fitMinimumMs = 8 * 60_000
 const fitMinimumPoints = 5
+/** With less history than this, a forecast reaches at most `reachFactor` times as far ahead as its samples reach back. */
+const enoughHistoryMs = 3 * hourMs
+const reachFactor = 24
 /** Forecasts beyond this horizon are discarded. */
-const horizonMs = 365 * 24 * hourMs
-/** The number of recent changes that are sampled to find the busiest prefix. */
-const sampledChanges = 500
-const cacheTtlMs = 30_000
+const horizonMs = 365 * dayMs
+/** Finding the growing prefix reads every key. It is done only if the quota is this near, or half of it is used. */
+const prefixWithinMs = 14 * dayMs
 
 type Forecast = Omit<Cluster['quota'], 'reclaimableBytes'>
+type Points = readonly (readonly [number, number])[]
 
-interface CacheEntry {
-  readonly atMs: number
-  readonly forecast: Promise<Forecast>
+/** Keeps each result per reader, because readers with different permissions get different results. */
+function cacheFor<T>(ttlMs: number) {
+  const caches = new WeakMap<StoreReader, Map<number, { key: string; atMs: number; value: Promise<T> }>>()
+  return (reader: StoreReader, { id }: ClusterRow, key: string, nowMs: number, compute: () => Promise<T>) => {
+    const cache = caches.get(reader) ?? new Map()
+    caches.set(reader, cache)
+    const entry = cache.get(id)
+    if (entry?.key === key && Math.abs(nowMs - entry.atMs) < ttlMs) return entry.value as Promise<T>
+    const value = compute()
+    cache.set(id, { key, atMs: nowMs, value })
+    value.catch(() => cache.delete(id))
+    return value
+  }
 }
 /** Every open tab requests the cluster list each second, but the forecast changes only over minutes. */
-const cache = new WeakMap<StoreReader, Map<string, CacheEntry>>()
+const cachedForecast = cacheFor<Forecast>(30_000)
+const cachedPrefix = cacheFor<string | null>(5 * 60_000)
 
 export function quotaForecast(
   reader: StoreReader,
@@ -32,23 +47,23 @@ export function quotaForecast(
   quotaBytes: number | null,
   nowMs: number,
 ): Promise<Forecast> {
-  const readerCache = cache.get(reader) ?? new Map<string, CacheEntry>()
-  cache.set(reader, readerCache)
-  const id = `${row.id} ${quotaBytes}`
-  const entry = readerCache.get(id)
-  if (entry && Math.abs(nowMs - entry.atMs) < cacheTtlMs) return entry.forecast
-  const forecast = computeForecast(reader, row, quotaBytes, nowMs)
-  readerCache.set(id, { atMs: nowMs, forecast })
-  forecast.catch(() => readerCache.delete(id))
-  return forecast
+  return cachedForecast(reader, row, String(quotaBytes), nowMs, async () => {
+    const points = await recentSizes(reader, row, nowMs)
+    const { bytesPerMs, fullAtMs } = forecastOf(points, quotaBytes, nowMs)
+    const share = quotaBytes ? (points.at(-1)?.[1] ?? 0) / quotaBytes : 0
+    const isNear = share >= 0.5 || (fullAtMs !== null && fullAtMs - nowMs < prefixWithinMs)
+    // Each further 5% of the quota renews the prefix, because another writer may have added it.
+    const prefix = () =>
+      cachedPrefix(reader, row, String(Math.floor(share * 20)), nowMs, () => mainPrefix(reader, row, nowMs))
+    return {
+      growthBytesPerDay: bytesPerMs === null ? null : bytesPerMs * dayMs,
+      fullAt: timeOrNull(fullAtMs),
+      mainPrefix: isNear ? await prefix() : null,
+    }
+  })
 }
 
-async function computeForecast(
-  reader: StoreReader,
-  row: ClusterRow,
-  quotaBytes: number | null,
-  nowMs: number,
-): Promise<Forecast> {
+async function recentSizes(reader: StoreReader, row: ClusterRow, nowMs: number): Promise<Points> {
   const toMs = Math.ceil(nowMs / fitStepMs) * fitStepMs
   const series = await reader.series(row, {
     metric: 'etcd_mvcc_db_total_size_in_bytes',
@@ -57,15 +72,16 @@ async function computeForecast(
     stepMs: fitStepMs,
     agg: 'last',
   })
-  const growth = growthOf(sinceLastShrink(largestPerBucket(series.map((s) => s.points))))
-  return {
-    growthBytesPerDay: growth && growth.bytesPerMs * 24 * hourMs,
-    fullAt: growth && quotaBytes ? fullAt(growth, quotaBytes, nowMs) : null,
-    mainPrefix: await mainPrefix(reader, row),
-  }
+  return sinceLastShrink(largestPerBucket(series.map((s) => s.points)))
 }
 
-type Points = readonly (readonly [number, number])[]
+/** Returns the prefix that grew the most in the period of the forecast. It must explain a tenth of the file's growth. */
+export async function mainPrefix(reader: StoreReader, row: ClusterRow, nowMs: number): Promise<string | null> {
+  const points = await recentSizes(reader, row, nowMs)
+  const [fromMs, before] = points[0] ?? [nowMs - fitWindowMs, 0]
+  const after = points.at(-1)?.[1] ?? 0
+  return growingPrefix(reader, row, { fromMs, nowMs, minBytes: Math.max(1, (after - before) / 10, after / 1000) })
+}
 
 /** The member with the largest file reaches the quota first. */
 function largestPerBucket(series: readonly Points[]): [number, number][] {
@@ -81,7 +97,7 @@ export function sinceLastShrink(points: Points): Points {
 }
 const shrinkRatio = 0.95
 
-export interface Growth {
+interface Growth {
   readonly bytesPerMs: number
   /** The fitted size at `lastMs`. */
   readonly lastBytes: number
@@ -118,20 +134,21 @@ export function growthOf(points: Points): Growth | null {
   return { bytesPerMs, lastBytes: meanV + bytesPerMs * (last[0] - first[0] - meanT), lastMs: last[0] }
 }
 
-export function fullAt(growth: Growth, quotaBytes: number, nowMs: number): string | null {
-  if (growth.lastBytes >= quotaBytes) return timeOf(nowMs)
-  if (growth.bytesPerMs <= 0) return null
-  const atMs = growth.lastMs + (quotaBytes - growth.lastBytes) / growth.bytesPerMs
-  return atMs - nowMs > horizonMs ? null : timeOf(Math.max(atMs, nowMs))
-}
-
-/** Returns the prefix with the most bytes among the newest changes. The cost does not depend on the history's size. */
-export async function mainPrefix(reader: StoreReader, row: ClusterRow): Promise<string | null> {
-  const newest = await reader.changes(row, {}, { order: 'desc', limit: sampledChanges, after: null })
-  const bytes = new Map<string, number>()
-  for (const change of newest) {
-    const prefix = prefixOfKey(change.key)
-    bytes.set(prefix, (bytes.get(prefix) ?? 0) + change.valueBytes + change.key.length)
-  }
-  return [...bytes].sort((a, b) => b[1] - a[1])[0]?.[0] ?? null
+/** Both values are null while there is too little history. `fullAtMs` is also null if the quota is not in sight. */
+export function forecastOf(
+  points: Points,
+  quotaBytes: number | null,
+  nowMs: number,
+): { bytesPerMs: number | null; fullAtMs: number | null } {
+  const unknown = { bytesPerMs: null, fullAtMs: null }
+  const overall = growthOf(points)
+  if (overall === null) return unknown
+  // A burst at the start, such as a cluster being set up, is not a trend. The later samples must confirm the rate.
+  const later = growthOf(points.slice(Math.floor(points.length / 3)))
+  const { bytesPerMs, lastBytes, lastMs } = later !== null && later.bytesPerMs < overall.bytesPerMs ? later : overall
+  if (quotaBytes && lastBytes >= quotaBytes) return { bytesPerMs, fullAtMs: nowMs }
+  const atMs = quotaBytes && bytesPerMs > 0 ? lastMs + (quotaBytes - lastBytes) / bytesPerMs : Number.POSITIVE_INFINITY
+  const historyMs = lastMs - (points[0]?.[0] ?? lastMs)
+  if (historyMs < enoughHistoryMs && atMs - nowMs > historyMs * reachFactor) return unknown
+  return { bytesPerMs, fullAtMs: atMs - nowMs > horizonMs ? null : Math.round(Math.max(atMs, nowMs)) }
 }

@@ -680,7 +680,7 @@ describe('built-in rules', () => {
 
   test('etcdQuotaFullSoon uses only the growth since the last defragmentation', async () => {
     const size = (m: number) => (m < faultMinute ? 7 * gib : gib + ((m - faultMinute) * gib) / 20)
-    expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 60', 'warning 80'])
+    expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 48', 'warning 68'])
   })
 
   test('a crash-looping leader counts as churn, although a restart explains each change', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { growthOf } from '@/lib/query/members/quota'
+import { forecastOf, growthOf } from '@/lib/query/members/quota'
 
 const minute = 60_000
 const mib = 1024 * 1024
@@ -15,4 +15,19 @@ test.each([
 ])('detects whether there is growth in a database %s', (_what, at, grows) => {
   const growth = growthOf(sizes(at))
   expect((growth?.bytesPerMs ?? 0) > 0).toBe(grows)
+})
+
+const quota = 2048 * mib
+const forecastAfter = (minutes: number, at: (minutes: number) => number) =>
+  forecastOf(sizes(at).slice(0, minutes + 1), quota, minutes * minute)
+
+test('does not extrapolate the first minutes of a cluster to days', () => {
+  const setUp = (m: number) => 1 + Math.min(m, 15) * 0.45 + m * 0.045
+  expect(forecastAfter(22, setUp)).toEqual({ bytesPerMs: null, fullAtMs: null })
+  // After four hours, only the steady 0.045 MiB per minute counts.
+  expect(forecastAfter(240, setUp).fullAtMs).toBeCloseTo(((2048 - 1 - 15 * 0.45) / 0.045) * minute, -3)
+})
+
+test('forecasts after ten minutes if the quota is an hour away', () => {
+  expect(forecastAfter(10, (m) => 1348 + 10 * m).fullAtMs).toBe(70 * minute)
 })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { activity } from '@/lib/query/changes/activity'
 import type { Scope } from '@/lib/query/common/scope'
 import { pointLimit, timeGrid } from '@/lib/query/common/timeGrid'
-import { fullAt, growthOf, sinceLastShrink } from '@/lib/query/members/quota'
+import { forecastOf, growthOf, sinceLastShrink } from '@/lib/query/members/quota'
 import { onGrid, series } from '@/lib/query/members/series'
 import { upSeries } from '@/lib/query/members/upSeries'
 import { topWriters } from '@/lib/query/record/topWriters'
@@ -198,7 +198,7 @@ describe('the quota forecast', () => {
   it('fits linear growth and predicts when the quota is reached', () => {
     const growth = growthOf(line(1_000, 10, 60))
     expect(growth?.bytesPerMs).toBeCloseTo(10 / 60_000, 9)
-    expect(growth && fullAt(growth, 2_200, 3_600_000)).toBe(new Date(7_200_000).toISOString())
+    expect(forecastOf(line(1_000, 10, 60), 2_200, 3_600_000).fullAtMs).toBe(7_200_000)
   })
   it('ignores the samples before the file last shrank', () => {
     const before = line(5_000, 10, 60)
@@ -213,9 +213,7 @@ describe('the quota forecast', () => {
     expect(growthOf(points)).toBeNull()
   })
   it('returns no date for a shrinking database or beyond the horizon', () => {
-    const shrinking = growthOf(line(1_000, -1, 60))
-    expect(shrinking && fullAt(shrinking, 5_000, 0)).toBeNull()
-    const slow = growthOf(line(1_000, 0.001, 60))
-    expect(slow && fullAt(slow, 1e12, 0)).toBeNull()
+    expect(forecastOf(line(1_000, -1, 240), 5_000, 0).fullAtMs).toBeNull()
+    expect(forecastOf(line(1_000, 0.001, 240), 1e12, 0).fullAtMs).toBeNull()
   })
 })

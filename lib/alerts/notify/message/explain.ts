@@ -1,6 +1,6 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
 import { classificationOf } from '../../../contract/clusters/leaderTransition'
-import { wasNeverCompacted } from '../../../format/clusterHealth'
+import { formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
 import { formatBytes } from '../../../format/units'
 import { causesOf } from '../../../query/incidents/elections/causesOf'
 import { mainPrefix } from '../../../query/members/quota'
@@ -82,15 +82,19 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }
 
-async function databaseUsage({ reader, row, cluster }: ExplainInput): Promise<string | null> {
-  const { dbSizeBytes, quotaBytes, quota } = cluster
-  if (dbSizeBytes === null || quotaBytes === null) return null
-  // Read the prefix again. The prefix that the forecast cached can predate the writes that filled the database.
-  const prefix = await mainPrefix(reader, row)
+/** Gives the forecast in the words of the overview, or the usage if the quota is not near. */
+async function databaseUsage({ reader, row, cluster, nowMs }: ExplainInput): Promise<string | null> {
+  const { quota } = cluster
+  // The cached forecast has no prefix yet if the database filled up within seconds.
+  const current = {
+    ...cluster,
+    quota: { ...quota, mainPrefix: quota.mainPrefix ?? (await mainPrefix(reader, row, nowMs)) },
+  }
+  const usage = formatQuotaUsage(current)
+  if (usage === null) return null
+  const [forecast] = quotaProblems(current, nowMs)
   return [
-    `Database: ${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used.`,
-    ...(prefix === null ? [] : [`The busiest prefix is ${prefix}.`]),
-    ...(wasNeverCompacted(cluster) ? ['The history has never been compacted.'] : []),
+    `${forecast === undefined ? `Database: ${usage}` : formatHealth(forecast)}.`,
     ...(quota.reclaimableBytes ? [`Defragmentation would reclaim ${formatBytes(quota.reclaimableBytes)}.`] : []),
   ].join(' ')
 }

@@ -1,10 +1,11 @@
 import type { Cluster } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
-import { clusterHealth, clusterProblems, formatHealth } from '../../../format/clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
+import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
 import type { NotifiedAlert } from '../notification'
@@ -43,17 +44,22 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const rule = (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
     const row = await clusterOf(scope, cluster.name)
     if (rule === undefined) return null
+    // The cause or the forecast may have changed since the rule was evaluated, and the summary must agree with the text.
+    const summarized = (text: string) => {
+      const summary = `${cluster.name}: ${text}`
+      return { summary, annotations: { ...alert.annotations, summary } }
+    }
     if (alert.labels.incident === undefined) {
       const surroundings = await explain({ reader, row, cluster, rule, alert, nowMs })
-      return surroundings === null ? null : { surroundings }
+      const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
+      return surroundings === null
+        ? null
+        : { surroundings, ...(forecast && summarized(`database full in ${forecast.left}`)) }
     }
     const incident = await incidentText(reader, row, alert.labels.incident, nowMs)
     if (incident === null) return null
     const { title, text: surroundings } = incident
-    // The cause may have changed since the rule was evaluated, and the summary must agree with the text.
-    if (rule.annotations.summary !== incidentSummary) return { surroundings }
-    const summary = `${cluster.name}: ${title}`
-    return { surroundings, summary, annotations: { ...alert.annotations, summary } }
+    return { surroundings, ...(rule.annotations.summary === incidentSummary && summarized(title)) }
   }
   return async (alert) => {
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
@@ -64,14 +70,17 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster)) : null
     return {
       ...alert,
-      health: healthLine(cluster, nowMs),
+      health: healthLine(cluster, nowMs, explanation?.surroundings ?? ''),
       ...explanation,
     }
   }
 }
 
 /** The line includes its time, because a receiver that was down gets the notification later. */
-function healthLine(cluster: Cluster, nowMs: number): string {
+function healthLine(current: Cluster, nowMs: number, surroundings: string): string {
+  // A forecast that the next line gives is not repeated.
+  const isRepeated = quotaProblems(current, nowMs).some(({ label }) => surroundings.includes(label))
+  const cluster = isRepeated ? { ...current, quota: { ...current.quota, fullAt: null } } : current
   const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
   return `Current health (${utcTime(nowMs)}): ${findings.map(formatHealth).join('. ')}.`
 }

@@ -13,7 +13,7 @@ import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
 import { FailureLog } from '@/lib/core/failureLog'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
-import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakes/fakeReader'
+import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '@/tests/support/fakes/fakeReader'
 import { fakeChannel, minuteMs } from './notifyFixture'
 
 const now = '2026-03-01T03:00:00.000Z'
@@ -165,9 +165,40 @@ describe('a notification', () => {
     expect(parts[1]).toContain('m2 is full')
   })
 
-  it('explains a database alert with size, quota and prefix instead of a leader change', async () => {
+  /** The file has grown by 1 MiB per minute. Pods are overwritten most, but only the reports add up. */
+  function growingRecord(compactRevision: string) {
+    const record = recordOf({ compactRevision })
+    const points = Array.from({ length: 21 }, (_, m) => [nowMs + (m - 20) * minuteMs, (40 + m) * mib] as const)
+    record.clusters = record.clusters.map((row) => ({ ...row, epochs: [epochRow({ storedRevision: 3n })] }))
+    record.series = [{ labels: {}, points }]
+    record.rows = [
+      changeRow('/registry/pods/shop/web', 1, { resource: 'pods', valueBytes: mib }),
+      changeRow('/reports/daily/1', 2, { resource: '/reports', valueBytes: 8 * mib, atMs: nowMs - minuteMs }),
+      changeRow('/registry/pods/shop/web', 3, { resource: 'pods', valueBytes: mib, atMs: nowMs }),
+    ]
+    record.ledger = [{ label: 'pods', changes: 12, bytes: 12 * mib, meaningless: 0 }]
+    return record
+  }
+
+  it.each([
+    ['the prefix whose keys grow', '2', '/reports/ is growing fastest'],
+    ['the most written prefix if nothing is compacted', '0', '/registry/pods/ is growing fastest, never compacted'],
+  ])('gives the forecast once, with %s', async (_what, compactRevision, cause) => {
+    const sent = await withContext({ rule: 'etcdExcessiveDatabaseGrowth' }, growingRecord(compactRevision))
+    expect(sent.surroundings).toBe(
+      `Database full in about 4 min: 60 MiB of 64 MiB used, ${cause}. Defragmentation would reclaim 10 MiB.`,
+    )
+    expect(sent.health).not.toContain('Database full')
+  })
+
+  it('gives the same time in the summary of a forecast alert as in its text', async () => {
+    const stale = { rule: 'etcdQuotaFullSoon', summary: 'prod: database full in about 14 min' }
+    expect((await withContext(stale, growingRecord('2'))).summary).toBe('prod: database full in about 4 min')
+  })
+
+  it('names no prefix if none explains the growth', async () => {
     expect((await withContext({ rule: 'etcdExcessiveDatabaseGrowth' })).surroundings).toBe(
-      'Database: 60 MiB of 64 MiB used. The busiest prefix is /reports/daily/. The history has never been compacted. Defragmentation would reclaim 10 MiB.',
+      'Database: 60 MiB of 64 MiB used, never compacted. Defragmentation would reclaim 10 MiB.',
     )
   })
 

@@ -208,7 +208,7 @@ const cases: readonly Case[] = [
       },
     },
     tone: 'critical',
-    sentence: 'Database full in about 17 min: 1.5 GiB of 2 GiB used, most writes go to /jobs/',
+    sentence: 'Database full in about 17 min: 1.5 GiB of 2 GiB used, /jobs/ is growing fastest',
   },
 ]
 

@@ -190,7 +190,7 @@ describe('overview headline', () => {
       'quota near',
       [
         cluster({
-          quota: { fullAt: iso(now + 9.5 * DAY), growthBytesPerDay: 1, mainPrefix: null, reclaimableBytes: null },
+          quota: { fullAt: iso(now + 9.2 * DAY), growthBytesPerDay: 1, mainPrefix: null, reclaimableBytes: null },
         }),
       ],
       [],
@@ -250,7 +250,7 @@ it.each<[string, Partial<Cluster>, string, string]>([
     'soon',
     { quota: { fullAt: iso(now + 9 * DAY), growthBytesPerDay: 1, mainPrefix: null, reclaimableBytes: null } },
     'warn',
-    'full in 9 days at this rate',
+    'full in about 9 days',
   ],
   [
     'far',
@@ -258,6 +258,7 @@ it.each<[string, Partial<Cluster>, string, string]>([
     'neutral',
     'not full within 90 days',
   ],
+  ['no compaction', { compactRevision: '0' }, 'neutral', '512 MiB in use, never compacted'],
   ['no forecast', {}, 'neutral', '512 MiB in use'],
   [
     'alarm',

@@ -1,0 +1,49 @@
+import { ScopeError } from '../../core/errors'
+import type { ClusterRow, StoreReader } from '../../store/store'
+import { textOfBytes } from '../common/keyBytes'
+import { prefixOfKey } from '../common/prefixOfKey'
+import { snapshotOf } from '../common/recordedSnapshot'
+
+interface Period {
+  readonly fromMs: number
+  readonly nowMs: number
+  /** A prefix that added fewer bytes does not explain the growth of the file, and is not named. */
+  readonly minBytes: number
+}
+
+/**
+ * Returns the prefix that added the most to the database in a period, or null if none explains the growth. Compaction
+ * frees overwritten values, so the growth of live keys counts first. Without compaction, every write stays in the file.
+ */
+export async function growingPrefix(reader: StoreReader, row: ClusterRow, period: Period): Promise<string | null> {
+  try {
+    const resource = await growingResource(reader, row, period)
+    if (resource === null) return null
+    const [newest] = await reader.changes(row, { resources: [resource] }, { order: 'desc', limit: 1, after: null })
+    if (newest === undefined) return null
+    const key = textOfBytes(newest.key) ?? ''
+    const at = key.indexOf(`${resource}/`)
+    // The path of some resources differs from their name: Nodes are stored under /registry/minions/.
+    return at === -1 ? prefixOfKey(newest.key) : key.slice(0, at + resource.length + 1)
+  } catch (error) {
+    // A caller who is limited to some namespaces may not read totals of the whole cluster.
+    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
+    throw error
+  }
+}
+
+async function growingResource(reader: StoreReader, row: ClusterRow, { fromMs, nowMs, minBytes }: Period) {
+  const current = row.epochs.at(-1)
+  if (current === undefined) return null
+  const { epoch, firstRevision, storedRevision: to } = current
+  const from = (await reader.revisionAt(row, epoch, fromMs)) ?? firstRevision ?? to
+  const compacted = snapshotOf(row, nowMs)?.document.compactRevision ?? null
+  if (compacted === null || BigInt(compacted) > from) {
+    const [live] = (await reader.growth(row, { by: 'resource', epoch, from, to }))
+      .map(({ label, bytes, bytesBefore }) => ({ label, bytes: bytes - bytesBefore }))
+      .sort((a, b) => b.bytes - a.bytes)
+    if (live !== undefined && live.bytes >= minBytes) return live.label || null
+  }
+  const [written] = await reader.ledger(row, { by: 'resource', fromMs, toMs: nowMs, limit: 1 })
+  return written !== undefined && written.bytes >= minBytes ? written.label || null : null
+}
