@@ -12,6 +12,7 @@ import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
 import { FailureLog } from '@/lib/core/failureLog'
+import type { ChangeFilter } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '@/tests/support/fakes/fakeReader'
 import { fakeChannel, minuteMs } from './notifyFixture'
@@ -113,8 +114,10 @@ function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf()
   const rules = [{ id: 'r1', name: churn.name, source: 'database' as const, document: churn, updatedMs: 0 }]
   const leaderChanges = async (_cluster: unknown, fromMs: number, toMs: number) =>
     record.leaderChanges.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
+  const changes = async (_cluster: unknown, { resources }: ChangeFilter) =>
+    record.rows.filter(({ resource }) => resources?.includes(resource ?? '') ?? true).toReversed()
   return contextAt(
-    { ...fakeReader(record), leaderChanges, alertRules: async () => rules },
+    { ...fakeReader(record), changes, leaderChanges, alertRules: async () => rules },
     nowMs,
     new FailureLog((line) => logged.push(line)),
   )({ ...alert, ...overrides })
