@@ -19,7 +19,7 @@ FROM gcr.io/distroless/nodejs24-debian13:nonroot
 WORKDIR /app
 COPY --from=build /app .
 COPY --from=build --chown=65532:65532 /data /data
-ENV NODE_ENV=production HOST=0.0.0.0 PORT=4380 DATABASE_URL=file:/data/etcdscope.db
+ENV NODE_ENV=production HOST=:: PORT=4380 DATABASE_URL=file:/data/etcdscope.db
 # With PostgreSQL, generated keys are stored below this directory.
 ENV XDG_DATA_HOME=/data
 USER 65532:65532

@@ -22,11 +22,12 @@ export function createForwardedHeaders({
   const identityHeaderNames = new Set(identityHeaders.map((name) => name.toLowerCase()))
   return (request) => {
     const { headers } = request
-    const peer = request.socket.remoteAddress ?? ''
+    // A socket that listens on `::` reports an IPv4 client as an IPv4-mapped IPv6 address.
+    const peer = (request.socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/, '')
     const isFromProxy = isTrusted(peer, 0)
     if (!isFromProxy && !hasWarned && headers['x-forwarded-for'] !== undefined) {
       hasWarned = true
-      onUntrustedProxy(peer.replace(/^::ffff:/, ''))
+      onUntrustedProxy(peer)
     }
     const client = isFromProxy ? proxyaddr(request, isTrusted) : peer
     const host = isFromProxy ? firstOf(headers['x-forwarded-host']) : undefined

@@ -3,10 +3,11 @@ import { ScopeError } from '../core/errors'
 
 /** The number of consecutive ports to try if the default port is taken. */
 const portsToTry = 20
+const noIpv6Codes = ['EAFNOSUPPORT', 'EADDRNOTAVAIL', 'EPROTONOSUPPORT']
 
 /**
  * Starts listening and returns the port. If a configured port is taken, startup fails. If the default port is taken,
- * the next free one is used.
+ * the next free one is used. The host `::` accepts both IPv6 and IPv4, or only IPv4 on a machine without IPv6.
  */
 export async function listen(
   server: Server,
@@ -19,6 +20,9 @@ export async function listen(
       return await listenOn(server, address.host, address.port + offset)
     } catch (error) {
       failure = error
+      if (address.host === '::' && noIpv6Codes.includes(codeOf(error))) {
+        return listen(server, { ...address, host: '0.0.0.0' })
+      }
       if (codeOf(error) !== 'EADDRINUSE') break
     }
   }

@@ -68,7 +68,7 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Permissions for the apiserver source.
+# Permissions. All except podLogNamespaces apply only to the apiserver source.
 rbac:
   create: true
   # Secret values are never stored. If this is false, changes to Secrets are not recorded either.
@@ -77,6 +77,8 @@ rbac:
   extraApiGroups: []
   # Binds this ClusterRole, such as `view`, instead of creating roles.
   existingClusterRole: ""
+  # Allows reading the log of every Pod in these namespaces, such as [kube-system] for etcd's log.
+  podLogNamespaces: []
 
 service:
   type: ClusterIP

@@ -15,7 +15,7 @@ resources:
 configMapGenerator:
   - name: etcdscope
     literals:
-      - HOST=0.0.0.0
+      - "HOST=::"
       - DATABASE_URL=file:/data/etcdscope.db
       - ETCDSCOPE_CLUSTER=kubernetes
       - ETCDSCOPE_IN_CLUSTER=1

@@ -61,9 +61,11 @@ export function grafanaDashboard(exposed: readonly Family[]): object {
           label: 'Cluster',
           type: 'query',
           datasource,
-          query: { query: 'label_values(etcdscope_members, cluster)', refId: 'clusters' },
+          // Unlike most metrics, this one is also exposed for a cluster whose collector has stopped.
+          query: { query: 'label_values(etcdscope_collector_state, cluster)', refId: 'clusters' },
           refresh: 2,
           includeAll: true,
+          allValue: '.*',
           multi: true,
           current: { text: 'All', value: '$__all' },
         },

@@ -148,8 +148,25 @@ it('records nothing after the last cluster is retired', async () => {
   expect(parse(await configTextOf({ cluster: { source: 'none' }, config: { clusters: [] } })).clusters).toEqual([])
 })
 
+it('allows reading Pod logs only in the listed namespaces, also with the etcd source', async () => {
+  expect(JSON.stringify(await renderChart())).not.toContain('pods/log')
+  const manifests = await renderChart({ cluster: etcd, rbac: { podLogNamespaces: ['kube-system'] } })
+  const metadata = { name: 'etcdscope:etcdscope:logs', namespace: 'kube-system' }
+  expect(manifests.filter(({ kind }) => kind.includes('Role'))).toMatchObject([
+    {
+      kind: 'Role',
+      metadata,
+      rules: [
+        { resources: ['pods'], verbs: ['list'] },
+        { resources: ['pods/log'], verbs: ['get'] },
+      ],
+    },
+    { kind: 'RoleBinding', metadata, roleRef: { name: metadata.name }, subjects: [{ namespace: 'etcdscope' }] },
+  ])
+})
+
 it('lets env replace a variable of the chart', async () => {
-  const env = [{ name: 'HOST', value: '::' }]
+  const env = [{ name: 'HOST', value: '0.0.0.0' }]
   const rendered = templateOf(await renderChart({ env }))?.spec?.containers[0]?.env
   expect(rendered?.filter(({ name }) => name === 'HOST')).toEqual(env)
 })

@@ -66,7 +66,7 @@ describe('the manifests', () => {
     const env = find<V1ConfigMap>(await renderManifests(`${deploy}/example`), 'ConfigMap').data ?? {}
     const settings = loadSettings({ ...env, ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') }, { cwd: folder })
     expect(settings).toMatchObject({
-      host: '0.0.0.0',
+      host: '::',
       databaseUrl: 'file:/data/etcdscope.db',
       externalUrls: ['https://etcdscope.example'],
       access: { signIn: true },
@@ -152,6 +152,7 @@ describe('the ClusterRole', () => {
       const parts = listed.split('/')
       return !isAllowed(role, 'watch', parts[1] === 'apis' ? (parts[2] ?? '') : '', parts.at(-1) ?? '')
     })
+    expect(isAllowed(role, 'watch', 'storagemigration.k8s.io', 'storageversionmigrations')).toBe(true)
     expect(denied).toEqual([
       // This resource cannot be watched.
       '/api/v1/componentstatuses',

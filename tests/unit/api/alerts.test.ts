@@ -388,3 +388,11 @@ it('includes a Grafana panel or annotation for each metric family on /metrics', 
   expect(names.length).toBeGreaterThan(10)
   for (const name of names) expect(shown).toContain(name)
 })
+
+it("offers a cluster in Grafana's variable even if its collector has stopped", async () => {
+  const { templating } = await (await callRoute('grafanaDashboard')).json()
+  expect(templating.list.find(({ name }) => name === 'cluster')).toMatchObject({
+    query: { query: 'label_values(etcdscope_collector_state, cluster)' },
+    allValue: '.*',
+  })
+})

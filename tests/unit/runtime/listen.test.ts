@@ -31,6 +31,18 @@ describe('listen', () => {
     )
   })
 
+  it('falls back from :: to 0.0.0.0 on a machine without IPv6', async () => {
+    const ipv4Only = server()
+    const [hosts, listenOn] = [[] as string[], ipv4Only.listen.bind(ipv4Only)]
+    ipv4Only.listen = (options, done) => {
+      hosts.push(options.host)
+      if (options.host !== '::') return listenOn({ ...options, host }, done)
+      ipv4Only.emit('error', Object.assign(new Error('address family not supported'), { code: 'EAFNOSUPPORT' }))
+    }
+    expect(await listen(ipv4Only, { host: '::', port: 0, portGiven: true })).toBeGreaterThan(0)
+    expect(hosts).toEqual(['::', '0.0.0.0'])
+  })
+
   it('fails if the host is not an address of this machine', async () => {
     await expect(listen(server(), { host: '192.0.2.1', port: 0, portGiven: true })).rejects.toThrow(
       'HOST 192.0.2.1 is not an address of this machine.',

@@ -1,6 +1,6 @@
 {{- define "etcdscope.env" -}}
 - name: HOST
-  value: 0.0.0.0
+  value: "::"
 - name: ETCDSCOPE_CONFIG
   value: /config/etcdscope.yaml
 {{- if .Values.postgresql.existingSecret }}

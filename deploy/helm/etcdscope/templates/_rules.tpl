@@ -42,6 +42,7 @@
     - resource.k8s.io
     - scheduling.k8s.io
     - storage.k8s.io
+    - storagemigration.k8s.io
     {{- range .Values.rbac.extraApiGroups }}
     - {{ quote . }}
     {{- end }}

@@ -24,6 +24,9 @@ rules:
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
+  # The API server's metrics contain the size and the latency of etcd.
+  - nonResourceURLs: [/metrics]
+    verbs: [get]
   {{- end }}
 {{- end }}
 ---

@@ -49,5 +49,6 @@ patches:
             - resource.k8s.io
             - scheduling.k8s.io
             - storage.k8s.io
+            - storagemigration.k8s.io
           resources: ['*']
           verbs: [list, watch]
