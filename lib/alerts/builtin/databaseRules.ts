@@ -21,6 +21,7 @@ const quotaTexts = {
     'Compact the history, then defragment one member at a time, the leader last. Compaction alone does not shrink the file.',
     'If the data is needed, raise `--quota-backend-bytes` on every member.',
     'If NOSPACE was raised, run `etcdctl alarm disarm`.',
+    'If the source is the API server, the quota is assumed until you set `kubernetes.etcdQuota`.',
   ],
 }
 

@@ -1,4 +1,5 @@
 import type { AlertRuleInput, Runbook } from '../../contract'
+import { apiServerRules } from './apiServerRules'
 import { applicationRules } from './applicationRules'
 import { auditRules } from './auditRules'
 import type { BuiltInRule } from './build'
@@ -17,6 +18,7 @@ export const builtInTopics: Readonly<Record<string, readonly BuiltInRule[]>> = {
   Leadership: leaderRules,
   Performance: performanceRules,
   Database: databaseRules,
+  'API server storage': apiServerRules,
   Certificates: certificateRules,
   Recording: recordingRules,
   Applications: applicationRules,

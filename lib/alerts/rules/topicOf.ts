@@ -6,7 +6,7 @@ import { expressionOf } from './expressionOf'
 const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['keys', /application-/],
   ['leadership', /leader.changes/],
-  ['database', /quota|db_total_size|alarm|backup/],
+  ['database', /quota|db_total_size|storage_objects|alarm|backup/],
   ['recording', /recording.lag|source.reachable|gap-revisions/],
   ['certificates', /certificate/],
   ['keys', /^(workload|problem|rollout|deletion|writers?|node|secrets?|outside|rbac|requests|sessions)-/],

@@ -107,6 +107,12 @@ function snapshotsAt(record: FakeHistory, minutes: readonly number[]) {
   })
 }
 
+/** The API server sends 100 requests to etcd every 15 seconds. */
+function storageErrors(record: FakeHistory, perSecond: (m: number) => number) {
+  record.histogram('etcd_request_duration_seconds', { operation: 'update' }, [1], always(0))
+  record.counter('etcd_request_errors_total', { operation: 'update' }, perSecond)
+}
+
 interface Case {
   readonly fires: (record: FakeHistory) => void
   /** The expected firings as `severity minute`, in chronological order. */
@@ -396,6 +402,21 @@ const cases: Readonly<Record<string, Case>> = {
       replicas(r, ['kube-controller-manager'])
       replicas(r, ['keda-operator', 'argocd-controller'], 'apart')
     },
+  },
+  StorageRequestsSlow: {
+    fires: (r) => r.histogram('etcd_request_duration_seconds', { operation: 'update' }, [0.1, 1, 2], after(2, 0)),
+    at: ['warning 41'],
+    silent: (r) => r.histogram('etcd_request_duration_seconds', { operation: 'list' }, [0.1, 1, 2], after(2, 0)),
+  },
+  StorageRequestsFailing: {
+    fires: (r) => storageErrors(r, after(3, 0)),
+    at: ['critical 36'],
+    silent: (r) => storageErrors(r, during(6, 0, faultMinute + 1)),
+  },
+  TooManyObjects: {
+    fires: (r) => r.gauge('apiserver_storage_objects', { resource: 'jobs.batch' }, from(250_000, 10)),
+    at: ['warning 45'],
+    silent: (r) => r.gauge('apiserver_storage_objects', { resource: 'pods' }, from(150_000, 10)),
   },
   NodeNotReady: {
     fires: (r) =>

@@ -1,0 +1,66 @@
+import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from '../../contract'
+import {
+  aggregated,
+  type BuiltInRule,
+  both,
+  compared,
+  divided,
+  expression,
+  latest,
+  minute,
+  number,
+  rate,
+  rule,
+} from './build'
+
+/** Rules for clusters whose source is the API server. The database rules apply to those clusters too. */
+
+const total = (metric: string, windowMs: number) => aggregated('sum', rate(metric, windowMs))
+/** Without this condition, one burst of errors would stay in the five-minute rate for the whole pending period. */
+const stillFailing = compared(total(storageErrorsMetric, 2 * minute), '>', number(0))
+const failedShare = divided(total(storageErrorsMetric, 5 * minute), total(storageLatencyMetric, 5 * minute))
+
+const contactProvider = 'If the load is normal, contact the provider or the team that runs the control plane.'
+
+export const apiServerRules: readonly BuiltInRule[] = [
+  rule(
+    'StorageRequestsSlow',
+    expression({
+      op: 'quantile',
+      quantile: 0.99,
+      metric: storageLatencyMetric,
+      where: [{ name: 'operation', op: '!~', value: 'list.*' }],
+      windowMs: 5 * minute,
+      by: [],
+    }),
+    '>',
+    [['warning', 1, 10 * minute]],
+    {
+      summary: "{{ cluster }}: p99 latency of the API server's requests to etcd is {{ value }}",
+      description: 'etcd responds slowly to reads and writes of single objects.',
+      meaning: "The API server's requests to etcd are slow. Lists are ignored, because large ones are always slow.",
+      impact: 'Controllers and kubectl slow down. A controller that cannot renew its Lease in time restarts.',
+      diagnosis: ['Open Metrics to see which operations are slow, and Revisions to see which client writes the most.'],
+      mitigation: ['Throttle or stop the client that causes the load.', contactProvider],
+    },
+  ),
+  rule('StorageRequestsFailing', expression(both(failedShare, stillFailing)), '>', [['critical', 0.05, 5 * minute]], {
+    summary: "{{ cluster }}: {{ value }} of the API server's requests to etcd are failing",
+    description: 'etcd is unavailable, overloaded or full.',
+    meaning: "Many of the API server's requests to etcd end with an error or a timeout.",
+    impact: 'Requests to the API server fail, and controllers cannot make changes.',
+    diagnosis: [
+      'Open Metrics. If only `create` and `update` fail, compare the database size with the quota.',
+      'Run `kubectl get --raw /readyz/etcd`.',
+    ],
+    mitigation: ['If the database is full, delete objects that are not needed.', contactProvider],
+  }),
+  rule('TooManyObjects', expression(latest(storageObjectsMetric)), '>', [['warning', 200_000, 15 * minute]], {
+    summary: '{{ cluster }}: etcd stores {{ value }} {{ labels.resource }}',
+    description: 'So many objects fill the database and make each list request expensive.',
+    meaning: 'One resource has very many objects. Usually, a controller creates them and nothing deletes them.',
+    impact: 'The database grows toward its quota, and a list request can exhaust the memory of the API server.',
+    diagnosis: ['Open Metrics to see when the growth began, and History to see which client creates the objects.'],
+    mitigation: ['Stop the client, and delete the objects in batches. A ResourceQuota can limit their number.'],
+  }),
+]
