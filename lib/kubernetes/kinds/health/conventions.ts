@@ -24,11 +24,12 @@ export function generationOf(value: unknown): number | null {
 /** Status fields with these names are skipped. They describe earlier operations, which can have failed without harm. */
 const pastFields = /^(last|previous|desired|operationState)|history/i
 
+const entriesOf = (status: JsonObject, names = /./) =>
+  Object.keys(status).flatMap((name) => (names.test(name) && !pastFields.test(name) ? objectsAt(status, name) : []))
+
 /** Includes the conditions of list entries in the status, such as a route's parents. */
 export function statusConditions(status: JsonObject): StatusCondition[] {
-  const nested = Object.keys(status).flatMap((name) => (pastFields.test(name) ? [] : objectsAt(status, name)))
-  const parents = [status, ...nested]
-  const all = parents.flatMap((parent) => objectsAt(parent, 'conditions'))
+  const all = [status, ...entriesOf(status)].flatMap((parent) => objectsAt(parent, 'conditions'))
   return all.map((one) => ({
     type: textAt(one, 'type') ?? '',
     // Argo CD's conditions have no status. They apply while they are listed.
@@ -52,7 +53,10 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
     if (ofReason === 'Suspended' || ofReason === 'Progressing') return ofReason
     return status === 'False' ? 'Degraded' : ofReason === 'Degraded' ? 'Degraded' : 'Progressing'
   }
+  // Ansible operators set this while they reconcile, so it does not show that they succeeded.
+  if (type === 'Running' && reason === 'Running') return null
   const ofType = healthFromKeywords(type)
+  if (type === 'Progressing' && status === 'Unknown' && reason === '') return 'Progressing'
   if (status !== 'True')
     return status === 'False' && ofReason === 'Degraded' && ofType !== 'Degraded' && !transitionalReasons.test(reason)
       ? 'Degraded'
@@ -67,17 +71,28 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
 const isPendingStep = ({ type, status, reason }: StatusCondition) =>
   status !== 'True' && healthFromKeywords(reason) === 'Progressing' && healthFromKeywords(type) !== 'Degraded'
 
+/** A component that is not ready can be optional, so a summary condition outweighs it. An unhealthy one always counts. */
+const isUnwellComponent = ({ type, status, reason }: StatusCondition, isReady: boolean) =>
+  status === 'False' &&
+  (isReady ? /[a-z]Healthy$/ : /[a-z](Healthy|Ready|Available)$/).test(type) &&
+  healthFromKeywords(type) === 'Healthy' &&
+  !/Disabled|Not(Enabled|Configured|Required|Requested|Applicable)/.test(reason)
+
 const phaseFields = /^(phase|state|status|health|\w+(Phase|State|Status))$/
-const errorFields = /^(error|failure)(Message|Reason|Description)?$/
+const errorFields = /^(err|error|failure)(Message|Msg|Reason|Description)?$/
+const verdictFields = /^(healthy|pass|passed|valid)$/
 
 /** Whether the status has a field in which operators state a phase, whatever its value. */
-export const hasPhase = (status: JsonObject): boolean => ['phase', 'state'].some((name) => status[name] != null)
+export const hasPhase = (status: JsonObject): boolean =>
+  ['phase', 'state', 'currentPhase', 'currentState'].some((name) => status[name] != null)
 
 function phasesOf(status: JsonObject): HealthAssessment[] {
   const message = textAt(status, 'message') ?? textAt(status, 'reason')
   return Object.entries(status).flatMap(([name, value]) => {
     if (name === 'ready' && typeof value === 'boolean')
       return assessment(value ? 'Healthy' : 'Progressing', ['NotReady'], message)
+    if (value === false && verdictFields.test(name))
+      return assessment('Degraded', [], message ?? `status.${name} is false.`)
     const error = name === 'errors' && Array.isArray(value) ? value[0] : errorFields.test(name) ? value : null
     if (typeof error === 'string' && !/^(none|null|nil|)$/i.test(error))
       return assessment('Degraded', [error, 'Error'], error)
@@ -130,7 +145,14 @@ export function conventionalHealth(
   })
   const stated = phasesOf(status)
   const nested = conditions.length > 0 ? [] : nestedPhases(status)
-  const phases = [...stated, ...nested.filter(({ health }) => stated.length === 0 || health === 'Degraded')]
+  const failedEntries = entriesOf(status, /Status(es)?$/).flatMap((entry) =>
+    phasesOf(entry).filter(({ health }) => health === 'Degraded'),
+  )
+  const phases = [
+    ...stated,
+    ...nested.filter(({ health }) => stated.length === 0 || health === 'Degraded'),
+    ...failedEntries,
+  ]
   const replicaHealth = countHealth(counts)
   const isReady = read.some(({ health, condition }) => health === 'Healthy' && summaryTypes.test(condition.type))
   const isWorking =
@@ -158,9 +180,22 @@ export function conventionalHealth(
   )
   if (waiting !== undefined && !isReady && (phases.length === 0 || isPendingStep(waiting)))
     return assessment('Progressing', [waiting.reason, waiting.type], waiting.message)
+  const unwell = conditions.find((one) => isUnwellComponent(one, isReady))
+  if (unwell !== undefined) return assessment('Degraded', [unwell.reason, unwell.type], unwell.message)
   if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0 && counts.current === null)
     return assessment('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
   // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
+  // A true condition of an unknown type can be a warning. If its reason names a failure, the evidence conflicts.
+  if (
+    conditions.some(
+      (one) => one.status === 'True' && conditionHealth(one) === null && healthFromKeywords(one.reason) === 'Degraded',
+    )
+  )
+    return null
+  // One parent's acceptance says nothing about another parent.
+  const isUnconfirmed = (entry: JsonObject) =>
+    Array.isArray(entry.conditions) && !statusConditions(entry).some((one) => conditionHealth(one) === 'Healthy')
+  if (status.conditions === undefined && stated.length === 0 && entriesOf(status).some(isUnconfirmed)) return null
   return first('Healthy') ?? null
 }

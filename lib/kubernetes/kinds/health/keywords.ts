@@ -12,7 +12,9 @@ const anyOf = (words: string) => new RegExp(`\\b(${words.trim().split(/\s+/).joi
 const failure =
   anyOf(`fail(s|ed|ing|ures?)? error(s|ed)? err degraded invalid unhealthy unavailable rejected denied refused
   aborted stalled broken unrecoverable crash\\w* expired exceeded timeout timed_out conflict(ed)? lost red fatal
-  unreachable unable cannot misconfigured partially`)
+  unreachable unable cannot misconfigured partially mismatch(ed)? incorrect forbidden unauthori[sz]ed violations?`)
+/** These phrases name a failure although they contain a negation. */
+const negatedFailure = anyOf('not_found not_allowed not_permitted not_supported')
 const suspension = anyOf('paused suspended stopped hibernat(ed|ing) halted')
 const progress =
   anyOf(`pending progress(ing)? waiting wait creating updating upgrading deleting terminating initiali[sz]ing
@@ -29,9 +31,13 @@ const negation = anyOf('not no non')
 export function healthFromKeywords(text: string): HealthStatus | null {
   const words = spaced(text.slice(0, 200))
   const isNegated = negation.test(words)
+  if (negatedFailure.test(words)) return 'Degraded'
   if (failure.test(words)) return isNegated && /^(no|not|non) /.test(words) ? null : 'Degraded'
   if (suspension.test(words)) return isNegated ? null : 'Suspended'
   if (progress.test(words) || words === 'new') return 'Progressing'
-  if (success.test(words)) return isNegated ? 'Degraded' : 'Healthy'
-  return null
+  if (!success.test(words)) return null
+  if (isNegated) return 'Degraded'
+  // In a sentence, a word such as "exists" or "running" can describe anything, including the problem.
+  const isSentence = text.trim().split(/\s+/, 5).length > 4
+  return isSentence && !/\b(healthy|ready|successful(ly)?)\b/.test(words) ? null : 'Healthy'
 }
