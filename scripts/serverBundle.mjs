@@ -13,6 +13,7 @@ export const serverBundle = {
     alerts: 'lib/runtime/alertsMain.ts',
     demo: 'lib/demo/main.ts',
     writer: 'lib/runtime/writerThread.ts',
+    lua: 'lib/workloads/scripts/luaThreadMain.ts',
     store: 'lib/store/threads/main.ts',
     postgresql: 'lib/store/sql/engine/postgresql/thread.ts',
     basePathSetting: 'lib/config/basePathSetting.ts',

@@ -1,5 +1,5 @@
-import { readFile, stat } from 'node:fs/promises'
-import type { FileContents } from '../config/file/namedFile'
+import { readdir, readFile, stat } from 'node:fs/promises'
+import { type FileContents, listingOf } from '../config/file/namedFile'
 
 /** A snapshot of the metadata of some files. Symlinks are followed. */
 export interface FileVersions {
@@ -16,6 +16,10 @@ export async function versionsOf(paths: readonly string[]): Promise<FileVersions
     async match(contents) {
       for (const [index, path] of paths.entries()) {
         const [known = null, file = null] = [contents.get(path), stats[index]]
+        if (known !== null && file?.isDirectory()) {
+          if (listingOf(await readdir(path).catch(() => [])).equals(known)) continue
+          return false
+        }
         // A pipe counts as unchanged, because it can be read only once.
         if (known !== null && file?.isFile() === false) continue
         if (known === null && file === null) continue

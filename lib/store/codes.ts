@@ -103,6 +103,8 @@ export const insightCodes = [
   'StaleConfig',
   'PodsRefused',
   'PodsGated',
+  'HealthCheck',
+  'HealthCheckFailed',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
 /** The retention classes, from least to most important. */

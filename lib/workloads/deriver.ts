@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
-import type { HealthRule } from '../core/cluster/healthRule'
+import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
 import { FailureLog } from '../core/failureLog'
 import { maxBigInt, minBigInt } from '../core/int64'
 import type { Log } from '../core/log'
@@ -19,6 +19,7 @@ import type {
 import { Derivation } from './derivation'
 import { PartialGaps } from './gaps'
 import { flapWindowMs } from './insights'
+import { createScriptedHealth } from './scripts/scriptedHealth'
 
 /**
  * Derives and stores workload state from a cluster's stored changes, resuming from its cursor. It handles live changes,
@@ -34,6 +35,7 @@ export interface DeriverContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly healthRules?: readonly HealthRule[] | undefined
+  readonly healthScripts?: readonly HealthScript[] | undefined
 }
 
 interface AppendedBatch {
@@ -68,7 +70,7 @@ const pollIntervalMs = 10_000
 const retryMs = 5_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
-const healthVersion = 2
+const healthVersion = 3
 
 interface Position {
   readonly epoch: number
@@ -80,9 +82,10 @@ interface Position {
 }
 
 export function createDeriver(context: DeriverContext): Deriver {
-  const { cluster, writer, clock, signal, log, healthRules = [] } = context
+  const { cluster, writer, clock, signal, log, healthRules = [], healthScripts = [] } = context
+  const withScripts = createScriptedHealth(healthScripts, healthRules)
   const rules = createHash('sha256')
-    .update(JSON.stringify([healthVersion, healthRules]))
+    .update(JSON.stringify([healthVersion, healthRules, healthScripts]))
     .digest('base64url')
     .slice(0, 12)
   const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources, rules }
@@ -178,7 +181,8 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function loadObjects(derivation: Derivation, epoch: number, revision: bigint): Promise<void> {
-    for await (const page of writer.objectsAt(cluster, epoch, revision, filter)) derivation.load(page)
+    for await (const page of writer.objectsAt(cluster, epoch, revision, filter))
+      derivation.load(await withScripts(page))
   }
 
   async function changesUpTo(position: Position, end: bigint, partial: PartialGaps): Promise<void> {
@@ -188,7 +192,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     while (position.through < end && !signal.aborted) {
       const range = { after: position.through, through: partial.nextEdge(position.through, end) }
       const { rows, through } = await writer.objectChanges(cluster, position.epoch, range, filter, rowsPerBatch, known)
-      for (const revision of byRevision(rows)) position.derivation.apply(revision)
+      for (const revision of byRevision(await withScripts(rows))) position.derivation.apply(revision)
       position.through = through
       // Apply gap boundaries before writing, because a resumed derivation assumes that they were applied.
       applyGapEdges(position, partial)

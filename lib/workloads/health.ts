@@ -22,12 +22,15 @@ export function effectiveReplicaCounts({ resource, facts }: Entry, model: Worklo
 export function healthOf(entry: Entry, counts: PodCounts | null, insights: readonly StoredInsight[]): HealthAssessment {
   const { health: own, integers, cron, job } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
+  if (own.isScripted && own.health === 'Unknown') return own
   if (cron !== null)
     return insights.some(({ kind }) => kind === 'CronJobFailing') ? assessment('Degraded', ['CronJobFailing']) : own
 
   const isCustom = integers !== null
   const replicaHealth =
-    isCustom && own.health !== 'Progressing' && counts !== null ? countHealth({ ...counts, updated: null }) : null
+    isCustom && !own.isScripted && own.health !== 'Progressing' && counts !== null
+      ? countHealth({ ...counts, updated: null })
+      : null
   const stated = replicaHealth?.health === 'Progressing' ? replicaHealth : own
   // A running Job, or an operator without replica counts, can report a healthy status while its Pods fail.
   const trustsStatus =

@@ -25,6 +25,8 @@ const flapDepartures = 3
 
 const maxKeyIds = 10
 const maxDetailLength = 140
+/** A script's message is the only explanation of the health, so more of it is kept. */
+const maxScriptMessageLength = 500
 
 export interface InsightContext {
   readonly model: WorkloadModel
@@ -49,6 +51,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
   const pods = podInsights(workload, atMs)
   const found = [
     ...refusalInsights(workload),
+    ...scriptInsights(workload),
     ...autoscalerInsights(workload, model),
     ...serviceInsights(workload, model),
     ...claimInsights(workload, model),
@@ -122,6 +125,12 @@ function joinReason(reason: string, detail: string): string {
 function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[] {
   if (desired?.replicaFailure == null || status.status === 'Current') return []
   return [insight('PodsRefused', desired.replicaFailure.message || desired.replicaFailure.reason, [])]
+}
+
+function scriptInsights({ facts: { health } }: Entry): StoredInsight[] {
+  if (!health.isScripted || health.health === 'Healthy' || health.message === null) return []
+  const kind = health.reason === 'HealthCheckFailed' ? health.reason : 'HealthCheck'
+  return [{ ...insight(kind, '', []), detail: shortened(health.message, maxScriptMessageLength) }]
 }
 
 function autoscalerInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
@@ -227,6 +236,8 @@ function namesOf(entries: readonly Entry[]): string {
   return entries.map(({ name }) => name).join(', ')
 }
 
+const shortened = (text: string, length: number) => (text.length > length ? `${text.slice(0, length - 1)}…` : text)
+
 function insight(
   kind: StoredInsight['kind'],
   detail: string,
@@ -238,7 +249,7 @@ function insight(
     fromMs,
     untilMs: null,
     count: about.length,
-    detail: detail.length > maxDetailLength ? `${detail.slice(0, maxDetailLength - 1)}…` : detail,
+    detail: shortened(detail, maxDetailLength),
     keyIds: about.slice(0, maxKeyIds).map(({ keyId }) => keyId),
   }
 }

@@ -3,14 +3,14 @@ import { decodeOnce } from '../kubernetes/decode/decodedObjectCache'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
 import { assessment } from '../kubernetes/kinds/health/assessment'
 import { unknown } from '../kubernetes/kinds/objectStatus'
-import type { ObjectRow } from '../store'
+import type { AssessedRow } from './scripts/scriptedHealth'
 
 /**
  * Extracts the facts of a stored version, or returns null if it is irrelevant to workloads. An unreadable version keeps
  * the previous facts, with the status Unknown.
  */
 export function readFacts(
-  row: ObjectRow,
+  row: AssessedRow,
   before: ObjectFacts | null,
   rules: readonly HealthRule[],
 ): ObjectFacts | null {
@@ -22,5 +22,5 @@ export function readFacts(
     const status = unknown('Unreadable', `The object cannot be evaluated: ${why}.`)
     return before && { ...before, health: assessment('Unknown', ['Unreadable']), status }
   }
-  return factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules)
+  return factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules, row.scripted)
 }

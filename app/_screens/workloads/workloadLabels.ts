@@ -60,6 +60,8 @@ export const insightLabels: Readonly<Record<InsightKind, string>> = {
   JobLong: 'Running longer than usual',
   Flapping: 'Flapping',
   StaleConfig: 'Stale config',
+  HealthCheck: 'Health check',
+  HealthCheckFailed: 'Health check failed',
 }
 
 export const outcomeLabels: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {

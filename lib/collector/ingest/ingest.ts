@@ -7,7 +7,7 @@ import type { ClusterRef, StoreWriter } from '../../store'
 import { createDeriver, type DeriverContext } from '../../workloads/deriver'
 import { type ChangeWriter, createChangeWriter, type WriteTarget } from './changeWriter'
 
-type OwnedCluster = Omit<WriteTarget, 'epoch'> & Pick<DeriverContext, 'healthRules'>
+type OwnedCluster = Omit<WriteTarget, 'epoch'> & Pick<DeriverContext, 'healthRules' | 'healthScripts'>
 
 /** The CPU-bound part of recording, for all clusters of one writer. In the product, it runs in the writer's thread. */
 export interface Ingest extends ChangeWriter {

@@ -1,6 +1,6 @@
-import { readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { resolve } from 'node:path'
+import { resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { unquoted } from '../../core/json/jsonPath'
 import { decodeText } from '../../core/text/decodeText'
@@ -26,7 +26,10 @@ export function localPath(input: string, folder: string, home = homedir()): stri
   return /^(localhost)?\//i.test(rest) && URL.canParse(path) ? fileURLToPath(path) : localPath(rest, folder, home)
 }
 
-/** File contents by absolute path. Null stands for a file that could not be read. */
+/**
+ * File contents by absolute path. Null stands for a file that could not be read. A path that ends with a separator has
+ * the result of {@link listingOf}.
+ */
 export type FileContents = Map<string, Uint8Array | null>
 
 let remembered: FileContents | null = null
@@ -74,6 +77,25 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
     const what = isSafeToQuote ? `${file.path}, which cannot be read` : 'a file that cannot be read'
     throw badSetting(file.subject, `${file.subject} points to ${what}: ${reasonOf(error)}.`)
   }
+}
+
+/** Hidden entries are omitted, such as `.git` and the `..data` link in a mounted ConfigMap. */
+export const listingOf = (names: readonly string[]): Buffer =>
+  Buffer.from(JSON.stringify(names.filter((name) => !name.startsWith('.')).sort()))
+
+/** Returns the sorted names in a directory, or null if the path does not exist or is not a directory. */
+export function listNamedDirectory({ subject, path }: NamedFile, folder: string): string[] | null {
+  const key = `${localPath(path, folder)}${sep}`
+  let listing = remembered?.get(key)
+  try {
+    if (listing === undefined) listing = listingOf(readdirSync(key))
+  } catch (error) {
+    if (![reasons.ENOENT, reasons.ENOTDIR].includes(reasonOf(error)))
+      throw badSetting(subject, `${subject} points to ${path}, which cannot be read: ${reasonOf(error)}.`)
+  } finally {
+    remembered?.set(key, listing ?? null)
+  }
+  return listing ? JSON.parse(Buffer.from(listing).toString()) : null
 }
 
 export function readTextFile(file: NamedFile, folder: string): string {

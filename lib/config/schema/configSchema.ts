@@ -94,6 +94,10 @@ export const configFile = z.strictObject({
   ),
   alerts: optionalKey(alerts, 'Alert rules and notification channels.'),
   health: optionalKey(z.array(healthRule).max(500), 'Health rules for custom resources.'),
+  argoHealthChecks: optionalKey(
+    text,
+    "[Argo CD's health checks](../guides/argo-health-checks.md): a directory in the layout of `resource_customizations`, or a file with the `argocd-cm` ConfigMap.",
+  ),
   profiles: optionalKey(
     z.array(profile).max(50),
     '[Application profiles](../guides/applications.md#writing-a-profile) in addition to the built-in ones.',

@@ -50,6 +50,8 @@ export const insightKind = z.enum([
   'StaleConfig',
   'PodsRefused',
   'PodsGated',
+  'HealthCheck',
+  'HealthCheckFailed',
 ])
 export type InsightKind = z.infer<typeof insightKind>
 

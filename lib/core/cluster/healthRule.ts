@@ -29,4 +29,11 @@ export interface HealthRule {
   readonly omitsZeroCounts?: boolean | undefined
 }
 
+/** One of Argo CD's Lua health checks. */
+export interface HealthScript {
+  /** `GROUP/KIND`, in which `*` matches any text. */
+  readonly pattern: string
+  readonly source: string
+}
+
 export const needsAttention = (health: HealthStatus): boolean => health === 'Progressing' || health === 'Degraded'

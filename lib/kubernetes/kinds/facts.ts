@@ -3,8 +3,8 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Condition, conditionsOf, integerAt, objectAt, textAt } from './fields'
 import type { HealthAssessment } from './health/assessment'
 import { builtInHealth } from './health/builtInHealth'
-import { generationOf, hasPhase } from './health/conventions'
-import { customHealth, customReplicaCounts, rulesFor } from './health/customHealth'
+import { generationOf, hasPhase, statusConditions } from './health/conventions'
+import { customHealth, customReplicaCounts, rulesFor, withScriptResult } from './health/customHealth'
 import { controllerOf, groupOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
 import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
@@ -48,6 +48,7 @@ export interface Desired {
 
 /**
  * `before` contains the facts of the previous version. Its desired state is reused if the generation is unchanged.
+ * `scripted` is the result of the object's health script.
  * Returns null for a custom resource that reports no state, because it is not a workload.
  */
 export function factsOf(
@@ -56,6 +57,7 @@ export function factsOf(
   atMs: number,
   before: ObjectFacts | null,
   healthRules: readonly HealthRule[] = [],
+  scripted: HealthAssessment | null = null,
 ): ObjectFacts | null {
   const metadata = metadataOf(object)
   const statusPart = objectAt(object, 'status')
@@ -64,9 +66,11 @@ export function factsOf(
   const observedGeneration = generationOf(statusPart.observedGeneration)
   const listing = listingOf(resource)
   const rules = listing === 'custom' ? rulesFor(object, healthRules) : []
-  const custom = listing === 'custom' ? customHealth(object, rules) : null
+  const custom =
+    listing === 'custom' ? withScriptResult(customHealth(object, rules), scripted, object, healthRules) : null
   if (
     custom !== null &&
+    scripted === null &&
     !reportsState(spec, statusPart, observedGeneration) &&
     !isRecognized(custom, statusPart, rules)
   )
@@ -98,6 +102,7 @@ function reportsState(spec: JsonObject, status: JsonObject, observedGeneration: 
   return (
     observedGeneration !== null ||
     Array.isArray(status.conditions) ||
+    statusConditions(status).length > 0 ||
     integerAt(spec, 'replicas') !== null ||
     integerAt(status, 'replicas') !== null
   )

@@ -4,7 +4,7 @@ import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
 
 /** Converts stored insights (problems found in a workload) to messages, with the objects that they refer to. */
 
-const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig'])
+const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig', 'HealthCheck'])
 
 /** Returns the insights that apply at the given time. */
 export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
@@ -75,6 +75,10 @@ export function insightMessage({ kind, count, detail, fromMs }: StoredInsight): 
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
     case 'Flapping':
       return `Its status left Current at least ${count} times within 30 minutes`
+    case 'HealthCheck':
+      return detail
+    case 'HealthCheckFailed':
+      return `The Argo CD health check gave no result${because}`
     case 'StaleConfig':
       return `Pods run on configuration that has changed since they started${because}`
   }

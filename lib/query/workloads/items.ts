@@ -118,7 +118,10 @@ function healthMessageOf(
 ): string | null {
   const { health, healthReason } = step
   if (health === 'Healthy') return null
-  const causes = health === 'Suspended' ? [] : [...degradingInsights, 'CronJobFailing', healthReason]
+  const causes = [
+    ...(health === 'Suspended' ? [] : [...degradingInsights, 'CronJobFailing', healthReason]),
+    'HealthCheck',
+  ]
   const [cause] = causes.flatMap((kind) => insights.filter((one) => one.kind === kind))
   if (cause !== undefined) return insightMessage(cause)
   const builtIn = factsOf(resource ?? '', object, atMs, null)?.health

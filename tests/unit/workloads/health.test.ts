@@ -31,11 +31,11 @@ const conditions = (...all: string[]) => ({
 const put = (revision: number, manifest, more = {}) =>
   change(revision, resourceOf(manifest), manifest, manifest.metadata.name, more)
 
-async function recorded(changes, healthRules = []) {
+async function recorded(changes, healthRules = [], healthScripts = []) {
   const record = await testRecord()
   const { cluster, writer, reader, ownership } = record
   const signal = new AbortController().signal
-  const derive = (rules = healthRules, through = writer) =>
+  const derive = (rules = healthRules, through = writer, scripts = healthScripts) =>
     createDeriver({
       cluster,
       writer: through,
@@ -44,6 +44,7 @@ async function recorded(changes, healthRules = []) {
       signal,
       log: () => {},
       healthRules: rules,
+      healthScripts: scripts,
     }).catchUp()
   await record.append(changes)
   await derive()
@@ -92,6 +93,18 @@ describe('the health of one object', () => {
         operationState: { phase: 'Failed' },
       }),
     ],
+    ['Degraded', 'NoPods', widget({ phase: 'Running', ...conditions('Deployed True', 'CacheReady False NoPods') })],
+    ['Degraded', 'NoPods', widget(conditions('Ready True', 'CacheHealthy False NoPods'))],
+    ['Healthy', null, widget(conditions('Ready True', 'BackupReady False NoSchedule'))],
+    ['Healthy', null, widget({ phase: 'Running', ...conditions('BackupReady False BackupDisabled') })],
+    ['Degraded', 'Degraded', widget({ state: 'Completed', passed: false })],
+    ['Degraded', 'Error', widget({ phase: 'Ready', errMsg: 'no route to host' })],
+    ['Degraded', 'Failed', widget({ phase: 'Ready', shardStatuses: [{ state: 'Active' }, { state: 'Failed' }] })],
+    ['Degraded', 'SecretNotFound', widget(conditions('Reconciling True', 'Ready False SecretNotFound'))],
+    ['Unknown', 'UnrecognizedStatus', widget({ currentState: 'A widget with this name already exists' })],
+    ['Unknown', 'UnrecognizedStatus', widget(conditions('Running True Running'))],
+    ['Unknown', 'UnrecognizedStatus', widget(conditions('Ready True', 'License True Expired'))],
+    ['Unknown', 'UnrecognizedStatus', widget({ parents: [conditions('Accepted True'), conditions('Seen True')] })],
     ['Healthy', null, widget({ replicas: 4, availableReplicas: 4 }, { replicas: 2, shards: 2 })],
     [
       'Degraded',
@@ -301,6 +314,75 @@ describe('a change of the health rules', () => {
     tables.exec('UPDATE derivation SET rules = NULL; UPDATE workload_step SET health = NULL')
     await derive()
     expect((await list()).map(({ health }) => health)).toEqual(['Unknown', 'Healthy'])
+  })
+})
+
+describe('health from a script', () => {
+  const source = `
+    if obj.status.conditions and #obj.status.conditions > 0 then return { status = "Degraded", message = "It has conditions." } end
+    if obj.status.verdict == "none" then return nil end
+    return { status = obj.status.verdict, message = "Shard " .. obj.status.shard }`
+  const scripts = [{ pattern: 'example.com/*', source }]
+  const widgets = (statuses: Record<string, object>, metadata = {}) =>
+    Object.entries(statuses).map(([name, status], at) =>
+      put(
+        at + 1,
+        object('example.com/v1', 'Widget', { spec: { replicas: 2 }, status }, { name, uid: name, ...metadata }),
+      ),
+    )
+  const byName = (items) =>
+    Object.fromEntries(items.map((one) => [one.name, [one.health, one.healthReason, one.healthMessage]]))
+
+  it("comes after the user's rules and before the conventions", async () => {
+    const rule = {
+      group: 'example.com',
+      ignoreConditions: ['Noise'],
+      checks: [{ field: 'status.ok', health: 'Healthy' }],
+    }
+    const changes = widgets({
+      ruled: { verdict: 'Degraded', shard: 1, ok: true },
+      ignored: { verdict: 'Healthy', shard: 1, ...conditions('Noise True') },
+      healthy: { verdict: 'Healthy', shard: 1, phase: 'Failed', readyReplicas: 1 },
+      degraded: { verdict: 'Degraded', shard: 2, phase: 'Ready' },
+      agreed: { verdict: 'Suspended', shard: 3, phase: 'Paused' },
+      undecided: { verdict: 'none', phase: 'Ready' },
+      broken: { verdict: 'Healthy', phase: 'Ready', readyReplicas: 1 },
+    })
+    const { list, alerting } = await recorded(changes, [rule], scripts)
+    expect(byName(await list())).toEqual({
+      ruled: ['Healthy', null, null],
+      ignored: ['Healthy', null, null],
+      healthy: ['Healthy', null, null],
+      degraded: ['Degraded', 'HealthCheck', 'Shard 2'],
+      agreed: ['Suspended', 'Paused', 'Shard 3'],
+      undecided: ['Healthy', null, null],
+      broken: [
+        'Unknown',
+        'HealthCheckFailed',
+        expect.stringMatching(/gave no result: health.lua:4: attempt to concatenate/),
+      ],
+    })
+    expect(JSON.stringify(await alerting())).toContain('Shard 2')
+  })
+
+  it('does not apply to an object that is being deleted', async () => {
+    const changes = widgets({ a: { verdict: 'Healthy', shard: 1 } }, { deletionTimestamp: isoOf(1) })
+    expect(await (await recorded(changes, [], scripts)).list()).toMatchObject([{ healthReason: 'Terminating' }])
+  })
+
+  it('is derived again when a script is added, changed or removed', async () => {
+    const { list, derive, writer } = await recorded([put(1, object('example.com/v1', 'Widget', {}))])
+    const healthWith = async (...sources: string[]) => {
+      await derive(
+        [],
+        writer,
+        sources.map((source) => ({ pattern: 'example.com/Widget', source })),
+      )
+      return (await list()).map(({ health }) => health)
+    }
+    expect(await healthWith('return { status = "Progressing" }')).toEqual(['Progressing'])
+    expect(await healthWith('return { status = "Healthy" }')).toEqual(['Healthy'])
+    expect(await healthWith()).toEqual([])
   })
 })
 

@@ -6,6 +6,8 @@ export interface HealthAssessment {
   /** One word, because each distinct reason is stored. Null if the object is healthy. */
   readonly reason: string | null
   readonly message: string | null
+  /** Set if a health script decided. Its message must then be stored, because queries do not run scripts. */
+  readonly isScripted?: true
 }
 
 export const healthy: HealthAssessment = { health: 'Healthy', reason: null, message: null }

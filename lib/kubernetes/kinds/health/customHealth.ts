@@ -8,13 +8,16 @@ import { assessment, type HealthAssessment } from './assessment'
 import { builtInHealthRules } from './builtInRules'
 import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
 
-/** The health of a custom resource: the user's rules, then the built-in rules, then the general conventions. */
+/** The health of a custom resource: the user's rules, then a script, then the built-in rules, then the general conventions. */
 
 export const noStatus = 'NoStatus'
 
-export function rulesFor(object: JsonObject, userRules: readonly HealthRule[]): HealthRule[] {
+export const rulesFor = (object: JsonObject, userRules: readonly HealthRule[]): HealthRule[] =>
+  matchingRules(object, [...userRules, ...builtInHealthRules])
+
+export function matchingRules(object: JsonObject, rules: readonly HealthRule[]): HealthRule[] {
   const [group, kind] = [groupOf(object.apiVersion), textAt(object, 'kind') ?? '']
-  return [...userRules, ...builtInHealthRules].filter(
+  return rules.filter(
     (rule) =>
       (rule.group.startsWith('*.') ? group.endsWith(rule.group.slice(1)) : rule.group === group) &&
       (rule.kinds?.includes(kind) ?? true),
@@ -42,8 +45,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const pause = ['suspend', 'suspended', 'paused'].find((name) => spec[name] === true)
   if (pause !== undefined) return assessment('Suspended', ['Suspended'], `spec.${pause} is true.`)
 
-  const ignored = rules.flatMap((rule) => rule.ignoreConditions ?? [])
-  const conditions = statusConditions(status).filter(({ type }) => !ignored.includes(type))
+  const conditions = relevantConditions(object, rules)
   const generation = integerAt(metadata, 'generation')
   // A condition that has not changed can keep an old generation, so the newest one counts.
   const conditionGenerations = conditions.map((one) => one.observedGeneration ?? 0)
@@ -57,12 +59,10 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
         )
       : null
 
-  const checked = rules
-    .flatMap((rule) => rule.checks ?? [])
-    .flatMap((check) => applyCheck(check, object, conditions) ?? [])
   const counts = customReplicaCounts(object, rules)
   const found =
-    checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...counts, updated: null } : counts)
+    firstMatch(object, rules, conditions) ??
+    conventionalHealth(object, conditions, isPartitioned(spec) ? { ...counts, updated: null } : counts)
   // Some controllers do not update observedGeneration while they are failing, so their last error is included.
   if (lag !== null)
     return found?.health === 'Degraded' && found.message
@@ -77,6 +77,29 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const expectsStatus = rules.some((rule) => rule.kinds !== undefined)
   return assessment(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
 }
+
+/** Replaces `own`, the result of {@link customHealth}, unless the object is being deleted or a user's check matches. */
+export function withScriptResult(
+  own: HealthAssessment,
+  scripted: HealthAssessment | null,
+  object: JsonObject,
+  userRules: readonly HealthRule[],
+): HealthAssessment {
+  if (scripted === null || metadataOf(object).deletionTimestamp) return own
+  const rules = matchingRules(object, userRules)
+  if (firstMatch(object, rules, relevantConditions(object, rulesFor(object, userRules))) !== undefined) return own
+  // A script gives no reason. If the conventions agree with it, their reason is more specific.
+  const agrees = own.health === scripted.health && own.health !== 'Unknown'
+  return { ...scripted, reason: agrees ? own.reason : scripted.reason, isScripted: true }
+}
+
+function relevantConditions(object: JsonObject, rules: readonly HealthRule[]): StatusCondition[] {
+  const ignored = rules.flatMap((rule) => rule.ignoreConditions ?? [])
+  return statusConditions(objectAt(object, 'status')).filter(({ type }) => !ignored.includes(type))
+}
+
+const firstMatch = (object: JsonObject, rules: readonly HealthRule[], conditions: readonly StatusCondition[]) =>
+  rules.flatMap((rule) => rule.checks ?? []).flatMap((check) => applyCheck(check, object, conditions) ?? [])[0]
 
 /** A partition keeps some replicas on the old version on purpose. */
 function isPartitioned(spec: JsonObject): boolean {

@@ -1,0 +1,66 @@
+import { join } from 'node:path'
+import { z } from 'zod'
+import type { HealthScript } from '../core/cluster/healthRule'
+import { badSetting } from './badSetting'
+import { parseYaml } from './file/configFile'
+import { listNamedDirectory, localPath, type NamedFile, readTextFile } from './file/namedFile'
+
+/** Reads the Lua scripts that `argoHealthChecks` points to. Every cluster's writer gets a copy, so the size is limited. */
+
+const maxTotalMiB = 4
+
+/** The order of the result matters, because the first matching wildcard applies. */
+export function readHealthScripts(setting: NamedFile, folder: string): HealthScript[] {
+  const fault = (text: string) => badSetting(setting.subject, `${setting.subject} points to ${setting.path}, ${text}.`)
+  const groups = listNamedDirectory(setting, folder)
+  const scripts =
+    groups === null
+      ? fromConfigMap(readTextFile(setting, folder), fault)
+      : fromDirectory(setting.subject, localPath(setting.path, folder), groups)
+  if (scripts.length === 0) {
+    const expected =
+      groups === null ? 'a key such as resource.customizations.health.GROUP_KIND' : 'GROUP/KIND/health.lua'
+    throw fault(`which contains no health check. Expected ${expected}`)
+  }
+  if (scripts.reduce((sum, { source }) => sum + source.length, 0) > maxTotalMiB * 2 ** 20)
+    throw fault(`whose scripts are larger than ${maxTotalMiB} MiB in total`)
+  return scripts
+}
+
+/** In a directory name, `_` is the wildcard. */
+function fromDirectory(subject: string, root: string, groups: readonly string[]): HealthScript[] {
+  const named = (...parts: string[]) => ({ subject, path: join(root, ...parts) })
+  return groups.flatMap((group) =>
+    (listNamedDirectory(named(group), root) ?? []).flatMap((kind) => {
+      if (!listNamedDirectory(named(group, kind), root)?.includes('health.lua')) return []
+      const source = readTextFile(named(group, kind, 'health.lua'), root)
+      return { pattern: `${group}/${kind}`.replaceAll('_', '*'), source }
+    }),
+  )
+}
+
+const configMap = z.object({ data: z.record(z.string(), z.unknown()).nullish() })
+const overrides = z.record(z.string(), z.object({ 'health.lua': z.string().optional() }).nullable()).nullable()
+
+/** A key for one kind replaces that kind's entry in the older `resource.customizations` key, as in Argo CD. */
+function fromConfigMap(text: string, fault: (text: string) => Error): HealthScript[] {
+  const parse = <T>(yaml: string, schema: z.ZodType<T>, which: string, expected: string): T => {
+    const { value, fault: broken } = parseYaml(yaml)
+    if (broken !== null) throw fault(`${which} is not valid YAML at ${broken.at}: ${broken.reason}`)
+    const parsed = schema.safeParse(value)
+    if (!parsed.success) throw fault(`${which} is not ${expected}`)
+    return parsed.data
+  }
+  const data = parse(text, configMap, 'which', 'a ConfigMap').data ?? {}
+  const combined = String(data['resource.customizations'] ?? '')
+  const byKind = parse(combined, overrides, 'whose key resource.customizations', 'a map from GROUP/KIND to settings')
+  const sources = new Map(Object.entries(byKind ?? {}).map(([pattern, entry]) => [pattern, entry?.['health.lua']]))
+  for (const [key, source] of Object.entries(data)) {
+    const name = /^resource\.customizations\.health\.(.+)/.exec(key)?.[1]
+    if (name !== undefined) sources.set(name === 'all' ? '*/*' : name.replace('_', '/'), String(source ?? ''))
+  }
+  // Argo CD picks any of the matching wildcards. Here the longest one wins, because it is the most specific.
+  return [...sources]
+    .flatMap(([pattern, source]) => (source ? { pattern, source } : []))
+    .sort((a, b) => b.pattern.length - a.pattern.length)
+}

@@ -1,0 +1,61 @@
+import type { HealthRule, HealthScript } from '../../core/cluster/healthRule'
+import { decodeOnce } from '../../kubernetes/decode/decodedObjectCache'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
+import type { HealthAssessment } from '../../kubernetes/kinds/health/assessment'
+import { matchingRules } from '../../kubernetes/kinds/health/customHealth'
+import { groupOf } from '../../kubernetes/kinds/identity'
+import { listingOf } from '../../kubernetes/kinds/kinds'
+import type { ObjectRow } from '../../store'
+import type { RunScripts } from './luaSandbox'
+import { runInLuaThread } from './luaThread'
+
+/** A stored version with the result of its health script, if it has one. */
+export interface AssessedRow extends ObjectRow {
+  readonly scripted?: HealthAssessment | null
+}
+
+/** Returns a function that finds the script of an object. An exact name wins, and then the first matching wildcard. */
+export function scriptFinder(scripts: readonly HealthScript[]): (object: JsonObject) => string | undefined {
+  const exact = new Map(scripts.map(({ pattern, source }) => [pattern, source]))
+  const wildcards = scripts
+    .filter(({ pattern }) => pattern.includes('*'))
+    .map(({ pattern, source }) => ({
+      matcher: new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`),
+      source,
+    }))
+  return (object) => {
+    const name = `${groupOf(object.apiVersion)}/${textAt(object, 'kind')}`
+    return exact.get(name) ?? wildcards.find(({ matcher }) => matcher.test(name))?.source
+  }
+}
+
+/** Returns a function that runs the scripts for a batch of versions. Derivation itself is synchronous, so it runs first. */
+export function createScriptedHealth(
+  scripts: readonly HealthScript[],
+  userRules: readonly HealthRule[],
+  run: RunScripts = runInLuaThread,
+): (rows: readonly ObjectRow[]) => Promise<readonly AssessedRow[]> {
+  if (scripts.length === 0) return async (rows) => rows
+  const scriptOf = scriptFinder(scripts)
+  return async (rows) => {
+    const due = rows.flatMap((row) => {
+      const object = row.value !== null && listingOf(row.resource ?? '') === 'custom' && decodeOnce(row.value).object
+      const source = object && scriptOf(object)
+      return source ? { row, run: { source, object: withoutIgnored(object, userRules), atMs: row.atMs } } : []
+    })
+    if (due.length === 0) return rows
+    const results = await run(due.map((one) => one.run))
+    const byRow = new Map(due.map(({ row }, at) => [row, results[at] ?? null]))
+    return rows.map((row) => ({ ...row, scripted: byRow.get(row) ?? null }))
+  }
+}
+
+/** The user's rules come before the scripts, so a script does not see the conditions that they ignore. */
+function withoutIgnored(object: JsonObject, userRules: readonly HealthRule[]): JsonObject {
+  const ignored = matchingRules(object, userRules).flatMap((rule) => rule.ignoreConditions ?? [])
+  const status = objectAt(object, 'status')
+  if (ignored.length === 0 || !Array.isArray(status.conditions)) return object
+  const conditions = objectsAt(status, 'conditions').filter((one) => !ignored.includes(textAt(one, 'type') ?? ''))
+  return { ...object, status: { ...status, conditions } }
+}
