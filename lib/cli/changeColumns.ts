@@ -1,12 +1,16 @@
 import type { Change } from '../contract'
-import { formatTimestampWithSeconds } from '../format/units'
+import { formatTimestampWithSeconds, zoneOffsetMs } from '../format/units'
 import type { Column } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
-/** The time column of every list of changes. */
+const isUtc = [0, 6].every((month) => zoneOffsetMs(Date.UTC(new Date().getFullYear(), month)) === 0)
 
+/** Adds the time zone to a header. An offset would be wrong for the rows from before a change of daylight saving time. */
+export const timeHead = (head: string): string => `${head}(${isUtc ? 'UTC' : 'local'})`
+
+/** The time column of every list of changes. */
 export const timeColumn: Column<{ readonly at: string }> = {
-  head: 'TIME',
+  head: timeHead('TIME'),
   text: ({ at }) => formatTimestampWithSeconds(Date.parse(at), Date.now()),
 }
 

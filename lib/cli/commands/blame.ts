@@ -42,7 +42,7 @@ const columns: readonly Column<Line>[] = [
   { head: 'REVISION', text: formatRevision, align: 'end' },
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
   {
-    head: 'BY',
+    head: 'AUTHOR',
     text: ({ user, actingAs = null, manager }) =>
       user === undefined ? (manager ?? '') : formatUser({ user, actingAs }),
     tone: () => 'name',

@@ -112,7 +112,7 @@ export const changes = queryCommand(
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  { head: 'BY', text: authorOrManager, wideOnly: true, minWidth: 9 },
+  { head: 'AUTHOR', text: authorOrManager, wideOnly: true, minWidth: 9 },
   { head: 'OBJECT', text: formatObject, minWidth: 20, cut: 'start' },
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]

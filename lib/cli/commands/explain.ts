@@ -59,7 +59,7 @@ const stepColumns: readonly Column<ExplanationStep>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: objectName, minWidth: 20 },
-  { head: 'BY', text: (step) => stepAuthor(step) ?? '', minWidth: 12 },
+  { head: 'AUTHOR', text: (step) => stepAuthor(step) ?? '', minWidth: 12 },
   { head: 'WHAT HAPPENED', text: ({ summary }) => summary, minWidth: 30 },
 ]
 
@@ -67,6 +67,6 @@ const changeColumns: readonly Column<Explanation['recentChanges'][number]>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: ({ resource, name }) => `${resource}/${name}`, minWidth: 20 },
-  { head: 'BY', text: authorOrManager, minWidth: 12 },
+  { head: 'AUTHOR', text: authorOrManager, minWidth: 12 },
   { head: 'CHANGE', text: ({ summary }) => summary, minWidth: 20 },
 ]

@@ -57,6 +57,6 @@ async function versionsOf(source: Source, parameters: KeyName & { cluster: strin
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  { head: 'BY', text: authorOrManager, minWidth: 12 },
+  { head: 'AUTHOR', text: authorOrManager, minWidth: 12 },
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]

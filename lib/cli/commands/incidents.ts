@@ -1,6 +1,7 @@
 import type { Incident } from '../../contract'
 import { impactLabels, incidentDuration } from '../../format/incident'
 import { formatTimestampWithSeconds } from '../../format/units'
+import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
@@ -45,7 +46,7 @@ const timeOf = (time: string) => formatTimestampWithSeconds(Date.parse(time), Da
 const columns: readonly Column<Incident>[] = [
   { head: 'ID', text: ({ id }) => id },
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
-  { head: 'START', text: ({ from }) => timeOf(from) },
+  { head: timeHead('START'), text: ({ from }) => timeOf(from) },
   { head: 'DURATION', text: (incident) => incidentDuration(incident, Date.now()) },
   { head: 'IMPACT', text: ({ impact }) => impactLabels[impact.level], wideOnly: true },
   { head: 'CAUSE', text: ({ title }) => title, minWidth: 20 },

@@ -9,6 +9,7 @@ import { attentionReasons, incidentProblems } from '../../format/overviewSummary
 import { severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../format/units'
+import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
@@ -112,7 +113,7 @@ function formatClusterStatus(
     ['leader', formatLeader(cluster, nowMs)],
     ['database', formatDatabase(cluster, nowMs)],
     ...(members.length === 0 ? [] : [['backup', formatBackupStatus(cluster, nowMs)] as const]),
-    ['record', formatHistory(cluster)],
+    ['history', formatHistory(cluster)],
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
@@ -175,7 +176,7 @@ function formatHistory(cluster: Cluster): string {
 
 const alertColumns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
-  { head: 'SINCE', text: ({ startsAt }) => formatTimestampWithSeconds(Date.parse(startsAt), Date.now()) },
+  { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestampWithSeconds(Date.parse(startsAt), Date.now()) },
   { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
 ]
 
@@ -199,7 +200,7 @@ function memberColumns({ state, leader }: Cluster, members: readonly Member[]): 
     { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
     { head: 'LATENCY', text: formatLatency },
     ...(members.some((member) => problemOf(member) !== '')
-      ? [{ head: 'WHY', text: problemOf, minWidth: 20 } satisfies Column<Member>]
+      ? [{ head: 'REASON', text: problemOf, minWidth: 20 } satisfies Column<Member>]
       : []),
   ]
 }

@@ -59,18 +59,18 @@ const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
   Unknown: 'dim',
 }
 
-/** The SINCE column is relative to the requested time `atMs`. */
+/** The AGE column is relative to the requested time `atMs`. */
 function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
   return [
     { head: 'WORKLOAD', text: formatObject, minWidth: 24, cut: 'start' },
     { head: 'HEALTH', text: ({ health }) => health, tone: ({ health }) => tones[health] },
     { head: 'READY', text: formatReady },
     {
-      head: 'SINCE',
+      head: 'AGE',
       text: ({ healthSince, healthSinceIsBound }) =>
         (healthSinceIsBound ? '>=' : '') + formatSpan(Math.max(0, atMs - Date.parse(healthSince))),
     },
-    { head: 'WHY', text: formatReasons, minWidth: 20 },
+    { head: 'REASON', text: formatReasons, minWidth: 20 },
   ]
 }
 

@@ -28,7 +28,7 @@ describe('history', () => {
     async (key) => {
       const { code, out } = await run(`history ${key} --limit 2`)
       expect(code).toBe(0)
-      expect(out.split('\n')[0]).toMatch(/^TIME +REVISION +BY +CHANGE$/)
+      expect(out.split('\n')[0]).toMatch(/^TIME\((UTC|local)\) +REVISION +AUTHOR +CHANGE$/)
       expect(out.split('\n')[1]).toMatch(/^\d+ Nov \d\d:\d\d:\d\d +10786 +kubectl-set +image thumb: 1 → 2$/)
       expect(out.trimEnd().split('\n')).toHaveLength(3)
     },
