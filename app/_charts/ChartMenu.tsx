@@ -78,7 +78,7 @@ function Rows({ heads, rows }: ChartTable) {
           {rows.map((row) => (
             <tr key={row.join(' ')}>
               {row.map((cell, column) => (
-                <td key={heads[column]}>{cell ?? <span className="dim">none</span>}</td>
+                <td key={heads[column]}>{cell ?? <span className="dim">No data</span>}</td>
               ))}
             </tr>
           ))}

@@ -49,8 +49,8 @@ export function Lanes(props: LanesProps) {
 
 function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
   const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markCaption } = props
-  const { scale } = useChartScope()
-  const lanes = useMemo(() => prepareLanes(states, order, scale), [states, order, scale])
+  const { scale, gaps } = useChartScope()
+  const lanes = useMemo(() => prepareLanes(states, order, scale, gaps), [states, order, scale, gaps])
   const [ref, width] = useWidth<HTMLDivElement>()
   return (
     <div className="lanes">

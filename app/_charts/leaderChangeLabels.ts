@@ -10,9 +10,7 @@ export const leaderChangeLabels = {
 
 export function leaderlessText({ classification, leaderlessMs }: LeaderChange): string {
   if (classification === 'planned') return 'no outage observed'
-  return classification === 'unknown'
-    ? 'not known whether planned'
-    : `no leader for up to ${formatDuration(leaderlessMs)}`
+  return classification === 'unknown' ? 'type unknown' : `no leader for up to ${formatDuration(leaderlessMs)}`
 }
 
 /** Counts leader changes by classification, such as ["1 unplanned", "2 planned"]. */

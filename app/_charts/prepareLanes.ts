@@ -1,6 +1,6 @@
 import type { MemberState } from '@/lib/contract'
 import { formatDuration } from '../_client/format'
-import { seriesAppearance } from './prepareSeries'
+import { type ChartGap, seriesAppearance } from './prepareSeries'
 import type { XScale } from './xScale'
 
 /** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
@@ -44,19 +44,31 @@ const stateLabels: Readonly<Record<LaneState['state'], string>> = {
 
 export const laneStateLabel = (state: LaneState['state'] | null) => (state === null ? 'unknown' : stateLabels[state])
 
+/** The members of one poll are observed within this time. */
+const SAME_POLL_MS = 10_000
+
 /** `order` lists the member IDs. It determines the order and colours of the lanes. */
-export function prepareLanes(states: readonly LaneState[], order: readonly string[], scale: XScale): readonly Lane[] {
+export function prepareLanes(
+  states: readonly LaneState[],
+  order: readonly string[],
+  scale: XScale,
+  gaps: readonly ChartGap[] = [],
+): readonly Lane[] {
+  const latestMs = states.reduce((max, { to }) => Math.max(max, Date.parse(to)), 0)
+  const endsInGap = gaps.some(({ kind, toMs }) => kind !== 'before' && toMs > latestMs + SAME_POLL_MS)
   const ids = [...order, ...new Set(states.map((s) => s.memberId).filter((id) => !order.includes(id)))]
   return ids.map((id, index): Lane => {
     const own = states.filter((state) => state.memberId === id).sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
     const newest = own.findLast(({ state }) => state !== 'leaderless-bound')
+    // A state that is no longer observed must not be labelled as the present one.
+    const current = newest && !endsInGap && Date.parse(newest.to) >= latestMs - SAME_POLL_MS ? newest : undefined
     return {
       id,
       name: newest?.name ?? id,
       appearance: seriesAppearance(index),
       segments: mergeAdjacent(own).flatMap((state) => segmentOf(state, scale)),
-      now: newest?.state ?? null,
-      ...(newest?.holder !== undefined && { holder: newest.holder }),
+      now: current?.state ?? null,
+      ...(current?.holder !== undefined && { holder: current.holder }),
     }
   })
 }

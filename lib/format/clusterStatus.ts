@@ -65,10 +65,10 @@ export function formatBacklog({ state, lagMs }: Cluster): string | null {
 }
 
 export function formatRecordingStatus(cluster: Cluster, gaps: readonly unknown[]): string {
-  const lag = cluster.lagMs === null ? 'lag unknown' : `${formatLag(cluster.lagMs)} behind`
+  const lag = cluster.lagMs === null ? 'lag unknown' : `lag ${formatLag(cluster.lagMs)}`
   const { heldBack, keys } = cluster.backfill ?? {}
   if (heldBack) return `throttled: etcd takes ${formatLag(heldBack.latencyMs)} for a read`
-  if (cluster.state === 'backfilling') return `back-filling, ${keys ? backfillProgress(cluster) : lag}`
+  if (cluster.state === 'backfilling') return `backfilling, ${keys ? backfillProgress(cluster) : lag}`
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'
   if (formatBacklog(cluster) !== null) return gaps.length > 0 ? `${plural(gaps.length, 'gap')}, ${lag}` : lag

@@ -160,7 +160,8 @@ export function formatDay(ms: number): string {
   return `${d.getUTCDate()} ${months[d.getUTCMonth()] ?? ''}`
 }
 
-const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
+/** Numbers the days in the chosen zone. */
+export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
 
 /** 14:02:11 for today, and 21 Nov 14:02 for another day. */
 export function formatTimestamp(ms: number, nowMs: number): string {

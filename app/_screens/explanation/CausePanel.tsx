@@ -11,6 +11,7 @@ import { authorOrManager } from '@/lib/format/author'
 import { objectName, shownSteps, stepAuthor } from '@/lib/format/explanation'
 import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
+import { objectTitle } from '../history/objectNames'
 import { isNotCovered } from '../workloads/NotCovered'
 import { EffectRows } from './EffectRows'
 import { type ExplainedPoint, useExplanation } from './useExplanation'
@@ -128,7 +129,7 @@ function RecentChange({ cluster, change }: { cluster: string; change: Change }) 
   return (
     <li>
       <a className="link" href={objectHref(cluster, change, { to: change.revision }, shared)}>
-        {change.resource}/{change.name}
+        {objectTitle(change)}
       </a>
       : {change.summary}
       {author !== '' && `, by ${author}`}{' '}

@@ -4,18 +4,19 @@ import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
 import { useChanges, useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
-import { type Range, widerRange } from '@/app/_client/urlState'
+import { defaultRange, type Range, widerRange } from '@/app/_client/urlState'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
 import { formatChangeId } from './changeId'
 import { FilterBar } from './filters/FilterBar'
-import { type HistoryFilters, isSearching, requestParams } from './filters/historyFilters'
+import { type HistoryFilters, isClusterWide, isSearching, requestParams } from './filters/historyFilters'
 import { useHistoryFilters } from './filters/useHistoryFilters'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
 import { useChangeLog } from './log/useChangeLog'
 import { useHistogram } from './log/useHistogram'
+import { WriteShares } from './log/WriteShares'
 import './history.css'
 
 /** Loaded when a change is first selected. */
@@ -40,6 +41,12 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={histogram.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
+      {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (
+        <>
+          <WriteShares cluster={cluster} by="resource" actions={actions} />
+          <WriteShares cluster={cluster} by="manager" actions={actions} />
+        </>
+      )}
       <WithSide
         side={
           at === null ? null : (
@@ -67,10 +74,10 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/**
- * Widens the default time range: to all history for a search, and otherwise back to the latest matching change. Returns
- * null if the default range is already wide enough.
- */
+/** The default range grows this early, so that the oldest changes do not drop out of it between two clock ticks. */
+const AGE_MARGIN_MS = 10_000
+
+/** Widens the default time range: to all history for a search, and otherwise back to the latest matching change. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data
@@ -78,5 +85,6 @@ function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
   const isSearch = isSearching(filters)
   const from = isSearch ? clusterInfo.firstTime : newest?.at
-  return from === undefined ? null : widerRange(nowMs - Date.parse(from))
+  const wider = from === undefined ? null : widerRange(nowMs - Date.parse(from))
+  return wider ?? defaultRange(clusterInfo, nowMs + AGE_MARGIN_MS)
 }

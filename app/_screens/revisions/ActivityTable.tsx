@@ -30,7 +30,7 @@ export function ActivityTable({ series, unit }: { series: readonly ActivitySerie
       <tfoot>
         <tr>
           <td>All</td>
-          <td className="num">{total === null ? 'none' : formatMetric(total, unit)}</td>
+          <td className="num">{total === null ? 'No data' : formatMetric(total, unit)}</td>
           <td className="num">{total === null || total === 0 ? '' : '100%'}</td>
         </tr>
       </tfoot>
@@ -62,7 +62,7 @@ function Row({ series, all, unit, total }: RowProps) {
           <span>{series.name}</span>
         </button>
       </td>
-      <td className="num">{value === null ? <span className="dim">none</span> : formatMetric(value, unit)}</td>
+      <td className="num">{value === null ? <span className="dim">No data</span> : formatMetric(value, unit)}</td>
       <td className="num dim">{value === null || total === null || total === 0 ? '' : formatShare(value / total)}</td>
     </tr>
   )

@@ -23,7 +23,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   const query = useTopWriters(cluster, { by, limit: 100, ...params })
   const columns = useMemo(() => columnsBy(by), [by])
   return (
-    <Panel title="Who writes" note={`by ${by}, per day at the rate of this range`} flush>
+    <Panel title={`Writes by ${by}`} note="bytes per day at the rate of this range" flush>
       {queryState(query, {
         failed: 'The writers could not be loaded',
         isEmpty: query.data?.length === 0,
@@ -54,7 +54,7 @@ function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] 
       sort: (row) => row.label,
       cell: (row) =>
         row.label === '' ? (
-          <span className="dim">{by === 'manager' ? 'not stored' : 'none'}</span>
+          <span className="dim">{by === 'manager' ? 'unknown' : `no ${by}`}</span>
         ) : (
           <span className={by === 'key' ? 'mono' : ''} title={row.label}>
             {row.label}
@@ -93,11 +93,11 @@ function columnsBy(by: keyof typeof columnTitles): readonly Column<LedgerRow>[] 
     },
     {
       id: 'meaningful',
-      head: 'Meaningful',
+      head: 'Non-heartbeat',
       align: 'end',
       sort: meaningfulShare,
       cell: (row) => formatShare(meaningfulShare(row)),
-      width: '92px',
+      width: '124px',
     },
   ]
 }

@@ -41,9 +41,22 @@ export function prepareActivity(
     }
   })
   const named = rows.filter((row) => !row.isOther).sort((a, b) => b.total - a.total)
-  const coloured = named.map((row, i) => ({ ...row, color: seriesColors[i % seriesColors.length] ?? 'var(--chart-1)' }))
+  const colors = colorsByName(named.map(({ id }) => id))
+  const coloured = named.map((row) => ({ ...row, color: colors.get(row.id) ?? 'var(--chart-1)' }))
   const rest = rows.filter((row) => row.isOther && row.total > 0)
   return [...coloured, ...rest.map((row) => ({ ...row, color: 'var(--chart-other)' }))]
+}
+
+/** A colour depends on the name instead of the rank, so that it stays between visits. A taken colour is skipped. */
+function colorsByName(names: readonly string[]): Map<string, string | undefined> {
+  const colors = new Map<string, string | undefined>()
+  for (const name of names.toSorted()) {
+    const start = [...name].reduce((sum, char) => sum + char.charCodeAt(0), 0) % seriesColors.length
+    const preferred = [...seriesColors.slice(start), ...seriesColors.slice(0, start)]
+    const taken = [...colors.values()]
+    colors.set(name, preferred.find((color) => !taken.includes(color)) ?? preferred[0])
+  }
+  return colors
 }
 
 function otherName(response: SeriesResponse): string {

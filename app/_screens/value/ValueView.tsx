@@ -63,7 +63,7 @@ export function ValueView(props: ValueViewProps) {
     )
   }
   if (value.valueBytes === 0) {
-    return <EmptyState title="The value is empty">The value is empty.</EmptyState>
+    return <EmptyState title="The value is empty" />
   }
   return <Tabs {...props} />
 }

@@ -134,7 +134,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
           return ms === null ? (
             <span className="dim">none</span>
           ) : (
-            <span title={plural(converge.count, 'pod template')}>{formatDuration(ms)}</span>
+            <span title={plural(converge.count, 'completed rollout')}>{formatDuration(ms)}</span>
           )
         },
         text: ({ converge }) => String(converge[part] ?? ''),

@@ -27,13 +27,13 @@ export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly Outc
 }
 
 /**
- * Formats "41 pod templates converged, median 48 s". Scaling is not counted, because its duration is not comparable.
+ * Formats "41 completed rollouts, median 48 s". Scaling is not counted, because its duration is not comparable.
  */
 export function describeConvergeTimes({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
-  if (count === 0 || p50Ms === null) return 'No pod template converged in this range'
-  if (count === 1) return `1 pod template converged, in ${formatDuration(p50Ms)}`
+  if (count === 0 || p50Ms === null) return 'No completed rollouts in this range'
+  if (count === 1) return `1 completed rollout, in ${formatDuration(p50Ms)}`
   const p90Text = p90Ms === null || count < 10 ? '' : `, p90 ${formatDuration(p90Ms)}`
-  return `${plural(count, 'pod template')} converged, median ${formatDuration(p50Ms)}${p90Text}`
+  return `${plural(count, 'completed rollout')}, median ${formatDuration(p50Ms)}${p90Text}`
 }
 
 export function notCurrentSeries(points: WorkloadGroup['notCurrent']): readonly ChartSeries[] {

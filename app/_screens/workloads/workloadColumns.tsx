@@ -12,6 +12,7 @@ import type { WorkloadItem } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
+import { shownReason } from './shownReason'
 import { useRangeEnd } from './useRangeEnd'
 import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadLabels'
 
@@ -96,7 +97,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     head: 'Reason and findings',
     cell: (item) => <ReasonCell item={item} />,
     text: (item) =>
-      [...new Set([item.healthReason, item.healthMessage, ...item.insights.map(({ message }) => message)])]
+      [...new Set([shownReason(item), item.healthMessage, ...item.insights.map(({ message }) => message)])]
         .filter((part) => part !== null)
         .join(': '),
     sort: (item) => item.healthReason,
@@ -215,13 +216,13 @@ function StepsCell({ item }: CellProps) {
 }
 
 function ReasonCell({ item }: CellProps) {
-  const { healthReason: reason, healthMessage: message, insights } = item
-  if (reason === null) return <InsightsCell item={item} />
+  const { healthMessage: message, insights } = item
+  if (item.healthReason === null) return <InsightsCell item={item} />
   const finding = insights.find(({ severity }) => severity === 'warning')
   const all = [message, ...insights.map((one) => one.message)].filter((text) => text !== null)
   return (
     <div className="workload-reason" title={[...new Set(all)].join('\n')}>
-      <b>{reason}</b> <span className="mid">{finding?.message ?? message}</span>
+      <b>{shownReason(item)}</b> <span className="mid">{finding?.message ?? message}</span>
     </div>
   )
 }

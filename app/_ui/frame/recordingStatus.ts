@@ -19,8 +19,8 @@ const toneOf = {
 } as const
 const titleOf = {
   live: 'Recording',
-  backfilling: 'Back-filling',
-  reconnecting: 'Reconnecting',
+  backfilling: 'Backfilling',
+  reconnecting: 'Reconnecting…',
   stopped: 'Not recording',
   archived: 'Archived',
 } as const
@@ -30,12 +30,12 @@ function statusOfCluster(cluster: Cluster): RecordingStatus {
   if (state === 'archived') {
     return { tone: toneOf[state], title: titleOf[state], detail: `up to revision ${storedRevision ?? 0}` }
   }
-  const lag = lagMs === null ? 'lag unknown' : `${formatLag(lagMs)} behind`
+  const lag = lagMs === null ? 'Lag unknown' : `Lag ${formatLag(lagMs)}`
   const behind = (state === 'backfilling' ? backfillProgress(cluster) : null) ?? lag
   return {
     tone: formatBacklog(cluster) === null ? toneOf[state] : 'progress',
     title: backfill?.heldBack ? 'Throttled' : titleOf[state],
-    detail: state === 'live' || state === 'backfilling' ? behind : (error ?? 'no reason given'),
+    detail: state === 'live' || state === 'backfilling' ? behind : (error ?? ''),
   }
 }
 
@@ -50,7 +50,7 @@ export function recordingStatus(clusters: readonly Cluster[], chosen: string | n
     return {
       tone: 'ok',
       title: `Recording ${plural(watched.length, 'cluster')}`,
-      detail: `at most ${formatLag(lag)} behind`,
+      detail: `Lag ${formatLag(lag)}`,
     }
   }
   return {

@@ -124,7 +124,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
           <Revision value={change.revision} />
           {change.op !== 'delete' && `, ${formatKeyVersion(change.version)}`}
         </dd>
-        <dt>Seen</dt>
+        <dt>Time</dt>
         <dd>
           <ChangeTime change={change} />
           {change.origin === 'resync'
@@ -144,7 +144,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
         <AuthorRows cluster={cluster} change={change} />
         {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         {isKubernetesObject(change) && <EffectRows cluster={cluster} change={change} label="Affected" />}
-        <dt>Significance</dt>
+        <dt>Type</dt>
         <dd>{significanceLabel(change)}</dd>
         {change.op !== 'delete' && (
           <>

@@ -22,14 +22,10 @@ export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: st
 }
 
 function Fields({ changes, moreHref }: { changes: DiffResponse['changes']; moreHref: string }) {
-  const { fields, unimportant, more } = useMemo(() => prepareFields(changes), [changes])
+  const { fields, count, unimportant, more } = useMemo(() => prepareFields(changes), [changes])
   return (
     <section aria-label="Fields changed">
-      <h3>
-        {fields.length === 0
-          ? 'Only server-managed fields changed'
-          : `${plural(fields.length + more, 'field')} changed`}
-      </h3>
+      <h3>{fields.length === 0 ? 'Only server-managed fields changed' : `${plural(count, 'field')} changed`}</h3>
       {fields.length > 0 && (
         <div className="field-diff">
           {fields.map(({ path, before, after }) => (

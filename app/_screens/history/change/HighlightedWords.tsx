@@ -1,7 +1,11 @@
 import { showLine } from '@/app/_client/keyName'
 import type { WordPart } from './wordDiff'
 
-/** Renders a line with its changed words highlighted. */
+const showLines = (text: string) => text.split('\n').map(showLine).join('\n')
+
+/** Renders text with its changed words highlighted. */
 export function HighlightedWords({ parts }: { parts: readonly WordPart[] }) {
-  return parts.map(({ changed, text }, index) => (changed ? <mark key={index}>{showLine(text)}</mark> : showLine(text)))
+  return parts.map(({ changed, text }, index) =>
+    changed ? <mark key={index}>{showLines(text)}</mark> : showLines(text),
+  )
 }

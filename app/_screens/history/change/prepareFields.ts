@@ -1,3 +1,4 @@
+import { diffArrays } from 'diff'
 import type { DiffResponse } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
 import { commonPrefixLength, type WordPart, wordDiff } from './wordDiff'
@@ -11,7 +12,9 @@ export interface FieldChange {
 }
 
 export interface FieldChanges {
+  /** A multi-line text has one entry for each run of changed lines. */
   readonly fields: readonly FieldChange[]
+  readonly count: number
   /** The number of server-managed fields that changed. They change with every write, so they are not listed. */
   readonly unimportant: number
   /** The number of changed fields that are left out because they exceed `MAX_FIELDS`. */
@@ -20,6 +23,7 @@ export interface FieldChanges {
 
 const MAX_FIELDS = 40
 const MAX_VALUE_CHARS = 600
+const MAX_LINE_EDITS = 200
 const LEADING_CONTEXT_CHARS = 120
 
 const serverManagedPath = /^metadata\.(resourceVersion|managedFields|generation)\b/
@@ -29,15 +33,38 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   // If only server-managed fields changed, list those.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
   return {
-    fields: listed.slice(0, MAX_FIELDS).map(({ path, op, before, after }) => {
+    fields: listed.slice(0, MAX_FIELDS).flatMap(({ path, op, before, after }) => {
+      const lines = changedLines(path || 'value', before, after)
+      if (lines !== null) return lines
       if (op === 'replace') return { path: path || 'value', ...wordDiff(...replacedTexts(before, after)) }
       const old = op === 'add' ? null : excerpt(valueText(before), 0)
       const now = op === 'remove' ? null : excerpt(valueText(after), 0)
       return { path: path || 'value', before: unhighlighted(old), after: unhighlighted(now) }
     }),
+    count: listed.length,
     unimportant: changes.length - listed.length,
     more: Math.max(0, listed.length - MAX_FIELDS),
   }
+}
+
+/** Diffs two texts by line. Returns null unless one has several lines, or if too many lines differ. */
+function changedLines(path: string, before: unknown, after: unknown): FieldChange[] | null {
+  if (typeof before !== 'string' || typeof after !== 'string' || !`${before}${after}`.includes('\n')) return null
+  const steps = diffArrays(before.split('\n'), after.split('\n'), { maxEditLength: MAX_LINE_EDITS })
+  if (steps === undefined) return null
+  const runs = new Map<number, { removed?: string; added?: string }>()
+  let line = 1
+  for (const { value, added, removed } of steps) {
+    if (added || removed) runs.set(line, { ...runs.get(line), [added ? 'added' : 'removed']: value.join('\n') })
+    if (!removed) line += value.length
+  }
+  const whole = (text: string | undefined) => unhighlighted(text === undefined ? null : excerpt(valueText(text), 0))
+  return [...runs].map(([at, { removed, added }]) => ({
+    path: `${path}, line ${at}`,
+    ...(removed !== undefined && added !== undefined
+      ? wordDiff(...replacedTexts(removed, added))
+      : { before: whole(removed), after: whole(added) }),
+  }))
 }
 
 /** An added or removed value needs no word highlighting, because the whole line is already colored. */

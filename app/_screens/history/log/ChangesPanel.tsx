@@ -4,7 +4,7 @@ import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
-import { formatCount } from '@/app/_client/format'
+import { dayOf, formatCount } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -58,11 +58,13 @@ export function ChangesPanel(props: ChangesPanelProps) {
       ? null
       : (rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))?.id ?? null)
   const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
+  const { span, nowMs } = useRange()
+  const isToday = dayOf(span.fromMs) === dayOf(nowMs)
   const changes = query.data?.items.length ?? 0
   const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
   return (
     <Panel
-      className="history-log"
+      className={isToday ? 'history-log history-today' : 'history-log'}
       title={histogram === null ? 'Changes' : formatTotal(histogram)}
       note={query.isError && query.data !== undefined ? <StaleNote>Outdated: the refresh failed</StaleNote> : undefined}
       flush
@@ -152,7 +154,7 @@ function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramCh
         <Chart
           kind="bars"
           unit="count"
-          label="Changes over time by significance"
+          label="Changes over time by type"
           series={series}
           stepMs={stepMs}
           heightPx={CHART_PX}
@@ -182,8 +184,8 @@ function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) 
     <>
       {histogram !== null && read < histogram.total && (
         <span>
-          {formatCount(read)} of {formatCount(histogram.total)}
-          {histogram.complete ? '' : '+'} read,{' '}
+          Showing {formatCount(read)} of {formatCount(histogram.total)}
+          {histogram.complete ? '' : '+'},{' '}
           {onRetry === null ? (
             'scroll for older changes'
           ) : (
@@ -205,9 +207,6 @@ function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) 
             </button>
           )}
         </span>
-      )}
-      {hidden === null && histogram !== null && read >= histogram.total && (
-        <span>All changes in this range are loaded</span>
       )}
       <PrunedNote cluster={cluster} />
     </>

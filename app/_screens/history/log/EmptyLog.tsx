@@ -40,9 +40,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
         <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
       )}
       <p className="empty-actions">
-        {hidesNoise(filters) && hidden !== null && hidden > 0 && (
-          <Button onClick={() => actions.setNoise(true)}>Show noise</Button>
-        )}
+        {hidesNoise(filters) && hidden !== 0 && <Button onClick={() => actions.setNoise(true)}>Show noise</Button>}
         {latestMatch !== undefined && (filters.texts.key !== '' || filters.texts.keyBase64 !== '') && (
           <LinkButton href={objectHref(cluster, latestMatch, {})}>All versions of this key</LinkButton>
         )}

@@ -27,7 +27,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'time',
     narrow: 'side',
     head: 'Time',
-    width: '142px',
+    width: 'var(--time-width, 142px)',
     cell: (change) => (
       <span className="mono dim">
         <ChangeTime change={change} as="second" />
@@ -38,7 +38,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'revision',
     head: 'Revision',
-    width: '112px',
+    width: '100px',
     align: 'end',
     cell: (change) => <Revision value={change.revision} />,
     text: (change) => change.revision,
@@ -55,7 +55,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'object',
     narrow: 'title',
     head: 'Object',
-    width: 'minmax(190px, 2.2fr)',
+    width: 'minmax(150px, 2.2fr)',
     cell: (change) => (
       <>
         <ObjectName change={change} />
@@ -71,7 +71,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'change',
     narrow: 'off',
-    head: 'Change',
+    head: 'Type',
     width: '84px',
     cell: (change) => (
       <span className="significance" data-significance={change.significance}>
@@ -83,15 +83,15 @@ export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'what',
     narrow: 'line',
-    head: 'What',
-    width: 'minmax(160px, 2.6fr)',
+    head: 'Change',
+    width: 'minmax(240px, 3.2fr)',
     cell: (change) => <ChangeSummary change={change} />,
     text: (change) => change.summary,
   }),
   column({
     id: 'manager',
     head: 'Manager',
-    width: 'minmax(96px, 1fr)',
+    width: 'minmax(80px, 1fr)',
     cell: (change) => (
       <span className="mid">
         <Manager change={change} />
@@ -102,7 +102,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'by',
     head: 'Author',
-    width: 'minmax(150px, 1.5fr)',
+    width: 'minmax(90px, 1.4fr)',
     cell: (change) => <Writer change={change} />,
     text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
   }),

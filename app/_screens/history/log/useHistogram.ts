@@ -17,7 +17,7 @@ const BARS = 90
 
 export interface HistogramResult {
   readonly histogram: ChangeHistogram | null
-  /** The number of heartbeat and status writes in the time range, regardless of filters. Null while it is unknown. */
+  /** The number of heartbeat and status writes in the time range. Null while it is unknown, and with a filter. */
   readonly hiddenNoise: number | null
   readonly stepMs: number
 }
@@ -52,5 +52,5 @@ export function useHistogram(
       return histogramOfActivity(activity.data, shownSignificances(filters), span.fromMs)
     return histogramOfChanges(page?.items ?? log.items, buckets, false)
   }, [log, counted.data, activity.data, filters, stepMs, span.fromMs])
-  return { histogram, hiddenNoise: countHiddenNoise(activity.data), stepMs }
+  return { histogram, hiddenNoise: isClusterWide(filters) ? countHiddenNoise(activity.data) : null, stepMs }
 }

@@ -69,8 +69,7 @@ export function NearbyChangesPanel({ cluster, version }: { cluster: string; vers
                   </a>
                   <small>
                     <ChangeSummary change={change} />
-                    {times > 1 && `, ${formatCount(times)} times`}
-                    {writerOf(change) !== null && `, ${writerOf(change)}`}
+                    {[writerOf(change), times > 1 && `${formatCount(times)} times`].filter(Boolean).join(', ')}
                   </small>
                 </div>
               )}
@@ -78,7 +77,7 @@ export function NearbyChangesPanel({ cluster, version }: { cluster: string; vers
           ))}
         </ul>
       )}
-      {nearby.left > 0 && <p className="nearby-left">{formatCount(nearby.left)} more of other keys</p>}
+      {nearby.left > 0 && <p className="nearby-left">{formatCount(nearby.left)} more changes to other keys</p>}
     </Panel>
   )
 }

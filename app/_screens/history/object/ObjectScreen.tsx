@@ -100,7 +100,7 @@ function renderLogState({ query }: Log) {
   if (!query.isError) return <LoadingState />
   const { error } = query
   if (error instanceof ApiProblem && error.status === 404)
-    return <NotFound title="No version of this key is recorded">{error.detail}</NotFound>
+    return <NotFound title="Key not found">{error.detail}</NotFound>
   return <FailedState title="The versions could not be loaded" error={error} onRetry={() => void query.refetch()} />
 }
 

@@ -55,7 +55,7 @@ export const clientColumns: readonly Column<Client>[] = [
   {
     id: 'took',
     head: 'Average duration',
-    width: '88px',
+    width: '140px',
     align: 'end',
     sort: ({ tookMs, requests }) => tookMs / Math.max(1, requests),
     cell: ({ tookMs, requests, verb }) =>

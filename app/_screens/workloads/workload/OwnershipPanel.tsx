@@ -8,6 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
+import { isCountReason } from '../shownReason'
 import { prepareOwnership, type TreeRow, withoutDeleted } from './prepareOwnership'
 
 const MAX_ROWS = 200
@@ -109,7 +110,9 @@ function ObjectStatus({ object }: { object: OwnedObject }) {
   if (object.status === null) return null
   return (
     <span title={object.reason ?? undefined}>
-      <Status tone={tones[object.status] ?? 'unknown'}>{object.reason ?? object.status}</Status>
+      <Status tone={tones[object.status] ?? 'unknown'}>
+        {object.reason === null || isCountReason(object.reason) ? object.status : object.reason}
+      </Status>
     </span>
   )
 }

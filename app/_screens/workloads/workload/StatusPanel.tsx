@@ -5,6 +5,7 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { WorkloadItem } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
+import { shownReason } from '../shownReason'
 
 /** Shows the status that was derived from the stored object, with a link to that revision. */
 export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: WorkloadItem; endMs: number }) {
@@ -16,7 +17,7 @@ export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: W
     <Panel title="Status">
       <dl className="kv">
         <dt>Health</dt>
-        <dd>{[item.health, item.healthReason].filter(Boolean).join(', ')}</dd>
+        <dd>{[item.health, shownReason(item)].filter(Boolean).join(', ')}</dd>
         <dt>kstatus</dt>
         <dd>
           {item.status}

@@ -17,6 +17,7 @@ import { queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { CausePanel } from '../../explanation/CausePanel'
+import { useExplanation } from '../../explanation/useExplanation'
 import { DerivedNote } from '../DerivedNote'
 import { isNotCovered, NotCovered } from '../NotCovered'
 import { useRangeEnd } from '../useRangeEnd'
@@ -98,7 +99,9 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
   const [wantedTab, setTab] = useUrlParam('tab')
   const tabs = detailTabs.filter(({ value }) => value !== 'status' || current !== null)
   const tab = tabs.find(({ value }) => value === wantedTab)?.value ?? 'events'
-  const summary = workloadHeadline({ workload, endMs, live, nowMs })
+  const point = live ? undefined : { at: workload.revision, epoch: workload.epoch }
+  const { symptom, state } = useExplanation(cluster, workload.key, point).data ?? {}
+  const summary = workloadHeadline({ workload, endMs, live, nowMs, symptom: state === 'problem' ? symptom : null })
   const chosen = workload.rollouts.find(({ generation }) => generation === selected)
   const sharedProps = { cluster, endMs, selected, onSelect: select }
   return (
@@ -117,11 +120,7 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
         sentence={summary.sentence}
         reasons={summary.reasons === '' ? undefined : summary.reasons}
       />
-      <CausePanel
-        cluster={cluster}
-        objectKey={workload.key}
-        point={live ? undefined : { at: workload.revision, epoch: workload.epoch }}
-      />
+      <CausePanel cluster={cluster} objectKey={workload.key} point={point} />
       <div className="workload-parts">
         <div className="stack">
           <ReplicasPanel {...sharedProps} workload={workload} />

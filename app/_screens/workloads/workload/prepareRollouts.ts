@@ -1,4 +1,4 @@
-import { formatDuration, formatNumber } from '@/app/_client/format'
+import { formatDuration, formatNumber, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { isOverdue, outcomeLabels } from '../workloadLabels'
@@ -55,9 +55,9 @@ export function compareWithUsual({
 
 /** Summarizes all rollouts that converged by the end of the range, except those that only changed the replica count. */
 export function describeConvergeHistory({ count, p50Ms }: WorkloadResponse['converge']): string {
-  if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
-  if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`
-  return `${count} pod templates have converged so far, median ${formatDuration(p50Ms)}`
+  if (count === 0 || p50Ms === null) return 'no completed rollouts'
+  if (count === 1) return `1 completed rollout, in ${formatDuration(p50Ms)}`
+  return `${plural(count, 'completed rollout')}, median ${formatDuration(p50Ms)}`
 }
 
 export function rolloutTone(rollout: Rollout, endMs: number): StatusTone {

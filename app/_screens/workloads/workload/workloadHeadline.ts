@@ -1,6 +1,7 @@
 import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { WorkloadResponse } from '@/lib/contract'
+import type { Explanation, WorkloadResponse } from '@/lib/contract'
+import { shownReason } from '../shownReason'
 import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
@@ -17,6 +18,8 @@ export interface WorkloadHeadlineInput {
   readonly endMs: number
   readonly live: boolean
   readonly nowMs: number
+  /** The problem that the Cause panel explains. It can be outside the workload, such as in its Service. */
+  readonly symptom?: Explanation['symptom'] | undefined
 }
 
 const HEADLINE_LENGTH = 140
@@ -27,7 +30,7 @@ const joinSentences = (parts: readonly (string | null)[]): string =>
     .map((part) => (/[.!?]$/.test(part ?? '') ? part : `${part}.`))
     .join(' ')
 
-export function workloadHeadline({ workload, endMs, live, nowMs }: WorkloadHeadlineInput): WorkloadHeadline {
+export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: WorkloadHeadlineInput): WorkloadHeadline {
   const { current, deletedAt } = workload
   if (current === null) {
     const when = deletedAt === null ? '' : ` at ${formatTimestamp(Date.parse(deletedAt), nowMs)}`
@@ -39,18 +42,24 @@ export function workloadHeadline({ workload, endMs, live, nowMs }: WorkloadHeadl
   }
   const progress = formatReplicaProgress(current)
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
-  const { healthReason, healthMessage } = current
+  const { healthMessage } = current
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
-  // A finding's message is self-explanatory, so the reason code is omitted.
-  const isFinding = current.insights.some(({ message }) => message === healthMessage)
-  const cause = [isBrief && isFinding ? null : healthReason, isBrief ? healthMessage.replace(/\.$/, '') : null]
+  const cause = [shownReason(current), isBrief ? healthMessage.replace(/\.$/, '') : null]
   const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress
   const insights = current.insights.length
+  const asOf = live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`
+  if (current.health === 'Healthy' && symptom != null) {
+    return {
+      tone: 'warn',
+      sentence: `Healthy, but ${symptom.summary}`,
+      reasons: joinSentences([asOf, progress, 'Health covers only the rollout and the Pods, which are as requested']),
+    }
+  }
   return {
     tone: healthTone(current, endMs),
     sentence: `${current.health} for ${current.healthSinceIsBound ? 'at least ' : ''}${formatSpan(healthForMs(current, endMs))}${detail === null ? '' : `: ${detail}`}`,
     reasons: joinSentences([
-      live ? null : `As it was at ${formatTimestamp(endMs, nowMs)}`,
+      asOf,
       isBrief ? null : healthMessage,
       detail === progress ? null : progress,
       usual,

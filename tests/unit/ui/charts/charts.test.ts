@@ -164,6 +164,13 @@ describe('member lanes', () => {
     ])
   })
 
+  it('labels a lane as unknown once its state is no longer observed', () => {
+    const states = [state('a', 'leader', 1_000_000, 1_020_000), state('b', 'leader', 1_030_000, 1_060_000)]
+    expect(prepareLanes(states, [], scale).map(({ now }) => now)).toEqual([null, 'leader'])
+    const gaps = [{ fromMs: 1_060_000, toMs: 1_090_000, reason: 'members not observed' }]
+    expect(prepareLanes(states, [], scale, gaps).map(({ now }) => now)).toEqual([null, null])
+  })
+
   it('merges follower terms, splits leader terms and leaves a hole for a pause', () => {
     const lanes = prepareLanes(
       [

@@ -245,6 +245,22 @@ describe('changed fields', () => {
     expect(fields.unimportant).toBe(2)
   })
 
+  it('shows only the changed lines of a multi-line value', () => {
+    const before = 'logLevel: info\ntimeoutMs: 750\nretries: 3\ndebug: true\nport: 80\n'
+    const after = 'logLevel: info\ntimeoutMs: 2750\nretries: 3\nport: 80\nhost: a\ntls: on\n'
+    const { fields, count } = prepareFields([{ path: 'data.app', op: 'replace', before, after }])
+    const lines = fields.map(({ path, before, after }) => [
+      path,
+      ...[before, after].map((parts) => parts?.map(({ text }) => text).join('')),
+    ])
+    expect(count).toBe(1)
+    expect(lines).toEqual([
+      ['data.app, line 2', 'timeoutMs: 750', 'timeoutMs: 2750'],
+      ['data.app, line 4', 'debug: true', undefined],
+      ['data.app, line 5', undefined, 'host: a\ntls: on'],
+    ])
+  })
+
   it('lists at most 40 fields and counts the rest', () => {
     const changes = Array.from({ length: 100 }, (_, i) => ({ path: `data.k${i}`, op: 'add' as const, after: i }))
     const fields = prepareFields(changes)

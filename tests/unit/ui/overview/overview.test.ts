@@ -235,12 +235,12 @@ describe('overview headline', () => {
       'Recording of 2 clusters is up to 40 s behind.',
     )
     expect(summarize([cluster({ lagMs: 40_000, state: 'reconnecting' })]).reasons).not.toContain('behind')
-    expect(formatRecordingStatus(behind, [])).toBe('40 s behind')
+    expect(formatRecordingStatus(behind, [])).toBe('lag 40 s')
   })
 
   it('mentions an unplanned leader change in the last hour with its time', () => {
     expect(summarize([cluster()], [leaderChangeAgo(60_000)]).reasons).toMatch(
-      /^prod had an unplanned leader change at \d\d:\d\d\.$/,
+      /^prod had an unplanned leader change at \d\d:\d\d:\d\d\.$/,
     )
   })
 })
@@ -284,12 +284,12 @@ it('describes backfill progress, completeness and lag', () => {
     total: number | null,
     heldBack: { latencyMs: number; usualMs: number } | null = null,
   ) => formatRecordingStatus(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack } }), [])
-  expect(backfillStatus(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
-  expect(backfillStatus(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
-  expect(backfillStatus(500, null)).toBe('back-filling, 500 keys read')
+  expect(backfillStatus(1_999, 2_000)).toBe('backfilling, 99 % of 2,000 keys')
+  expect(backfillStatus(2_000, 2_000)).toBe('backfilling, hashing 2,000 keys')
+  expect(backfillStatus(500, null)).toBe('backfilling, 500 keys read')
   expect(backfillStatus(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('throttled: etcd takes 0.4 s for a read')
-  expect(formatRecordingStatus(cluster(), [])).toBe('complete, 0.2 s behind')
-  expect(formatRecordingStatus(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
+  expect(formatRecordingStatus(cluster(), [])).toBe('complete, lag 0.2 s')
+  expect(formatRecordingStatus(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, lag 0.2 s')
   expect(formatRecordingStatus(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
 })
 
@@ -387,12 +387,12 @@ describe('application layout', () => {
   })
 
   it.each<[string, readonly Cluster[], string | null, string, string]>([
-    ['one cluster', [cluster()], null, 'Recording', '0.2 s behind'],
+    ['one cluster', [cluster()], null, 'Recording', 'Lag 0.2 s'],
     [
-      'back-filling',
+      'backfilling',
       [cluster({ state: 'backfilling', revision: '5098' })],
       null,
-      'Back-filling',
+      'Backfilling',
       '5,000 revisions to go',
     ],
     [
@@ -414,7 +414,7 @@ describe('application layout', () => {
       [cluster(), cluster({ name: 'old', state: 'archived' })],
       null,
       'Recording 1 cluster',
-      'at most 0.2 s behind',
+      'Lag 0.2 s',
     ],
     ['an archive', [cluster({ name: 'old', state: 'archived' })], 'old', 'Archived', 'up to revision 98'],
   ])('shows the recording status for %s', (_, clusters, chosen, title, detail) => {

@@ -52,12 +52,18 @@ describe('prepareActivity', () => {
 
   it('stacks the largest series first, and "other" last in grey', () => {
     const series = prepareActivity(counted, 'resource', 60_000)
-    expect(series.map((one) => [one.name, one.color])).toEqual([
-      ['leases', 'var(--chart-1)'],
-      ['pods', 'var(--chart-2)'],
-      ['no resource', 'var(--chart-3)'],
-      ['other, 6', 'var(--chart-other)'],
-    ])
+    expect(series.map(({ name }) => name)).toEqual(['leases', 'pods', 'no resource', 'other, 6'])
+    expect(series.at(-1)?.color).toBe('var(--chart-other)')
+  })
+
+  it('gives each series its own colour, regardless of its rank', () => {
+    const colorsOf = (response: typeof counted) =>
+      Object.fromEntries(prepareActivity(response, 'resource', 60_000).map(({ id, color }) => [id, color]))
+    const series = counted.series.map((one) =>
+      one.labels.resource === 'pods' ? { ...one, points: [[0, 1e6] as [number, number]] } : one,
+    )
+    expect(colorsOf({ ...counted, series })).toEqual(colorsOf(counted))
+    expect(new Set(Object.values(colorsOf(counted))).size).toBe(4)
   })
 
   it('converts counts to rates, and leaves missing and incomplete buckets null', () => {

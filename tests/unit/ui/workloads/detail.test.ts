@@ -43,12 +43,22 @@ describe('workload headline', () => {
   const headline = (change: Partial<WorkloadResponse>, live = true) =>
     workloadHeadline({ workload: workloadResponse(change), endMs: END_MS, live, nowMs: END_MS })
 
+  it('says that a healthy workload has a problem outside its own Pods', () => {
+    const workload = workloadResponse({ current: unhealthyItem('checkout', 'Healthy') })
+    const symptom = { reason: 'Detached', summary: 'its Service is empty', revision: '7', since: '' }
+    expect(workloadHeadline({ workload, endMs: END_MS, live: true, nowMs: END_MS, symptom })).toMatchObject({
+      tone: 'warn',
+      sentence: 'Healthy, but its Service is empty',
+      reasons: expect.stringContaining('Health covers only the rollout and the Pods'),
+    })
+  })
+
   it.each([
     [
       'a slow rollout with its reason and usual duration',
       unhealthyItem('checkout', 'Progressing', { healthMessage: 'Available: 4/6' }),
       'warn',
-      'Progressing for 12 min: LessAvailable, Available: 4/6',
+      'Progressing for 12 min: Available: 4/6',
       '4 of 6 available. Usually converges in 48 s.',
     ],
     ['a healthy workload', item('checkout'), 'ok', 'Healthy for 1 h: 6 of 6 available', 'Usually converges in 48 s.'],
@@ -232,9 +242,9 @@ describe('rollout duration', () => {
     const words = (count: number, p50Ms: number | null) =>
       describeConvergeHistory({ count, p50Ms, p90Ms: p50Ms, p99Ms: p50Ms })
     expect([words(0, null), words(1, 1850), words(6, 4000)]).toEqual([
-      'no pod template has converged yet',
-      'one pod template has converged so far, in 1.85 s',
-      '6 pod templates have converged so far, median 4 s',
+      'no completed rollouts',
+      '1 completed rollout, in 1.85 s',
+      '6 completed rollouts, median 4 s',
     ])
   })
 

@@ -284,13 +284,10 @@ describe('unhealthy intervals', () => {
 
 describe('workload summaries', () => {
   it.each([
-    [{ count: 0, p50Ms: null, p90Ms: null, p99Ms: null }, 'No pod template converged in this range'],
-    [{ count: 1, p50Ms: 31_000, p90Ms: 31_000, p99Ms: 31_000 }, '1 pod template converged, in 31 s'],
-    [{ count: 9, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 72_000 }, '9 pod templates converged, median 48 s'],
-    [
-      { count: 41, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 181_000 },
-      '41 pod templates converged, median 48 s, p90 1 min 12 s',
-    ],
+    [{ count: 0, p50Ms: null, p90Ms: null, p99Ms: null }, 'No completed rollouts in this range'],
+    [{ count: 1, p50Ms: 31_000, p90Ms: 31_000, p99Ms: 31_000 }, '1 completed rollout, in 31 s'],
+    [{ count: 9, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 72_000 }, '9 completed rollouts, median 48 s'],
+    [{ count: 41, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 181_000 }, '41 completed rollouts, median 48 s, p90 1 min 12 s'],
   ] as const)('describes the convergence times %o', (converge, words) => {
     expect(describeConvergeTimes(converge)).toBe(words)
   })
