@@ -1,6 +1,6 @@
 import { clusterDefaults } from '../config/clusters/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
-import type { ClusterSnapshot } from '../contract'
+import { type ClusterSnapshot, clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
@@ -18,6 +18,7 @@ import { Membership } from './etcd/membership'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
+import type { PrometheusSource, StartPrometheus } from './prometheusSource'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
 import { recordingSamples } from './recordingSamples'
@@ -43,6 +44,7 @@ export interface CollectorContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly shares: Shares
+  readonly startPrometheus?: StartPrometheus | undefined
   /** The cluster's failure log. It outlives restarts of the collection. */
   readonly failureLog: FailureLog
 }
@@ -75,7 +77,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const { settings, writer, ingest, clock, log, failureLog } = context
   const ownedAbort = new AbortController()
   const signal = AbortSignal.any([context.signal, ownedAbort.signal])
-  const membership = new Membership(settings.endpoints, await writer.snapshotDocument(cluster))
+  const lastSnapshot = await writer.snapshotDocument(cluster)
+  const membership = new Membership(settings.endpoints, lastSnapshot)
+  let prometheus: PrometheusSource | undefined
 
   const status = createCollectorStatus(
     () => clock.nowMs(),
@@ -84,16 +88,19 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       periodicWrites.now()
     },
   )
-  const snapshot = createSnapshotWriter(context, cluster, () => ({
+  const ownSnapshot = (): ClusterSnapshot => ({
     ...snapshotOf(members.view(), status, members.headRevision()),
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.
-    redact: settings.redact,
-    kubernetesPrefixes: settings.kubernetesPrefixes,
-    hasFileRetention: settings.retention !== undefined,
-  }))
+    ...{
+      redact: settings.redact,
+      kubernetesPrefixes: settings.kubernetesPrefixes,
+      hasFileRetention: settings.retention !== undefined,
+    },
+  })
+  const snapshot = createSnapshotWriter(context, cluster, () => prometheus?.complete(ownSnapshot()) ?? ownSnapshot())
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
   const members =
     api ??
@@ -104,6 +111,15 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       },
       onWrite: () => periodicWrites.now(),
     })
+
+  if (settings.prometheus !== undefined) {
+    prometheus = context.startPrometheus?.({
+      ...{ cluster, writer, clock, signal, failureLog, settings: settings.prometheus, saveStatus: snapshot.write },
+      members: api === null ? members : null,
+      storedCursor: clusterSnapshot.pick({ prometheusCursor: true }).safeParse(lastSnapshot).data?.prometheusCursor,
+      log: (message, level) => log(`${settings.name}: ${message}`, level),
+    })
+  }
 
   const write = () => failureLog.run('failed to store the cluster status', snapshot.write)
   let sampledMs = Number.NEGATIVE_INFINITY
@@ -189,7 +205,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   } finally {
     ownedAbort.abort()
     ingestAbort.abort()
-    await Promise.all([writing, ingesting, kinds, storage, members.stop()])
+    await Promise.all([writing, ingesting, kinds, storage, prometheus?.stopped, members.stop()])
     status.stopped()
     await write()
     await writer.release(cluster, ownership)
@@ -218,8 +234,9 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = build()
       const signature = signatureOf(document)
-      // The signature ignores numbers, so the progress of a keyspace read must notify readers explicitly.
-      const shouldNotify = signature !== written || document.backfill?.keys != null
+      // The signature ignores numbers, so the progress of a backfill must notify readers explicitly.
+      const { reached, from } = document.prometheus?.backfill ?? {}
+      const shouldNotify = signature !== written || document.backfill?.keys != null || reached !== from
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })
       written = signature
     },

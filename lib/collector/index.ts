@@ -13,6 +13,7 @@ import { deriveUnwatched } from './deriveUnwatched'
 import { createIngest, type Ingest } from './ingest/ingest'
 import { clusterListOf, createLifecycle } from './lifecycle'
 import { superviseLogs } from './logs/superviseLogs'
+import type { StartPrometheus } from './prometheusSource'
 import { recordingFailed } from './recording/superviseRecording'
 import { superviseRetention } from './retention'
 import { createShares } from './shares'
@@ -23,6 +24,7 @@ export { compareState } from './compareState'
 export { createEtcdSource } from './etcd/etcdSource'
 export { findDivergence } from './etcd/findDivergence'
 export { createChangeWriter } from './ingest/changeWriter'
+export type { PrometheusContext, PrometheusSource } from './prometheusSource'
 export { superviseRecording } from './recording/superviseRecording'
 
 /** How often raw samples are rolled up and old ones dropped. */
@@ -39,6 +41,8 @@ export interface CollectorOptions {
   readonly log: Log
   /** If omitted, this collector reads neither audit logs nor etcd's log, and does not attribute changes. */
   readonly audit?: (clusters: readonly ClusterSettings[]) => Pick<AuditOptions, 'store' | 'reader'>
+  /** If omitted, the clusters' Prometheus settings are ignored. */
+  readonly startPrometheus?: StartPrometheus
   /** If true, the collector archives clusters that are removed from `clusters`, and erases deleted clusters. */
   readonly managesLifecycle?: boolean
 }
@@ -59,7 +63,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const abort = new AbortController()
   const { signal } = abort
   const owner = ownerName()
-  const shared = { writer, ingest, owner, clock, log, signal }
+  const shared = { writer, ingest, owner, clock, log, signal, startPrometheus: options.startPrometheus }
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
   /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */

@@ -8,6 +8,7 @@ import { configClusters } from './clusters/configClusters'
 import { environmentLabels } from './clusters/environmentLabels'
 import { etcdctlCluster } from './clusters/etcdctlCluster'
 import { kubernetesSource } from './clusters/kubernetesSource'
+import { environmentPrometheus, prometheusVariable } from './clusters/prometheusSettings'
 import { environmentScope } from './clusters/scopeSettings'
 import { type Environment, readChoice, readFlag, readText } from './environment'
 import { type ReadConfig, readConfig } from './file/configFile'
@@ -119,6 +120,13 @@ function findClusters(
       'The scope variables, such as ETCDSCOPE_EXCLUDE, do not apply to clusters in ETCDSCOPE_CONFIG. Set scope in the file instead.',
     )
   }
+  const ignored = isInFile ? prometheusVariable(env) : undefined
+  if (ignored !== undefined) {
+    throw badSetting(
+      ignored,
+      `${ignored} does not apply to clusters in ETCDSCOPE_CONFIG. Set prometheus in the file instead.`,
+    )
+  }
   const clusters = isInFile ? configClusters(config, { env, ...context }) : environmentClusters(env, cwd)
   // A missing `clusters` key is an error, because a truncated file would otherwise remove all clusters.
   if (listed === undefined && clusters.length === 0) {
@@ -139,8 +147,13 @@ function environmentClusters(env: Environment, cwd: string): readonly ClusterSet
   const kubernetes = environmentKubernetes(env, cwd)
   const labels = environmentLabels(env)
   const scope = environmentScope(env)
-  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels, scope }]
-  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, scope, kubernetes }]
+  const needsCluster = etcd === null && kubernetes === null ? prometheusVariable(env) : undefined
+  if (needsCluster !== undefined) {
+    throw badSetting(needsCluster, `${needsCluster} is set without a cluster. Also set ETCDCTL_ENDPOINTS.`)
+  }
+  const prometheus = environmentPrometheus(env, { folder: cwd, hasEtcd: etcd !== null })
+  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels, scope, prometheus }]
+  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, scope, prometheus, kubernetes }]
 }
 
 const kubernetesVariables = {

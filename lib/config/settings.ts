@@ -46,6 +46,20 @@ export interface DiscoverySettings {
   readonly subject: string
 }
 
+/** A server with Prometheus's query API that has the members' metrics. */
+export interface PrometheusSettings {
+  /** The base URL, without credentials or a trailing slash. */
+  readonly url: string
+  /** The labels that select this cluster's members. */
+  readonly match: Readonly<Record<string, string>>
+  readonly backfillMs: number
+  readonly headers: Readonly<Record<string, string>>
+  /** The value of the Authorization header. It changes when `credentialFile` does, so read it for each request. */
+  readonly authorization: string | null
+  readonly credentialFile?: string | undefined
+  readonly tls: TlsSettings
+}
+
 export interface ClusterSettings {
   readonly name: string
   readonly labels?: Readonly<Record<string, string>> | undefined
@@ -67,6 +81,7 @@ export interface ClusterSettings {
   } | null
   /** The base URLs of `/metrics`. If the list is empty, the members' client URLs are used. */
   readonly metricsUrls: readonly string[]
+  readonly prometheus?: PrometheusSettings | undefined
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
   readonly hashIntervalMs: number

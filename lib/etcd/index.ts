@@ -1,7 +1,7 @@
 /** The etcd client: connections, the watch session, reads and metrics. It never writes to the cluster. */
 export { foreignCluster, mostSpecific, RevisionCompactedError } from './connection/callFailure'
 export { expiryMs, issuersOf, parseCertificates, readCertificateChain } from './connection/certificates'
-export { checkEndpoints, otherMembers } from './connection/checkConnection'
+export { checkEndpoints, listMembers, otherMembers } from './connection/checkConnection'
 export { mayContact, normalUrl, parseEndpoint } from './connection/endpoint'
 export type { ClusterMember } from './connection/etcd3Responses'
 export { connectMember, type MemberConnection, withMember } from './connection/memberConnection'

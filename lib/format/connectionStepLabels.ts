@@ -9,4 +9,7 @@ export const connectionStepLabels: Readonly<Record<ConnectionStep, string>> = {
   permission: 'Permission',
   cluster: 'Cluster',
   version: 'Version',
+  query: 'Query',
+  members: 'Members',
+  hosts: 'Hosts',
 }

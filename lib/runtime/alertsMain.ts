@@ -2,6 +2,7 @@ import { workerData } from 'node:worker_threads'
 import { openClusterView } from '../alerts'
 import { builtInRules } from '../alerts/builtin'
 import { type EngineSettings, runAlertEngine } from '../alerts/engine'
+import { withoutBackfill } from '../alerts/engine/withoutBackfill'
 import { demoClusterName } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
 import type { Settings } from '../config/settings'
@@ -29,6 +30,9 @@ runChild(async (child) => {
   const endTracing = await startTracing('alerts', process.env)
   const stores = await openAlertStores({ databaseUrl: settings.databaseUrl, clock: steadyClock }, storePort)
   const reader = maskedReader(stores.reader, () => settings.clusters, loadFingerprintKey(settings))
+  const liveReader = withoutBackfill(reader, (name) =>
+    settings.clusters.some((cluster) => cluster.name === name && cluster.prometheus !== undefined),
+  )
   const notifier = prepareNotifier({ settings, reader, writer: stores.outbox, clock: steadyClock, log })
   const engine = runAlertEngine({
     reader,
@@ -38,7 +42,7 @@ runChild(async (child) => {
     owner,
     builtins: builtInRules,
     settings: () => configured,
-    openView: (cluster) => openClusterView(reader, cluster),
+    openView: (cluster) => openClusterView(liveReader, cluster),
     runAsCoordinator: notifier.run,
     log,
   })

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
+import { followPrometheus } from '../archive/prometheus/followPrometheus'
 import { startCollector } from '../collector'
 import { ingestMethods } from '../collector/ingest/ingestMethods'
 import { demoCluster } from '../config/clusters/demoCluster'
@@ -36,6 +37,7 @@ runChild(async (child) => {
   await checkFingerprintKey(writer, fingerprintKey)
   const collector = startCollector({
     audit: (watched) => ({ store: withAddressMasking(watched, stores.audit), reader }),
+    startPrometheus: (context) => followPrometheus(reader, context),
     managesLifecycle: true,
     clusters,
     writer,

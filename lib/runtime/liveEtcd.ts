@@ -1,3 +1,4 @@
+import { checkPrometheus } from '../archive/prometheus/checkPrometheus'
 import { Membership } from '../collector/etcd/membership'
 import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
@@ -94,14 +95,16 @@ export function createLiveEtcd(
     },
     async check(input) {
       const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)
-      if (settings === undefined || settings.endpoints.length === 0) {
+      if (settings === undefined || (settings.endpoints.length === 0 && settings.prometheus === undefined)) {
         const message = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
         throw new ScopeError('BAD_REQUEST', message, { subject: 'cluster' })
       }
       const endpoints = await checkEndpoints(settings, clock)
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
       const workingEndpoints = working.map(({ endpoint }) => endpoint)
-      return { endpoints, discovered: await otherMembers(workingEndpoints, settings, clock) }
+      const discovered = await otherMembers(workingEndpoints, settings, clock)
+      const prometheus = await checkPrometheus(settings, clock)
+      return { endpoints, discovered, ...(prometheus && { prometheus }) }
     },
   }
 }

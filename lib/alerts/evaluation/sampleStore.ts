@@ -6,8 +6,8 @@ import { SampleSeries } from './view'
  * has left every window. A sample that arrives after a newer one of its series is ignored.
  */
 
-/** A scrape is stored shortly after its timestamp, so each live read overlaps the previous one by this much. */
-const overlapMs = 15_000
+/** Each live read overlaps the previous one by this much. A sample from Prometheus is stored about 25 s after its time. */
+const overlapMs = 60_000
 /** Samples are kept this much longer than their window, because a window's first increase starts before the window. */
 const marginMs = 60_000
 

@@ -17,7 +17,7 @@ export const check = command(
     summary: 'test the connection to each configured etcd endpoint',
     about:
       'Checks DNS, TCP, TLS, authentication, permissions and the etcd version, and suggests a fix for the ' +
-      'first failure. The command writes nothing and does not need a database.',
+      'first failure. It also tests Prometheus, if that is configured. The command writes nothing and does not need a database.',
     examples: [
       { line: 'etcdscope check', description: 'test the endpoints in ETCDCTL_ENDPOINTS or the configuration file' },
     ],
@@ -25,6 +25,7 @@ export const check = command(
   },
   async (_, { terminal, env }) => {
     const { checkEndpoints } = await import('../../etcd')
+    const { checkPrometheus } = await import('../../archive/prometheus/checkPrometheus')
     const { discoverEndpoints, readSettings } = await import('../../runtime/readSettings')
     const { clusters } = await discoverEndpoints(readSettings(env).settings)
     let failures = 0
@@ -32,7 +33,8 @@ export const check = command(
       const { name, endpoints } = cluster
       if (endpoints.length === 0)
         await terminal.write(`${name} is recorded through its API server and has no etcd endpoints.\n`)
-      for (const { endpoint, steps } of await checkEndpoints(cluster)) {
+      const [checked, prometheus] = await Promise.all([checkEndpoints(cluster), checkPrometheus(cluster)])
+      for (const { endpoint, steps } of [...checked, ...(prometheus ? [prometheus] : [])]) {
         await terminal.write(`${name}, ${endpoint}\n`)
         for (const { step, outcome, detail, remedy } of steps) {
           if (outcome === 'not-tried') continue

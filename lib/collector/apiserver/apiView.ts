@@ -39,6 +39,7 @@ export function createApiView(): ApiView {
     headRevision: () => view.revision,
     newestRevision: () => view.revision,
     hasDiverged: () => false,
+    scrapedMs: () => null,
     noteActivity: () => undefined,
     readLatency: async () => null,
     extendStates: async () => undefined,

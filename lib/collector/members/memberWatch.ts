@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import type { ClusterSettings } from '../../config/settings'
 import type { Restriction } from '../../contract'
-import { memberListDeniedMessage, v2InUseMessage } from '../../contract'
+import { memberListDeniedMessage, noMetricsMessage, v2InUseMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
@@ -78,6 +78,8 @@ export interface MemberWatch {
   newestRevision(): bigint | null
   /** True if the endpoint belongs to a single member whose data differs from the majority. */
   hasDiverged(endpoint: string): boolean
+  /** When the member's metrics were last scraped. Null if they have not been. */
+  scrapedMs(memberId: string): number | null
   /** Measures a linearizable read now. Returns null until a read has succeeded. */
   readLatency(): Promise<ReadLatency | null>
   /** Notes that watch events arrived from the endpoint, so its member is not down. */
@@ -359,6 +361,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       const memberId = routes.soleMemberAt(endpoint)
       return view?.members.some(({ id, agrees }) => id === memberId && agrees === false) ?? false
     },
+    scrapedMs: (memberId) => scraper.scrapedMs(memberId),
     readLatency,
     noteActivity: (endpoint) => poller?.noteActivity(endpoint),
     extendStates: () => recorder.extendStates(),
@@ -384,7 +387,7 @@ function newer(a: bigint | null, b: bigint | null): bigint | null {
 function metricsRestriction([first, ...more]: readonly string[]): Restriction[] {
   if (first === undefined) return []
   const others = more.length === 0 ? '' : `. The same applies to ${more.length} more`
-  return [{ what: `Metrics are not recorded: ${first.replace(/\.$/, '')}${others}`, remedy: null }]
+  return [{ what: `${noMetricsMessage}: ${first.replace(/\.$/, '')}${others}`, remedy: null }]
 }
 
 function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {

@@ -14,6 +14,7 @@ import { clusterDefaults, intervalBoundsMs, maxClusters, timeoutSettingBoundsMs 
 import { normaliseEndpoints, normaliseMetricsUrl } from './endpoints'
 import { kubernetesSource } from './kubernetesSource'
 import { logSourcesOf } from './logSettings'
+import { prometheusOf } from './prometheusSettings'
 import { redactOf } from './redactSettings'
 import { retentionOf } from './retentionSettings'
 import { scopeOf } from './scopeSettings'
@@ -69,6 +70,12 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     tls: encrypted ? clusterTls(cluster, where, configContext) : null,
     auth: clusterAuth(cluster, where, configContext),
     metricsUrls: (cluster.metricsUrls ?? []).map((url, i) => normaliseMetricsUrl(where('metricsUrls', i), url)),
+    prometheus:
+      cluster.prometheus &&
+      prometheusOf(cluster.prometheus, (key) => where('prometheus', key), {
+        folder: configContext.folder,
+        hasEtcd: endpoints.length > 0 || discovery !== null,
+      }),
     statusIntervalMs: interval(cluster, where, 'status') ?? clusterDefaults.statusIntervalMs,
     metricsIntervalMs: interval(cluster, where, 'metrics') ?? clusterDefaults.metricsIntervalMs,
     hashIntervalMs: interval(cluster, where, 'hash') ?? clusterDefaults.hashIntervalMs,

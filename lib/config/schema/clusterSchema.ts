@@ -3,6 +3,7 @@ import { logMemberName, logTimeZone } from '../../contract/clusters/etcdLog'
 import { redactionDefaultNames, redactionDefaults } from '../../core/cluster/redactionRule'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from '../clusters/clusterDefaults'
 import { addressRules } from '../settings'
+import { configPrometheus } from './prometheusSchema'
 import { list, optionalKey, quantity, text } from './schemaParts'
 
 const tls = z.strictObject({
@@ -152,6 +153,10 @@ export const configCluster = z.strictObject({
   auth: optionalKey(auth, 'Credentials for etcd authentication.'),
   labels: optionalKey(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
   metricsUrls: optionalKey(list, 'Base URLs at which the members serve `/metrics`.', 'the endpoints'),
+  prometheus: optionalKey(
+    configPrometheus,
+    'Reads earlier history and missing metrics from [Prometheus](../operations/prometheus.md).',
+  ),
   intervals: optionalKey(intervals, 'Polling and commit intervals.'),
   timeouts: optionalKey(timeouts, 'Polling timeouts.'),
   kubernetesPrefixes: optionalKey(
@@ -175,6 +180,7 @@ export const clusterKeys = {
   tls: Object.keys(tls.shape),
   auth: Object.keys(auth.shape),
   intervals: Object.keys(intervals.shape),
+  prometheus: Object.keys(configPrometheus.shape),
   timeouts: Object.keys(timeouts.shape),
   scope: Object.keys(scope.shape),
   redact: Object.keys(redact.shape),

@@ -5,7 +5,8 @@ export const streamPositionHeader = 'etcdscope-stream-position'
 
 /** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const
-export type ConnectionStep = (typeof connectionSteps)[number]
+export const prometheusSteps = ['query', 'members', 'hosts'] as const
+export type ConnectionStep = (typeof connectionSteps | typeof prometheusSteps)[number]
 
 export const severities = ['info', 'warning', 'critical'] as const
 export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
@@ -103,6 +104,17 @@ export const recommendedRetention = {
   configurationMs: null,
   maxDatabaseBytes: null,
 }
+
+/** Derived from the node_exporter on a member's host, if Prometheus has its metrics. */
+export const hostMetrics = {
+  diskBusy: 'etcdscope_host_disk_busy_ratio',
+  cpuPressure: 'etcdscope_host_cpu_pressure_ratio',
+  cpuSteal: 'etcdscope_host_cpu_steal_ratio',
+  clockOffset: 'etcdscope_host_clock_offset_seconds',
+} as const
+
+/** The start of the restriction for members that cannot be scraped. */
+export const noMetricsMessage = 'Metrics are not recorded'
 
 /** The collector reports this as a cluster restriction. The UI also warns of it, because the history lacks keys. */
 export const v2InUseMessage =

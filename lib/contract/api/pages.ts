@@ -74,9 +74,14 @@ export function incidentHref(cluster: string, id: string): string {
   return screenHref(cluster, `incidents/${encodeURIComponent(id)}`)
 }
 
-/** The page of one leader change, identified by the new Raft term. */
-export function leaderChangeHref(cluster: string, term: string, shared = ''): string {
-  return screenHref(cluster, `members/incidents/${encodeURIComponent(term)}`, {}, shared)
+/** Identifies a leader change by its new Raft term. An imported change has none, so its time in milliseconds is used. */
+export function leaderChangeId({ term, at }: { readonly term: string; readonly at: string }): string {
+  return term === '0' ? String(Date.parse(at)) : term
+}
+
+/** The page of one leader change. `id` is its {@link leaderChangeId}. */
+export function leaderChangeHref(cluster: string, id: string, shared = ''): string {
+  return screenHref(cluster, `members/incidents/${encodeURIComponent(id)}`, {}, shared)
 }
 
 /** The page of one leader change of an application. */

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from '../api/common'
+import { prometheusStatus } from './prometheus'
 
 export const backfill = z.object({
   keys: z
@@ -101,6 +102,7 @@ export const cluster = z.object({
     .nullable()
     .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
+  prometheus: prometheusStatus.optional().describe('Present while a collector uses Prometheus for this cluster.'),
   firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
   epochs: z
     .array(epoch)

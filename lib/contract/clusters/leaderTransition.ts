@@ -21,6 +21,8 @@ const transitions = {
   unobserved: 'unknown',
   /** The observations fit both a handover and a failure. */
   inconclusive: 'unknown',
+  /** The change was derived from the samples in Prometheus, which do not show how it happened. */
+  prometheus: 'unknown',
 } as const satisfies Record<string, LeaderClassification>
 export type LeaderTransition = keyof typeof transitions
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { int64, keyFields, time } from '../api/common'
-import { connectionSteps } from '../api/constants'
+import { connectionSteps, prometheusSteps } from '../api/constants'
 
 /** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
 
@@ -61,20 +61,21 @@ export const connectionInput = z.object({
 })
 export type ConnectionInput = z.infer<typeof connectionInput>
 
-export const connectionResponse = z.object({
-  endpoints: z.array(
+const checkedEndpoint = z.object({
+  endpoint: z.string(),
+  steps: z.array(
     z.object({
-      endpoint: z.string(),
-      steps: z.array(
-        z.object({
-          step: z.enum(connectionSteps),
-          outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
-          detail: z.string(),
-          remedy: z.string().nullable().describe('How to fix the failure.'),
-        }),
-      ),
+      step: z.enum([...connectionSteps, ...prometheusSteps]),
+      outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
+      detail: z.string(),
+      remedy: z.string().nullable().describe('How to fix the failure.'),
     }),
   ),
+})
+
+export const connectionResponse = z.object({
+  endpoints: z.array(checkedEndpoint),
+  prometheus: checkedEndpoint.optional().describe('Present for a configured cluster that uses Prometheus.'),
   discovered: z
     .array(z.string())
     .describe('The advertised client URLs of the members that no tested endpoint belongs to.'),

@@ -83,7 +83,14 @@ export type MemberState = z.infer<typeof memberState>
 
 export const leaderChange = z.object({
   at: time.describe('When the new leader was first seen.'),
-  term: int64,
+  term: int64.describe('The new Raft term. 0 if the change is imported, because no metric reports the term.'),
+  imported: z
+    .object({
+      source: z.literal('prometheus'),
+      earliestAt: time.describe('The change happened between this time and `at`.'),
+    })
+    .optional()
+    .describe('Present if etcdscope did not observe the change itself.'),
   fromMemberId: hexId.nullable(),
   fromName: z.string().nullable(),
   toMemberId: hexId,

@@ -1,6 +1,7 @@
 import {
   activeStreamsMetric,
   clockOffsetMetric,
+  hostMetrics,
   readFailuresMetric,
   readLatencyMetric,
   readProbesMetric,
@@ -52,6 +53,25 @@ const rows: readonly Row[] = [
     'gauge',
     'How long etcdscope was stalled before this sample. Members were not observed during that time.',
   ],
+  [
+    hostMetrics.diskBusy,
+    'ratio',
+    'gauge',
+    "Share of the time in which the host's busiest disk had requests. From node_exporter.",
+  ],
+  [
+    hostMetrics.cpuPressure,
+    'ratio',
+    'gauge',
+    'Share of the time in which tasks on the host waited for a CPU. From node_exporter.',
+  ],
+  [
+    hostMetrics.cpuSteal,
+    'ratio',
+    'gauge',
+    "Share of the host's CPU time that the hypervisor withheld. From node_exporter.",
+  ],
+  [hostMetrics.clockOffset, 'seconds', 'gauge', "Offset of the host's clock from its time source. From node_exporter."],
   ['etcdscope_raft_term', 'count', 'gauge', 'Raft term of the member.'],
   [
     'etcdscope_raft_lag_entries',

@@ -3,6 +3,7 @@ import { int64, time } from '../api/common'
 import { profile } from '../applications/profile'
 import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, restriction } from './cluster'
 import { member } from './member'
+import { prometheusCursor, prometheusStatus } from './prometheus'
 
 const urls = z.array(z.string()).readonly()
 
@@ -45,6 +46,8 @@ export const clusterSnapshot = z.object({
     .object({ dbSizeBytes: z.number(), quotaBytes: z.number().nullable(), quotaAssumed: z.boolean() })
     .optional(),
   membership: storedMembership.optional(),
+  prometheus: prometheusStatus.optional(),
+  prometheusCursor: prometheusCursor.optional(),
   /** The user's profiles, so that every reader interprets the keys as the collector did. */
   profiles: z.array(profile).readonly().optional(),
   labels: clusterLabels.default({}),

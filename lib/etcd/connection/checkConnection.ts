@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { ClusterSettings } from '../../config/settings'
-import { type ConnectionStep, connectionSteps } from '../../contract/api/constants'
+import { connectionSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
 import { errorMessage, ScopeError } from '../../core/errors'
 import { probeDeadlineMs } from '../limits'
@@ -9,6 +9,8 @@ import { linearizableRead } from '../reads/linearizableRead'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { codeOf, connectFailure, securityFailure } from './failureProbe'
 import { connectMember, type MemberConnection, withMember } from './memberConnection'
+
+type ConnectionStep = (typeof connectionSteps)[number]
 
 interface CheckedStep {
   readonly step: ConnectionStep
@@ -83,6 +85,12 @@ export async function otherMembers(
     .filter(({ id }) => !lists.some(({ header }) => header.memberId === id))
     .flatMap(({ clientUrls }) => clientUrls.slice(0, 1))
     .filter((url) => !settings.endpoints.includes(url))
+}
+
+/** Returns the member list of the first endpoint that provides one, or an empty list. */
+export async function listMembers(settings: ClusterSettings, clock: Clock = systemClock) {
+  const lists = settings.endpoints.map((url) => withMember(url, settings, clock, (member) => member.memberList()))
+  return (await Promise.any(lists).catch(() => null))?.members ?? []
 }
 
 /** Fails an endpoint unless its cluster ID is the most common one. In a tie, the endpoints of both clusters fail. */

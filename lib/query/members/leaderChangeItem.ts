@@ -7,6 +7,9 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
   return {
     at: timeOf(row.atMs),
     term: String(row.term),
+    ...(row.transition === 'prometheus' && {
+      imported: { source: 'prometheus', earliestAt: timeOf(row.atMs - row.leaderlessMs) },
+    }),
     fromMemberId: row.fromMemberId,
     fromName: row.fromName,
     toMemberId: row.toMemberId,

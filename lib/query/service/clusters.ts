@@ -92,8 +92,8 @@ async function preferWriteError({ reader }: Scope, staleness: string | null): Pr
 
 function collectorState(snapshot: RecordedSnapshot | null, staleness: string | null, epoch: EpochRow | undefined) {
   if (snapshot && staleness === null) {
-    const { state, error, since, backfill } = snapshot.document
-    return { state, error, since, ...(backfill && { backfill }) }
+    const { state, error, since, backfill, prometheus } = snapshot.document
+    return { state, error, since, ...(backfill && { backfill }), ...(prometheus && { prometheus }) }
   }
   return { state: 'stopped' as const, error: staleness, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }

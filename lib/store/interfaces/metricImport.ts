@@ -27,10 +27,10 @@ export interface MetricImporter {
     cluster: ClusterRef,
     scrapes: readonly { readonly atMs: number; readonly samples: readonly SampleInput[] }[],
   ): Promise<void>
-  /** Replaces the stored member states within the range. */
+  /** Replaces the stored member states within the range. Without a range, it extends the imported states that overlap. */
   importMemberStates(
     cluster: ClusterRef,
-    range: { readonly fromMs: number; readonly toMs: number },
+    range: { readonly fromMs: number; readonly toMs: number } | null,
     intervals: readonly MemberStateInterval[],
   ): Promise<void>
   /** Ends an import by computing the rollups that charts use for its range. */

@@ -40,9 +40,11 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
       return (view) => {
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
         const recorded = rows.filter(({ atMs }) => within(atMs))
-        const found = [...recorded, ...inferLeaderChanges(view).filter(({ atMs }) => within(atMs))].filter((change) =>
-          counts(change, view),
+        // A change from Prometheus is both stored and visible in the samples.
+        const inferred = inferLeaderChanges(view).filter(
+          ({ atMs }) => within(atMs) && !recorded.some((one) => one.atMs === atMs),
         )
+        const found = [...recorded, ...inferred].filter((change) => counts(change, view))
         return [{ labels: {}, value: found.length, ...detailsOf(found) }]
       }
     },

@@ -74,6 +74,11 @@ export class MetricsScraper {
     return readings
   }
 
+  /** When the member was last scraped successfully. */
+  scrapedMs(memberId: string): number | null {
+    return this.#previous.get(memberId)?.atMs ?? null
+  }
+
   get compactRevision(): bigint | null {
     return this.#compactRevision
   }

@@ -44,7 +44,8 @@ const clusterColumns = {
 const leaderChangeColumns = mapped(
   {
     atMs: int,
-    term: int64,
+    // An imported change has no term, and is stored with a negative number.
+    term: mapped(int64, (term) => (term < 0n ? 0n : term)),
     fromMemberId: text.orNull,
     fromName: text.orNull,
     toMemberId: text,

@@ -27,7 +27,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   )
   const newestChange = statements
     .select({ term: int64, memberId: text('to_member_id'), lastSeenMs: int('at_ms') })
-    .from('leader_change WHERE cluster_id = ? ORDER BY term DESC, id DESC LIMIT 1')
+    .from('leader_change WHERE cluster_id = ? AND term >= 0 ORDER BY term DESC, id DESC LIMIT 1')
   const newestSeen = statements.select({ term: int64, memberId: text, lastSeenMs: int('to_ms') }).from(`member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`)
 
@@ -65,7 +65,8 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
       const { changes } = insertChange.run(
         clusterId,
         c.atMs,
-        c.term,
+        // A change is stored once per term. An imported change has no term, so its negated time takes that place.
+        c.transition === 'prometheus' ? -c.atMs : c.term,
         c.fromMemberId,
         c.fromName,
         c.toMemberId,

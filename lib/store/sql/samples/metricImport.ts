@@ -21,26 +21,31 @@ export function createMetricImporter(parts: {
   const insertState = statements.run(
     'INSERT INTO member_state (cluster_id, member_id, name, state, term, from_ms, to_ms) VALUES (?, ?, ?, ?, ?, ?, ?)',
   )
+  const extendState = statements.run(
+    `UPDATE member_state SET from_ms = CASE WHEN from_ms < ? THEN from_ms ELSE ? END, to_ms = max(to_ms, ?)
+     WHERE cluster_id = ? AND member_id = ? AND state = ? AND term IS NULL AND to_ms >= ? AND from_ms <= ?`,
+  )
+  const deleteStates = statements.run('DELETE FROM member_state WHERE cluster_id = ? AND from_ms >= ? AND to_ms <= ?')
   return {
     beginMetricImport: async (cluster, throughMs) => write(() => upkeep.keepRaw(cluster.id, throughMs)),
     importSamples: async (cluster, scrapes) =>
       write(() => {
         samples.writeAll(cluster.id, scrapes)
       }),
-    importMemberStates: async (cluster, { fromMs, toMs }, intervals) =>
+    importMemberStates: async (cluster, range, intervals) =>
       write(() => {
-        statements
-          .run('DELETE FROM member_state WHERE cluster_id = ? AND from_ms >= ? AND to_ms <= ?')
-          .run(cluster.id, fromMs, toMs)
-        for (const one of intervals) {
-          insertState.run(cluster.id, one.memberId, one.name, one.state, one.term, one.fromMs, one.toMs)
+        if (range !== null) deleteStates.run(cluster.id, range.fromMs, range.toMs)
+        for (const { memberId, name, state, term, fromMs, toMs } of intervals) {
+          const isMerged =
+            range === null &&
+            extendState.run(fromMs, fromMs, toMs, cluster.id, memberId, state, fromMs, toMs).changes > 0
+          if (!isMerged) insertState.run(cluster.id, memberId, name, state, term, fromMs, toMs)
         }
         counters.bump(cluster.id, 'members')
       }),
     async finishMetricImport(cluster, { fromMs, toMs }) {
       for (let at = fromMs; at <= toMs; at += rollupBatchMs) {
-        write(() => upkeep.rollUpCluster(cluster.id, at, Math.min(toMs + 1, at + rollupBatchMs)))
-        await new Promise(setImmediate)
+        await upkeep.rollUpCluster(cluster.id, at, Math.min(toMs + 1, at + rollupBatchMs))
       }
     },
     async firstSampleMs(cluster, metric) {

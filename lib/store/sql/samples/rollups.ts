@@ -31,12 +31,12 @@ const rollupRows: Insert = {
 }
 
 export interface SampleMaintenance {
-  /** Rolls up, deletes and packs what is due, in its own short transactions. The other methods use the caller's. */
+  /** Rolls up, deletes and packs what is due, in its own short transactions. */
   maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. */
+  /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. It uses the caller's transaction. */
   keepRaw(clusterId: number, throughMs: number): void
   /** Recomputes one cluster's rollups for an imported range, which `maintain` has already passed. */
-  rollUpCluster(clusterId: number, fromMs: number, toMs: number): void
+  rollUpCluster(clusterId: number, fromMs: number, toMs: number): Promise<void>
 }
 
 /** The name of the `upkeep` row that `keepRaw` writes. */
@@ -158,14 +158,18 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
       return { rolledUp, dropped }
     },
     keepRaw: (clusterId, throughMs) => void moveMark.run(keptRawMark(clusterId), throughMs),
-    rollUpCluster(clusterId, fromMs, toMs) {
-      for (const level of [60, 600] as const) {
-        const widthMs = level * 1000
-        const [start, end] = [Math.floor(fromMs / widthMs) * widthMs, Math.ceil(toMs / widthMs) * widthMs]
-        for (const id of seriesOf(clusterId)) {
-          rollUpSeries([id], level, start, end)
-          pages.pack(id, level, start, end)
-        }
+    async rollUpCluster(clusterId, fromMs, toMs) {
+      const all = seriesOf(clusterId)
+      for (let from = 0; from < all.length; from += seriesPerBatch.packed) {
+        const ids = all.slice(from, from + seriesPerBatch.packed)
+        write(() => {
+          for (const level of [60, 600] as const) {
+            const widthMs = level * 1000
+            const [start, end] = [Math.floor(fromMs / widthMs) * widthMs, Math.ceil(toMs / widthMs) * widthMs]
+            if (rollUpSeries(ids, level, start, end) > 0) for (const id of ids) pages.pack(id, level, start, end)
+          }
+        })
+        await new Promise(setImmediate)
       }
     },
   }

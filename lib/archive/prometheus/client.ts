@@ -1,0 +1,154 @@
+import type { IncomingMessage } from 'node:http'
+import { pipeline, type Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { z } from 'zod'
+import type { PrometheusSettings } from '../../config/settings'
+import { errorMessage, ScopeError } from '../../core/errors'
+import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
+import { sendRequest } from '../../core/outbound/sendRequest'
+
+/** Sends instant queries to Prometheus. A range selector in one returns the raw samples with their scrape times. */
+
+export type Labels = Readonly<Record<string, string>>
+
+export interface RemoteSeries {
+  readonly labels: Labels
+  /** Oldest first. */
+  readonly samples: readonly (readonly [atMs: number, value: number])[]
+}
+
+/** Rejects with a ScopeError whose message contains no credentials. */
+export type Query = (promql: string, atMs: number) => Promise<RemoteSeries[]>
+
+const timeoutMs = 30_000
+const maxResponseMiB = 32
+const maxQuoteChars = 200
+
+// The samples are checked while they are converted, because a schema is too slow for 100,000 of them.
+const points = z.custom<unknown[]>(Array.isArray)
+const success = z.object({
+  data: z.object({
+    result: z.array(
+      z.object({ metric: z.record(z.string(), z.string()), values: points.optional(), value: points.optional() }),
+    ),
+  }),
+  warnings: z.array(z.string()).nullish(),
+})
+const failure = z.object({ error: z.string() })
+
+const statusAdvice: Readonly<Record<number, string>> = {
+  401: 'Check the token, or the user and password',
+  403: 'The credentials or the tenant lack the permission to query',
+  404: 'Check the path of the URL. For Mimir, it ends in /prometheus',
+}
+
+export function queryClient(settings: PrometheusSettings, signal: AbortSignal): Query {
+  const url = new URL(`${settings.url}/api/v1/query`)
+  const failed = (what: string) => new ScopeError('UNREACHABLE', `Prometheus at ${settings.url} ${what}.`)
+  return async (query, atMs) => {
+    const { authorization, tls } = settings
+    const deadline = AbortSignal.timeout(timeoutMs)
+    const { status, body } = await (async () => {
+      const response = await sendRequest(url, {
+        method: 'POST',
+        headers: {
+          ...settings.headers,
+          ...(authorization !== null && { authorization }),
+          'content-type': 'application/x-www-form-urlencoded',
+          'accept-encoding': 'gzip',
+        },
+        body: String(new URLSearchParams({ query, time: (atMs / 1000).toFixed(3) })),
+        ...(tls.ca && { ca: tls.ca }),
+        ...(tls.cert && tls.key && { cert: tls.cert, key: tls.key }),
+        signal: AbortSignal.any([signal, deadline]),
+        proxy: proxyFor(url),
+      })
+      return { status: response.statusCode ?? 0, body: await jsonOf(response) }
+    })().catch((error: unknown) => {
+      throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
+    })
+    const quote = (text: string) => withoutCredentials(text, authorization).slice(0, maxQuoteChars)
+    if (status !== 200) {
+      const stated = failure.safeParse(body).data?.error
+      const redirect = status >= 300 && status < 400 ? 'Redirects are not followed, so set the final URL' : undefined
+      const advice = statusAdvice[status] ?? redirect ?? (stated && quote(stated))
+      throw failed(`returned HTTP ${status}${advice ? `. ${advice}` : ''}`)
+    }
+    const parsed = success.safeParse(body).data
+    if (parsed === undefined) throw failed('did not return a query result. Check the URL')
+    // Thanos reports an unavailable store as a warning. Accepting the result would leave a permanent gap.
+    const [warning] = parsed.warnings ?? []
+    if (warning !== undefined) throw failed(`returned a partial result: ${quote(warning)}`)
+    return parsed.data.result.map(({ metric, values, value }) => ({
+      labels: metric,
+      samples: (values ?? [value])
+        .filter((point) => Array.isArray(point))
+        .map(([seconds, text]) => [Math.round(Number(seconds) * 1000), Number(text)] as const)
+        .filter(([sampleMs, number]) => sampleMs <= atMs && Number.isFinite(number)),
+    }))
+  }
+}
+
+/** Returns null if the body is not JSON. */
+async function jsonOf(response: IncomingMessage): Promise<unknown> {
+  const isCompressed = response.headers['content-encoding'] === 'gzip'
+  // An error also destroys the last stream, so the loop below throws it.
+  const stream: Readable = isCompressed ? pipeline(response, createGunzip(), () => undefined) : response
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of stream) {
+    bytes += chunk.length
+    if (bytes > maxResponseMiB * 2 ** 20) throw new RangeError(`returned more than ${maxResponseMiB} MiB for one query`)
+    chunks.push(chunk)
+  }
+  try {
+    return JSON.parse(Buffer.concat(chunks).toString())
+  } catch {
+    return null
+  }
+}
+
+const codeTexts: readonly (readonly [RegExp, string])[] = [
+  [/^ECONNREFUSED$/, 'refused the connection'],
+  [/^(ENOTFOUND|EAI_AGAIN)$/, 'has a host name that cannot be resolved'],
+  [/^ERR_TLS_CERT_ALTNAME_INVALID$/, 'has a certificate for another host name'],
+  [/^CERT_HAS_EXPIRED$/, 'has an expired certificate'],
+  [/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/, 'has a certificate from an unknown CA. Set the CA file'],
+  [/^EPROTO$|WRONG_VERSION_NUMBER/, 'failed the TLS handshake. Check whether it uses http:// instead'],
+]
+
+function connectionProblem(error: unknown): string {
+  if (error instanceof RangeError) return error.message
+  if (error instanceof ProxyFailure) return `cannot be reached: ${errorMessage(error)}`
+  const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+  return codeTexts.find(([pattern]) => pattern.test(code))?.[1] ?? `cannot be reached (${code})`
+}
+
+/** A gateway can repeat the request's credentials in its error. */
+function withoutCredentials(text: string, authorization: string | null): string {
+  const [scheme, secret = ''] = authorization?.split(' ') ?? []
+  const password = scheme === 'Basic' ? Buffer.from(secret, 'base64').toString().replace(/^.*?:/, '') : ''
+  return [secret, password].filter(Boolean).reduce((rest, one) => rest.replaceAll(one, '[redacted]'), text)
+}
+
+export interface Period {
+  /** Exclusive. */
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** The range that follows a selector to read a period, such as `[60s]`. */
+export const rangeOf = ({ fromMs, toMs }: Period) => `[${Math.max(1, Math.ceil((toMs - fromMs) / 1000))}s]`
+
+export const literal = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')
+
+/** Builds a selector. A string must be equal to the label, and a list contains alternative regular expressions. */
+export function selector(matchers: Readonly<Record<string, string | readonly string[]>>): string {
+  const parts = Object.entries(matchers)
+    // Only Prometheus 3 can select other label names.
+    .filter(([name]) => /^[a-zA-Z_]\w*$/.test(name))
+    .map(([name, value]) =>
+      typeof value === 'string' ? `${name}=${JSON.stringify(value)}` : `${name}=~${JSON.stringify(value.join('|'))}`,
+    )
+  return `{${parts.join(',')}}`
+}

@@ -1,0 +1,194 @@
+import type { PrometheusContext, PrometheusSource } from '../../collector'
+import { noMetricsMessage, type PrometheusCursor, type PrometheusStatus, prometheusCursor } from '../../contract'
+import { errorMessage, ScopeError } from '../../core/errors'
+import { nextTick } from '../../core/time/scheduler'
+import type { AsyncReader } from '../../store'
+import { type Period, queryClient } from './client'
+import type { RoleReport } from './leaderChanges'
+import { type PeriodData, readPeriod } from './readPeriod'
+import { type ClusterIdentity, noTargetsMessage } from './targets'
+
+/**
+ * Copies from Prometheus what etcdscope did not record itself (ADR 0041). The period that has been read grows in both
+ * directions: backward for the backfill, and forward for host metrics and for members that cannot be scraped.
+ */
+
+/** A sample has the time at which its scrape began, so it can appear in Prometheus up to one scrape timeout later. */
+const settleMs = 15_000
+const pollMs = 10_000
+/** The store has one page per series for this long. */
+const periodMs = 2 * 3_600_000
+/** Raw samples expire after a day, so an outage is caught up only this far. */
+const maxCatchUpMs = 12 * 3_600_000
+/** The store's maintenance may already have rolled up the time of an older sample. */
+const rolledUpAfterMs = 45_000
+const scrapesPerWrite = 120
+const memberMetric = 'etcd_server_has_leader'
+const quotaMetric = 'etcd_server_quota_backend_bytes'
+const operation = 'failed to read from Prometheus'
+
+const isoOf = (ms: number) => new Date(ms).toISOString()
+
+export function followPrometheus(reader: AsyncReader, context: PrometheusContext): PrometheusSource {
+  const { settings, cluster, writer, clock, signal, log, failureLog, members } = context
+  const { url, match, headers, backfillMs } = settings
+  const query = queryClient(settings, signal)
+  const source = JSON.stringify([url, match, headers])
+  const runningSinceMs = clock.nowMs()
+  const stored = prometheusCursor.safeParse(context.storedCursor).data
+  let cursor = stored?.source === source ? stored : undefined
+  let error: string | null = null
+  let targets: PeriodData['targets'] = []
+  const quotaBytes = new Map<string, number>()
+  const lastScrapedMs = new Map<string, number>()
+  let firstLeader: RoleReport | null = null
+
+  /** It is not known which members were scraped before this process started, so all are assumed to have been. */
+  function scrapedUntilMs(memberId: string, { startedMs }: PrometheusCursor): number {
+    if (members === null) return startedMs - 1
+    // The time is remembered, because the scraper forgets a member as soon as it is removed.
+    const atMs = members.scrapedMs(memberId) ?? lastScrapedMs.get(memberId) ?? runningSinceMs
+    lastScrapedMs.set(memberId, atMs)
+    return atMs
+  }
+  const goalOf = ({ startedMs }: PrometheusCursor) => startedMs - backfillMs
+
+  /** Returns undefined until the members have been polled, because that is where the backfill ends. */
+  async function newCursor(): Promise<PrometheusCursor | undefined> {
+    const states = await reader.memberStates(cluster, 0, clock.nowMs())
+    if (members !== null && states.length === 0) return undefined
+    const startedMs = members === null ? runningSinceMs : clock.nowMs()
+    const firstStateMs = states.reduce((first, { fromMs }) => Math.min(first, fromMs), startedMs)
+    const firstMetricMs = Math.min(runningSinceMs, (await writer.firstSampleMs(cluster, memberMetric)) ?? startedMs)
+    const atMs = startedMs - Math.min(settleMs, backfillMs)
+    return { source, startedMs, fromMs: atMs, toMs: atMs, oldestSampleMs: null, firstStateMs, firstMetricMs }
+  }
+
+  async function firstLeaderOf({ firstStateMs }: PrometheusCursor): Promise<RoleReport | null> {
+    const states = await reader.memberStates(cluster, firstStateMs, firstStateMs)
+    const first = states.find(({ state, term }) => state === 'leader' && term !== null)
+    if (first === undefined) return null
+    const member = { id: first.memberId, name: first.name }
+    return { member, atMs: firstStateMs - 1, isLeader: true, changesSeen: Number.NaN }
+  }
+
+  async function copy(known: PrometheusCursor, identity: ClusterIdentity, period: Period, keep: 'oldest' | 'newest') {
+    const data = await readPeriod(query, {
+      ...{ identity, period, keep, firstLeader },
+      lacksStates: (atMs) => atMs < known.firstStateMs || (members === null && atMs >= known.startedMs),
+      lacksMetrics: (id, fromMs, toMs) =>
+        toMs < known.firstMetricMs || (members === null ? toMs : fromMs) > scrapedUntilMs(id, known),
+    })
+    const range = { fromMs: data.period.fromMs + 1, toMs: data.period.toMs }
+    const lists = data.samples.filter((list) => list.length > 0)
+    if (range.fromMs > clock.nowMs() - rolledUpAfterMs) {
+      for (const { atMs, samples } of lists.flat()) await writer.writeSamples(cluster, atMs, samples)
+    } else if (lists.length > 0) {
+      if (keep === 'newest') await writer.beginMetricImport(cluster, range.toMs)
+      for (const list of lists) {
+        for (let first = 0; first < list.length; first += scrapesPerWrite) {
+          signal.throwIfAborted()
+          await writer.importSamples(cluster, list.slice(first, first + scrapesPerWrite))
+        }
+      }
+      await writer.finishMetricImport(cluster, range)
+    }
+    if (data.states.length > 0) await writer.importMemberStates(cluster, null, data.states)
+    for (const change of data.leaderChanges) await writer.recordLeaderChange(cluster, change)
+    return data
+  }
+
+  /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more is waiting. */
+  async function step(): Promise<boolean> {
+    const current = members?.view()?.members ?? null
+    if (members !== null && !current?.length) return false
+    const identity = { match, members: current }
+    cursor ??= await newCursor()
+    if (cursor === undefined) return false
+    firstLeader ??= await firstLeaderOf(cursor)
+    // The alert engine needs `recordedSince` before it can see any older data.
+    if (cursor.oldestSampleMs === null) await context.saveStatus()
+
+    const dueMs = clock.nowMs() - settleMs
+    if (targets.length === 0 || dueMs - cursor.toMs >= pollMs / 2) {
+      const fromMs = Math.max(cursor.toMs, dueMs - maxCatchUpMs)
+      const period = { fromMs, toMs: Math.max(fromMs, Math.min(dueMs, fromMs + periodMs)) }
+      const data = await copy(cursor, identity, period, 'oldest')
+      cursor = { ...cursor, toMs: data.period.toMs }
+      targets = data.targets
+      for (const { metric, labels, value } of data.samples.flatMap((list) => list.at(-1)?.samples ?? [])) {
+        if (metric === quotaMetric && value > 0) quotaBytes.set(labels.member_id ?? '', value)
+      }
+    }
+    const goalMs = goalOf(cursor)
+    if (cursor.fromMs > goalMs) {
+      const fromMs = Math.max(goalMs, Math.floor((cursor.fromMs - 1) / periodMs) * periodMs)
+      const { period, samples } = await copy(cursor, identity, { fromMs, toMs: cursor.fromMs }, 'newest')
+      const firstsMs = samples.flatMap(([first]) => first?.atMs ?? [])
+      const oldestSampleMs = firstsMs.length > 0 ? Math.min(...firstsMs) : cursor.oldestSampleMs
+      cursor = { ...cursor, fromMs: period.fromMs, oldestSampleMs }
+      const found = oldestSampleMs === null ? 'no earlier samples' : `samples from ${isoOf(oldestSampleMs)} onward`
+      if (period.fromMs <= goalMs) log(`the backfill from Prometheus is complete, and found ${found}`)
+    }
+    if (cursor.fromMs > goalMs || dueMs - cursor.toMs >= pollMs) return true
+    if (targets.length === 0) throw new ScopeError('NOT_FOUND', noTargetsMessage(identity))
+    return false
+  }
+
+  async function run(): Promise<void> {
+    while (!signal.aborted) {
+      const fromMs = clock.nowMs()
+      let hasMore = false
+      try {
+        hasMore = await step()
+        error = null
+        failureLog.succeeded(operation)
+      } catch (cause) {
+        if (signal.aborted) return
+        error = errorMessage(cause)
+        failureLog.failed(operation, cause)
+      }
+      // Pausing for as long as the step took limits the load on Prometheus and on the database.
+      if (hasMore) await clock.sleep(Math.min(pollMs, clock.nowMs() - fromMs), signal)
+      else await nextTick(clock, cursor === undefined ? 1_000 : pollMs, signal)
+    }
+  }
+
+  function statusOf(known: PrometheusCursor): PrometheusStatus {
+    const goalMs = Math.min(goalOf(known), known.fromMs)
+    return {
+      url,
+      error,
+      backfill: {
+        from: isoOf(goalMs),
+        to: isoOf(known.startedMs),
+        reached: isoOf(known.fromMs),
+        oldestSample: known.oldestSampleMs === null ? null : isoOf(known.oldestSampleMs),
+      },
+      recordedSince: isoOf(known.firstStateMs),
+      members: targets.map(({ id, name, instance, host, scrapesMs }) => {
+        const isScraped = members !== null && (scrapesMs.at(-1) ?? 0) <= scrapedUntilMs(id, known)
+        return { id, name, instance, host, isScraped }
+      }),
+    }
+  }
+
+  return {
+    stopped: run(),
+    complete(snapshot) {
+      if (cursor === undefined) return snapshot
+      const prometheus = statusOf(cursor)
+      const isReplacing = error === null && prometheus.members.some(({ isScraped }) => !isScraped)
+      return {
+        ...snapshot,
+        prometheus,
+        prometheusCursor: cursor,
+        members: snapshot.members.map((one) => ({
+          ...one,
+          quotaBytes: one.quotaBytes ?? quotaBytes.get(one.id) ?? null,
+        })),
+        restrictions: snapshot.restrictions.filter(({ what }) => !isReplacing || !what.startsWith(noMetricsMessage)),
+      }
+    },
+  }
+}

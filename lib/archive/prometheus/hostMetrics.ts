@@ -1,0 +1,89 @@
+import { maxSpanMs } from '../../collector/members/metrics/counterRates'
+import { hostMetrics } from '../../contract'
+import { groupBy } from '../../core/groupBy'
+import { bareHost } from '../../core/outbound/proxyFor'
+import { isLoopback } from '../../core/system/loopback'
+import type { SampleInput } from '../../store'
+import { clusterLabelPattern } from '../metrics/clusterDetector'
+import { type Labels, literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
+import type { Target } from './targets'
+
+/** Finds the node_exporter on a member's host, and reduces its metrics to one series each. */
+
+export interface TimedSamples {
+  readonly atMs: number
+  readonly samples: readonly SampleInput[]
+}
+
+const highest = (values: readonly number[]) => Math.max(...values)
+const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length
+
+/** A `_total` metric counts seconds, so its rate is a share of the time. */
+const sources = [
+  { metric: hostMetrics.diskBusy, from: 'node_disk_io_time_seconds_total', combine: highest },
+  { metric: hostMetrics.cpuPressure, from: 'node_pressure_cpu_waiting_seconds_total', combine: highest },
+  { metric: hostMetrics.cpuSteal, from: 'node_cpu_seconds_total', combine: mean },
+  { metric: hostMetrics.clockOffset, from: 'node_timex_offset_seconds', combine: mean },
+]
+
+function hostOf(address: string): string[] {
+  const url = address.includes('://') ? address : `http://${address}`
+  return URL.canParse(url) ? [bareHost(new URL(url).hostname)] : []
+}
+
+/** Returns the target labels of the exporter. Returns null if none matches, or if those of several hosts do. */
+export async function findHost(query: Query, target: Target, period: Period): Promise<Labels | null> {
+  // Clusters can use the same private addresses, so an exporter must not name another cluster.
+  const sameCluster = Object.fromEntries(
+    Object.entries(target.labels).flatMap(([name, value]) =>
+      clusterLabelPattern.test(name) ? [[name, [literal(value), '']]] : [],
+    ),
+  )
+  const hosts = [...new Set([target.instance, ...target.clientUrls, ...target.peerUrls].flatMap(hostOf))]
+  // A member's own loopback URL says nothing about a target that Prometheus reaches at another address.
+  const usable = hosts.filter((host, index) => index === 0 || !isLoopback(host))
+  const criteria = [
+    { instance: usable.map((host) => `\\[?${literal(host)}\\]?(:\\d+)?`) },
+    { nodename: [target.labels.node ?? target.name, ...usable].map(literal) },
+  ]
+  for (const criterion of criteria) {
+    const promql = `last_over_time(node_uname_info${selector({ ...sameCluster, ...criterion })}${rangeOf(period)})`
+    const found = (await query(promql, period.toMs)).map(({ labels }) => labels)
+    if (new Set(found.map(({ nodename }) => nodename)).size !== 1) continue
+    const [first = {}] = found.sort((a, b) => selector(a).localeCompare(selector(b)))
+    const { __name__, domainname, machine, nodename, release, sysname, version, ...labels } = first
+    return labels
+  }
+  return null
+}
+
+export async function readHostSamples(
+  query: Query,
+  host: Labels,
+  target: Target,
+  period: Period,
+): Promise<TimedSamples[]> {
+  const wanted = selector({ ...host, __name__: sources.map(({ from }) => from), mode: ['steal', ''] })
+  const found = await query(wanted + rangeOf(period), period.toMs)
+  const labels = { member: target.name, member_id: target.id }
+  const samples = sources.flatMap(({ metric, from, combine }) => {
+    const series = found.filter((one) => one.labels.__name__ === from)
+    const points = series.flatMap((one) => (from.endsWith('_total') ? ratesOf(one) : one.samples))
+    return [...groupBy(points, ([atMs]) => atMs)].map(([atMs, own]) => ({
+      atMs,
+      samples: [{ metric, labels, kind: 'gauge' as const, value: combine(own.map(([, value]) => value)), spanMs: 0 }],
+    }))
+  })
+  return [...groupBy(samples, ({ atMs }) => atMs)]
+    .map(([atMs, own]) => ({ atMs, samples: own.flatMap((one) => one.samples) }))
+    .sort((a, b) => a.atMs - b.atMs)
+}
+
+function ratesOf({ samples }: RemoteSeries): RemoteSeries['samples'] {
+  return samples.flatMap(([atMs, value], index) => {
+    const [beforeMs, before] = samples[index - 1] ?? [atMs, value]
+    const spanMs = atMs - beforeMs
+    const isValid = spanMs > 0 && spanMs <= maxSpanMs && value >= before
+    return isValid ? [[atMs, Math.min(1, ((value - before) * 1000) / spanMs)] as const] : []
+  })
+}

@@ -1,0 +1,73 @@
+import { derivedSeries } from '../../collector/members/metrics/derivedSeries'
+import { type Scrape, seriesKey, sortedLabels } from '../../collector/members/metrics/scrape'
+import { wantedFamilies, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
+import { groupBy } from '../../core/groupBy'
+import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
+import { SampleBuffer } from '../metrics/sampleBuffer'
+import { scrapesOf } from '../metrics/targetScrapes'
+import { literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
+import type { Target } from './targets'
+
+/** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
+
+const callsMetric = 'grpc_server_handled_total'
+/** A stream can stay open for days without being counted as a handled call. */
+const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
+
+const patternsOf = (families: readonly string[]) =>
+  families.map((name) => (wantedMetric(name)?.kind === 'histogram' ? `${name}_(bucket|sum)` : name))
+
+export function readMetrics(query: Query, target: Target, metrics: readonly string[], period: Period) {
+  return query(selector({ ...target.labels, __name__: patternsOf(metrics) }) + rangeOf(period), period.toMs)
+}
+
+/** Reads every metric that the collector stores. */
+export async function readAllMetrics(query: Query, target: Target, period: Period): Promise<RemoteSeries[]> {
+  const isGrpc = (name: string) => name.startsWith('grpc_')
+  const families = [...wantedFamilies, 'up']
+  const range = rangeOf(period)
+  // etcd exposes about 900 gRPC series, most of which stay 0. Only the methods and codes in use are read.
+  const used = await query(`max_over_time(${callsMetric}${selector(target.labels)}${range}) > 0`, period.toMs)
+  const valuesOf = (label: string) => [...new Set(used.map(({ labels }) => literal(labels[label] ?? '')))]
+  const calls = selector({
+    ...target.labels,
+    __name__: patternsOf(families.filter(isGrpc)),
+    grpc_method: [...valuesOf('grpc_method'), ...streamMethods],
+    grpc_code: [...valuesOf('grpc_code'), ''],
+  })
+  const others = families.filter((name) => !isGrpc(name))
+  return [...(await readMetrics(query, target, others, period)), ...(await query(calls + range, period.toMs))]
+}
+
+/** Returns the target's scrapes, oldest first. A failed scrape contains only `up`. */
+export function* scrapesFrom(
+  found: readonly RemoteSeries[],
+  target: Target,
+  names: ReadonlyMap<string, string>,
+): Generator<Scrape> {
+  const buffer = new SampleBuffer()
+  const successful = new Set(target.scrapesMs)
+  for (const {
+    labels: { __name__: name = '', ...labels },
+    samples,
+  } of found) {
+    const series = importedSeries({ name, labels: { ...labels, instance: target.instance } }, defaultReadOptions)
+    if (series === null || (series.wanted.streamsOnly && labels.grpc_type === 'unary')) continue
+    if (series.wanted.sparse && series.part === 'value' && samples.every(([, value]) => value === 0)) continue
+    for (const [atMs, value] of samples) {
+      // The other samples belong to another member that had the same address.
+      if (successful.has(atMs) || (name === 'up' && value === 0)) buffer.push(series, atMs, value)
+    }
+  }
+  for (const scrape of scrapesOf(buffer.of(target.instance), target, names)) yield withDerivedSeries(scrape, target)
+}
+
+function withDerivedSeries(scrape: Scrape, { id, name }: Target): Scrape {
+  const families = [...groupBy(scrape.series.values(), ({ metric }) => metric)]
+  const series = new Map(scrape.series)
+  for (const derived of derivedSeries(families.map(([metric, points]) => ({ name: metric, series: points })))) {
+    const labels = sortedLabels({ ...derived.labels, member: name, member_id: id })
+    series.set(seriesKey(derived.metric, labels), { ...derived, labels })
+  }
+  return { ...scrape, series }
+}

@@ -1,0 +1,141 @@
+import { maxSpanMs } from '../../collector/members/metrics/counterRates'
+import type { Scrape } from '../../collector/members/metrics/scrape'
+import type { LeaderChangeInput, MemberStateInterval } from '../../store'
+import { Increases } from '../metrics/increases'
+import { MemberLane } from '../metrics/memberLanes'
+import type { Period, Query } from './client'
+import { findHost, readHostSamples, type TimedSamples } from './hostMetrics'
+import { leaderChangesOf, leaderMetrics, type RoleReport, roleReportOf } from './leaderChanges'
+import { readAllMetrics, readMetrics, scrapesFrom } from './memberScrapes'
+import { type ClusterIdentity, findTargets, intervalsOf, peersMetric, type Target } from './targets'
+
+/**
+ * Reads one period of a cluster from Prometheus. The scrapes just before the period are read too, as a baseline. The
+ * result therefore depends on no other period, and periods can be read in any order and repeated.
+ */
+
+/** A response with this many scrapes has about 3 MB. A larger one would block the thread that polls the members. */
+const maxScrapes = 240
+const baselineScrapes = 4
+/** After a gap in the samples, the previous leader is searched in this many scrape intervals. */
+const leaderSearchScrapes = 2_880
+const dayMs = 86_400_000
+
+export interface PeriodRequest {
+  readonly identity: ClusterIdentity
+  readonly period: Period
+  /** The end of the period that is kept if the period has too many scrapes. */
+  readonly keep: 'oldest' | 'newest'
+  /** Whether the database lacks the member's metrics between these times. */
+  readonly lacksMetrics: (memberId: string, fromMs: number, toMs: number) => boolean
+  /** Whether the database lacks member states and leader changes at this time. */
+  readonly lacksStates: (atMs: number) => boolean
+  /** The first leader that etcdscope saw itself. It reveals a change after the last scrape before that. */
+  readonly firstLeader: RoleReport | null
+}
+
+export interface PeriodData {
+  readonly period: Period
+  readonly targets: readonly (Target & { readonly host: string | null })[]
+  /** Each list is in ascending order. */
+  readonly samples: readonly (readonly TimedSamples[])[]
+  readonly states: readonly MemberStateInterval[]
+  readonly leaderChanges: readonly LeaderChangeInput[]
+}
+
+export async function readPeriod(query: Query, request: PeriodRequest): Promise<PeriodData> {
+  const { identity, lacksMetrics, lacksStates, firstLeader } = request
+  let { fromMs, toMs } = request.period
+  const found = await findTargets(query, identity, { fromMs: fromMs - maxSpanMs, toMs })
+  const intervals = intervalsOf(found)
+  // The margin allows for the jitter of scrape times.
+  const maxLengthMs = Math.ceil(1.05 * maxScrapes * Math.min(...intervals))
+  if (request.keep === 'oldest') toMs = Math.min(toMs, fromMs + maxLengthMs)
+  else fromMs = Math.max(fromMs, toMs - maxLengthMs)
+  const read = { fromMs: fromMs - Math.min(maxSpanMs, Math.ceil(baselineScrapes * Math.max(...intervals))), toMs }
+  const isInside = ({ atMs }: { atMs: number }) => atMs > fromMs && atMs <= toMs
+  const names = new Map([...found, ...(identity.members ?? [])].map(({ id, name }) => [id, name]))
+
+  const targets: PeriodData['targets'][number][] = []
+  const samples: TimedSamples[][] = []
+  const scraped = new Map<Target, Scrape[]>()
+  for (const target of found) {
+    const host = await findHost(query, target, { fromMs: fromMs - maxSpanMs, toMs })
+    targets.push({ ...target, host: host?.instance ?? null })
+    // The host can have a longer scrape interval than the member.
+    if (host)
+      samples.push((await readHostSamples(query, host, target, { fromMs: fromMs - maxSpanMs, toMs })).filter(isInside))
+    const isWanted = [fromMs, toMs].some((atMs) => lacksStates(atMs) || lacksMetrics(target.id, atMs, atMs))
+    if (isWanted)
+      scraped.set(target, await inSlices(scrapesFrom(await readAllMetrics(query, target, read), target, names)))
+  }
+
+  const isConfirmedDown = downReports([...scraped.values()].flat(), 2 * Math.max(...intervals))
+  const states: MemberStateInterval[] = []
+  const reports: RoleReport[] = []
+  for (const [target, all] of scraped) {
+    const [increases, lane] = [new Increases(), new MemberLane(target)]
+    const own: TimedSamples[] = []
+    const successful = new Set(target.scrapesMs)
+    for (const scrape of all.filter(({ atMs }) => successful.has(atMs) || isConfirmedDown(target, atMs))) {
+      const { atMs } = scrape
+      const isNewState = lacksStates(atMs)
+      if (isNewState) lane.take(scrape)
+      if (isNewState) reports.push(...roleReportOf(scrape, target))
+      // While etcdscope polls the members, it records `up` itself.
+      const kept = increases
+        .samplesOf(scrape)
+        .filter(({ metric, spanMs }) => (metric === 'up' ? isNewState : lacksMetrics(target.id, atMs - spanMs, atMs)))
+      if (isInside(scrape) && kept.length > 0) own.push({ atMs, samples: kept })
+      await new Promise(setImmediate)
+    }
+    samples.push(own)
+    states.push(...lane.intervals.filter((interval) => interval.toMs > fromMs))
+  }
+
+  if (firstLeader !== null && isInside(firstLeader)) reports.push(firstLeader)
+  const claims = reports.filter(({ isLeader }) => isLeader)
+  if (claims.length > 0 && claims.every(isInside)) {
+    const searchMs = Math.min(dayMs, leaderSearchScrapes * Math.min(...intervals))
+    reports.push(...(await readRoles(query, identity, { fromMs: read.fromMs - searchMs, toMs: read.fromMs })))
+  }
+  return {
+    period: { fromMs, toMs },
+    targets,
+    samples,
+    states,
+    leaderChanges: leaderChangesOf(reports).filter(isInside),
+  }
+}
+
+/** Lets other work run between the items. */
+async function inSlices<T>(items: Iterable<T>): Promise<T[]> {
+  const all: T[] = []
+  for (const item of items) {
+    all.push(item)
+    await new Promise(setImmediate)
+  }
+  return all
+}
+
+async function readRoles(query: Query, identity: ClusterIdentity, period: Period): Promise<RoleReport[]> {
+  const reports: RoleReport[] = []
+  for (const target of await findTargets(query, identity, period)) {
+    const found = await readMetrics(query, target, leaderMetrics, period)
+    for (const scrape of scrapesFrom(found, target, new Map())) reports.push(...roleReportOf(scrape, target))
+  }
+  return reports
+}
+
+/**
+ * A failed scrape often means only that Prometheus cannot reach the metrics port. A member counts as down if a peer
+ * also reported the loss of its connection to it, within `withinMs`.
+ */
+function downReports(scrapes: readonly Scrape[], withinMs: number): (member: Target, atMs: number) => boolean {
+  const lost = scrapes.flatMap(({ atMs, series }) =>
+    [...series.values()].flatMap(({ metric, labels, value }) =>
+      metric === peersMetric && value === 0 ? [{ atMs, name: labels.to }] : [],
+    ),
+  )
+  return (member, atMs) => lost.some((one) => one.name === member.name && Math.abs(one.atMs - atMs) <= withinMs)
+}

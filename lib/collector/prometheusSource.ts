@@ -1,0 +1,34 @@
+import type { PrometheusSettings } from '../config/settings'
+import type { ClusterSnapshot } from '../contract'
+import type { Clock } from '../core/clock'
+import type { FailureLog } from '../core/failureLog'
+import type { Log } from '../core/log'
+import type { ClusterRef, StoreWriter } from '../store'
+import type { MemberWatch } from './members'
+
+/** What the collector needs from a reader of Prometheus. `lib/archive` implements it, because that is a higher layer. */
+
+export interface PrometheusContext {
+  readonly settings: PrometheusSettings
+  readonly cluster: ClusterRef
+  readonly writer: StoreWriter
+  /** Null if the cluster has no etcd endpoints. */
+  readonly members: Pick<MemberWatch, 'view' | 'scrapedMs'> | null
+  /** The `prometheusCursor` of the last snapshot, not validated. */
+  readonly storedCursor: unknown
+  /** Writes the snapshot now. */
+  readonly saveStatus: () => Promise<void>
+  readonly clock: Clock
+  readonly log: Log
+  readonly failureLog: FailureLog
+  readonly signal: AbortSignal
+}
+
+export interface PrometheusSource {
+  /** Adds the source's status and cursor to a snapshot. */
+  complete(snapshot: ClusterSnapshot): ClusterSnapshot
+  /** Resolves after the signal has aborted. It never rejects. */
+  readonly stopped: Promise<void>
+}
+
+export type StartPrometheus = (context: PrometheusContext) => PrometheusSource
