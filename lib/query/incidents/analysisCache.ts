@@ -1,3 +1,4 @@
+import { clusterSnapshot } from '../../contract'
 import type { StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -36,6 +37,8 @@ interface ClusterCache {
   readonly chunks: Map<number, Analysis>
   /** Identifies the log sources. A new or imported log adds evidence to past chunks. */
   logVersion: string
+  /** How far back the backfill from Prometheus had read at the last check. */
+  backfilledMs: number
   readonly issuedIds: Map<string, Span>
   present: Present | null
   /** Settles when the past chunks that are queued for analysis are done. */
@@ -49,6 +52,7 @@ export function cacheOf(reader: StoreReader, { id, name }: ClusterRef): ClusterC
   const cache = known.get(`${id} ${name}`) ?? {
     chunks: new Map(),
     logVersion: '',
+    backfilledMs: Number.POSITIVE_INFINITY,
     issuedIds: new Map(),
     present: null,
     lastTurn: Promise.resolve(),
@@ -77,6 +81,7 @@ export async function limited({ reader, nowMs }: AnalysisScope, cluster: Cluster
 /** Returns the analysis of all chunks that overlap the range. Something that spans several chunks is listed for each. */
 export async function analysisOf(scope: AnalysisScope, cluster: ClusterRef, range: Span): Promise<Analysis> {
   const cache = cacheOf(scope.reader, cluster)
+  await dropBackfilled(scope, cluster, cache)
   const presentMs = chunkStartOf(scope.nowMs - settleMs)
   const past = { fromMs: chunkStartOf(range.fromMs), toMs: Math.min(presentMs, chunkStartOf(range.toMs) + chunkMs) }
   const parts = [
@@ -90,6 +95,19 @@ export async function analysisOf(scope: AnalysisScope, cluster: ClusterRef, rang
     leaderChanges: parts.flatMap((one) => one.leaderChanges),
     observed: parts.flatMap((one) => one.observed),
   }
+}
+
+const backfillProgress = clusterSnapshot.pick({ prometheusCursor: true })
+
+/** Drops the results that were computed before a backfill added samples to their period or to their baseline. */
+async function dropBackfilled({ reader }: AnalysisScope, { name }: ClusterRef, cache: ClusterCache): Promise<void> {
+  const document = (await reader.cluster(name))?.snapshot?.document
+  const reachedMs = backfillProgress.safeParse(document).data?.prometheusCursor?.fromMs
+  if (reachedMs === undefined || reachedMs === cache.backfilledMs) return
+  const isAffected = (fromMs: number) => fromMs - baselineMs < cache.backfilledMs
+  for (const fromMs of cache.chunks.keys()) if (isAffected(fromMs)) cache.chunks.delete(fromMs)
+  if (cache.present !== null && isAffected(cache.present.grid.span.fromMs)) cache.present = null
+  cache.backfilledMs = reachedMs
 }
 
 function presentOf({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, cache: ClusterCache, fromMs: number) {

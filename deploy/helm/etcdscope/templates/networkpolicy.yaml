@@ -3,8 +3,12 @@
 {{- range .Values.networkPolicy.egressPorts }}
   {{- $ports = append $ports (int .) }}
 {{- end }}
-{{- range concat (list .Values.proxy.httpsProxy .Values.proxy.httpProxy) .Values.cluster.etcd.endpoints }}
-  {{- with regexFind ":[0-9]+/?$" . }}
+{{- $urls := concat (list .Values.proxy.httpsProxy .Values.proxy.httpProxy) .Values.cluster.etcd.endpoints }}
+{{- range append (.Values.config.clusters | default list) .Values.cluster.settings }}
+  {{- $urls = append $urls (dig "prometheus" "url" "" .) }}
+{{- end }}
+{{- range $urls }}
+  {{- with regexFind ":[0-9]+(/|$)" . }}
     {{- $ports = append $ports (trimAll ":/" . | atoi) }}
   {{- end }}
 {{- end }}

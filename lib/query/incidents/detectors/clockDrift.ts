@@ -37,6 +37,7 @@ export const clockDrift: Detector = {
       const members = episode?.members ?? (common === undefined ? [] : [common])
       const names = listText(members) || 'a member'
       const offset = episode && compare(timeline, 'clockOffset', episode)
+      const host = compare(timeline, 'hostClockOffset', { ...span, members })
       const driftMs = highest([
         ...lines.map(({ fields }) => fields.driftMs ?? 0),
         Math.abs((offset?.during ?? Number.NaN) - (offset?.others ?? 0)) * 1000,
@@ -51,6 +52,8 @@ export const clockDrift: Detector = {
         nextStep: `Check time synchronization on ${names}, for example with \`chronyc tracking\`.`,
         clues: [
           offset?.clue(0.65) ?? false,
+          // The kernel reports no offset if nothing synchronizes its clock, so a small value proves nothing.
+          Math.abs(host.during) >= maxDriftS / 10 && host.clue(0.15),
           logClue(offset ? 0.1 : 0.6, lines[0]),
           ...(offset ? [] : doubtsAbout(timeline, lines, span, driftMs / 1000)),
         ],

@@ -70,6 +70,8 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const reads = compare(timeline, 'readLatency', episode)
   const heartbeats = compare(timeline, 'lateHeartbeats', episode)
   const slowFsyncs = compare(timeline, 'slowFsyncShare', episode)
+  const pressure = compare(timeline, 'hostCpuPressure', episode)
+  const steal = compare(timeline, 'hostCpuSteal', episode)
   // etcd reports round trips only every 30 s.
   const reported = widened(episode, 0, 30_000)
   const inbound = highest(peers.map((peer) => timeline.peak('roundTrip', peer, reported, member)))
@@ -114,6 +116,10 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ),
       cpu.during <= 0.7 * cpu.before && cpu.clue(0.2, 'The process ran less than usual.'),
       isSlow && reads.during >= 0.1 && !(reads.during < 3 * reads.before) && reads.clue(0.1),
+      pressure.during >= 0.4 &&
+        !(pressure.during < 1.5 * pressure.before) &&
+        pressure.clue(0.15, 'Tasks were waiting for a CPU.'),
+      steal.during >= 0.1 && steal.clue(0.15, 'The hypervisor gave this time to other machines.'),
       heartbeats.during > 0 && heartbeats.clue(0.05),
       cpu.during >= 2.5 * cpu.before && cpu.during >= 0.1 && cpu.clue(-0.4, 'The process was busy, not starved.'),
       pauses.length === 0 &&

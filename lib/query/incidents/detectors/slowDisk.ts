@@ -8,6 +8,9 @@ import type { Timeline } from '../timeline/timeline'
 
 /** One heartbeat interval. A leader syncs its WAL before it can send the next heartbeat. */
 const harmfulFsyncS = 0.1
+/** Shares of the time in which a disk has requests. A disk that etcd keeps waiting for cannot be idle. */
+const saturatedShare = 0.7
+const idleShare = 0.1
 
 export const slowDisk: Detector = {
   kind: 'slow-disk',
@@ -47,6 +50,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const share = compare(timeline, 'slowFsyncShare', episode)
   const status = compare(timeline, 'statusLatency', episode)
   const written = compare(timeline, 'bytesIn', { ...episode, members: timeline.members })
+  const disk = compare(timeline, 'hostDiskBusy', episode)
   const isHanging = !(fsync.during >= harmfulFsyncS) && hangs(timeline, episode)
   const isHarmful = isHanging || fsync.during >= harmfulFsyncS
   const isOnlyHere = fsync.during >= 4 * fsync.others
@@ -73,6 +77,8 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
       share.during >= 0.7 && share.clue(0.15),
       share.during < 0.3 && !isCommitOnly && share.clue(-0.1, 'Only a few calls were slow.'),
       status.during < 0.05 && status.clue(0.05, 'The process is running normally.'),
+      disk.during >= saturatedShare && disk.clue(0.1, 'The disk is saturated.'),
+      disk.during < idleShare && disk.clue(-0.1, 'No disk of the host was busy.'),
       logClue(
         0.1,
         linesIn(timeline, widened(episode, stepMs), 'slow-fsync').find(({ member }) =>

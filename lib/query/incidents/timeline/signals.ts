@@ -1,5 +1,6 @@
 import {
   clockOffsetMetric,
+  hostMetrics,
   readFailuresMetric,
   readLatencyMetric,
   readProbesMetric,
@@ -64,6 +65,11 @@ export const signals = {
   openFiles: signal('process_open_fds', 'Open file descriptors', 'count'),
   maxFiles: signal('process_max_fds', 'File descriptor limit', 'count'),
   clockOffset: signal(clockOffsetMetric, 'Clock offset', 'seconds'),
+
+  hostDiskBusy: signal(hostMetrics.diskBusy, "Utilization of the host's busiest disk", 'ratio'),
+  hostCpuPressure: signal(hostMetrics.cpuPressure, 'Host CPU pressure', 'ratio'),
+  hostCpuSteal: signal(hostMetrics.cpuSteal, 'Host CPU steal', 'ratio'),
+  hostClockOffset: signal(hostMetrics.clockOffset, "Offset of the host's clock from its time source", 'seconds'),
 
   roundTrip: signal('etcd_network_peer_round_trip_time_seconds', 'Peer round trip', 'seconds', { peer: 'to' }),
   peerBytes: signal('etcd_network_peer_received_bytes_total', 'Peer traffic in', 'bytes/s', { peer: 'from' }),
