@@ -23,7 +23,7 @@ cluster:
     endpoints: []
     # A Secret with ca.crt, client.crt and client.key.
     existingSecret: ""
-  # Other keys of `clusters[]` in the configuration file, such as metricsUrls, labels, auth and redact.
+  # Other keys of `clusters[]` in the configuration file, such as prometheus, metricsUrls, labels, auth and redact.
   settings: {}
 
 # The configuration file. See docs/reference/configuration.md for all keys. It is stored in a ConfigMap, so refer to
