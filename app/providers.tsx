@@ -8,6 +8,7 @@ import { withoutBasePath } from '@/lib/core/basePath'
 import { ApiProblem, isRetryable } from './_client/apiProblem'
 import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
+import { useBidiGuard } from './_client/useBidiGuard'
 import { signInHref } from './sign-in/signInParams'
 
 // Radix menus read the CSP nonce from here for the style elements that they add.
@@ -45,6 +46,7 @@ function signInAgain(error: unknown): void {
 
 export function Providers({ streamPosition, children }: { streamPosition: string; children: ReactNode }) {
   const [client] = useState(makeClient)
+  useBidiGuard()
   return (
     <QueryClientProvider client={client}>
       <Suspense>

@@ -223,6 +223,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     channels: reader.channels,
     channel: reader.channel,
     notifiedOf: reader.notifiedOf,
+    notifyGroups: reader.notifyGroups,
     notifyState: reader.notifyState,
     channelHealth: async () => [],
     outboxCounts: async () => [],

@@ -247,7 +247,7 @@ describe('the rule editor', () => {
     await alert.getByRole('textbox', { name: 'Your name' }).fill('ana')
     await alert.getByRole('textbox', { name: 'Note' }).fill('expected')
     await alert.getByRole('button', { name: 'Acknowledge' }).last().click()
-    await alert.getByText(/acknowledged by ana .*: expected/).waitFor()
+    await alert.getByText(/Acknowledged by ana .*: expected/).waitFor()
     expect(errors).toEqual([])
     await page.close()
   })

@@ -9,18 +9,22 @@ import { Button } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 
 /** Acknowledging an alert stops repeat notifications and shows other users that it is being handled. */
-export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () => void }) {
+export function AcknowledgeForm({ alerts, onDone }: { alerts: readonly Alert[]; onDone: () => void }) {
   const client = useQueryClient()
   const isSignedIn = useSession().data?.user?.name != null
   const [by, setBy] = useState('')
   const [note, setNote] = useState('')
   const save = useMutation({
-    mutationFn: () =>
-      request('acknowledgeAlert', { id: alert.id, body: { note, ...(by.trim() === '' ? {} : { by: by.trim() }) } }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ['alerts'] })
-      onDone()
+    async mutationFn() {
+      const body = { note, ...(by.trim() === '' ? {} : { by: by.trim() }) }
+      try {
+        for (const { id } of alerts) await request('acknowledgeAlert', { id, body })
+      } finally {
+        // After a failure, the list shows which alerts of a group remain.
+        await client.invalidateQueries({ queryKey: ['alerts'] })
+      }
     },
+    onSuccess: onDone,
   })
   const submit = (event: FormEvent) => {
     event.preventDefault()

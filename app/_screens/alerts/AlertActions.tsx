@@ -1,59 +1,64 @@
 'use client'
 
-import { useState } from 'react'
-import { formatTimestamp } from '@/app/_client/format'
+import { type ReactNode, useState } from 'react'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 import { causeHref, leaderChangeHref, ruleHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
-import { notifiedText } from './prepareAlerts'
+import { acknowledgementText, groupDeliveryText } from './deliveryText'
 
-/** Shows an alert's buttons and delivery status. With `wholeRule`, Silence covers all alerts of the same rule. */
-export function AlertActions({ alert, wholeRule = false }: { alert: Alert; wholeRule?: boolean }) {
+/** Shows the delivery status of alerts of one rule, with the buttons that acknowledge and silence all of them. */
+export function AlertActions({ alerts, children }: { alerts: readonly Alert[]; children?: ReactNode }) {
   const { nowMs } = useRange()
   const [isAcknowledging, setIsAcknowledging] = useState(false)
   const maySilence = useDenialReason('createSilence') === null
   const mayAcknowledge = useDenialReason('acknowledgeAlert') === null
-  const { cluster } = alert
-  const cause = causeHref(cluster, alert)
-  const isResolved = alert.endsAt !== null
-  const labels = { alertname: alert.rule, cluster, ...(wholeRule ? {} : alert.labels) }
+  const [first] = alerts
+  if (first === undefined) return null
+  const open = alerts.filter(({ endsAt }) => endsAt === null)
+  const unacknowledged = open.filter(({ acknowledged }) => acknowledged === null)
+  const labels = { alertname: first.rule, cluster: first.cluster, ...(alerts.length === 1 ? first.labels : {}) }
+  const acknowledgement = acknowledgementText(alerts, nowMs)
   return (
     <>
       <div className="alert-links">
-        {mayAcknowledge && !isResolved && alert.acknowledged === null && !wholeRule && (
+        <p className="alert-delivery">
+          {groupDeliveryText(alerts, nowMs)}
+          {acknowledgement !== null && `. ${acknowledgement}`}
+        </p>
+        {mayAcknowledge && unacknowledged.length > 0 && (
           <Button icon="check" aria-expanded={isAcknowledging} onClick={() => setIsAcknowledging(!isAcknowledging)}>
-            Acknowledge
+            {alerts.length === 1 ? 'Acknowledge' : 'Acknowledge all'}
           </Button>
         )}
-        {maySilence && !isResolved && <LinkButton href={silenceHref(cluster, labels)}>Silence</LinkButton>}
-        {alert.leaderChangeTerm !== null && (
-          <LinkButton href={leaderChangeHref(cluster, alert.leaderChangeTerm)}>Latest incident</LinkButton>
-        )}
-        {cause !== null && !wholeRule && <LinkButton href={cause.href}>{cause.label}</LinkButton>}
-        <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>
-        {alert.runbookUrl !== null && (
-          <a className="btn" href={alert.runbookUrl} rel="noreferrer" target="_blank">
-            Runbook
-          </a>
-        )}
-        <span className="dim">{deliveryStatusText(alert, nowMs)}</span>
+        {maySilence && open.length > 0 && <LinkButton href={silenceHref(first.cluster, labels)}>Silence</LinkButton>}
+        {children}
       </div>
-      {isAcknowledging && alert.acknowledged === null && (
-        <AcknowledgeForm alert={alert} onDone={() => setIsAcknowledging(false)} />
+      {isAcknowledging && unacknowledged.length > 0 && (
+        <AcknowledgeForm alerts={unacknowledged} onDone={() => setIsAcknowledging(false)} />
       )}
     </>
   )
 }
 
-function deliveryStatusText(alert: Alert, nowMs: number): string {
-  if (alert.acknowledged !== null) {
-    const { at, by, note } = alert.acknowledged
-    return `acknowledged by ${by} ${formatTimestamp(Date.parse(at), nowMs)}${note === '' ? '' : `: ${note}`}`
-  }
-  if (alert.silencedBy !== null) return 'silenced'
-  if (alert.supersededBy !== null) return 'a more severe alert of the same rule is firing'
-  return notifiedText(alert)
+/** The links from an alert to its cause, rule and runbook. */
+export function AlertLinks({ alert }: { alert: Alert }) {
+  const { cluster } = alert
+  const cause = causeHref(cluster, alert)
+  return (
+    <>
+      {alert.leaderChangeTerm !== null && (
+        <LinkButton href={leaderChangeHref(cluster, alert.leaderChangeTerm)}>Latest leader change</LinkButton>
+      )}
+      {cause !== null && <LinkButton href={cause.href}>{cause.label}</LinkButton>}
+      <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>
+      {alert.runbookUrl !== null && (
+        <a className="btn" href={alert.runbookUrl} rel="noreferrer" target="_blank">
+          Runbook
+        </a>
+      )}
+    </>
+  )
 }

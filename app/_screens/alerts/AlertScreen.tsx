@@ -15,7 +15,7 @@ import type { Alert } from '@/lib/contract'
 import { clusterHealth, formatHealth } from '@/lib/format/clusterHealth'
 import { severityTone } from '@/lib/format/severity'
 import { formatRoundedDuration } from '@/lib/format/units'
-import { AlertActions } from './AlertActions'
+import { AlertActions, AlertLinks } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { AlertEvidence } from './AlertEvidence'
 import { chartSpan } from './prepareAlertChart'
@@ -63,7 +63,9 @@ function AlertDetails({ alert }: { alert: Alert }) {
       />
       <div className="panel alert-status">
         <CurrentHealth name={alert.cluster} nowMs={nowMs} />
-        <AlertActions alert={alert} />
+        <AlertActions alerts={[alert]}>
+          <AlertLinks alert={alert} />
+        </AlertActions>
       </div>
       <div className="alerts-grid">
         <div className="stack">
@@ -130,7 +132,7 @@ const eventLabels = {
   pending: 'Pending',
   firing: 'Firing',
   resolved: 'Resolved',
-  cancelled: 'Ended before it fired',
+  cancelled: 'Pending cleared',
   acknowledged: 'Acknowledged',
 } as const
 

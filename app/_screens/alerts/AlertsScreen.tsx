@@ -4,13 +4,14 @@ import { useAlerts, useChannels, useFiringAlerts, useSilences } from '@/app/_cli
 import { useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
+import { unsuppressed } from '@/lib/format/severity'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
 import { alertsSummary, sortAlerts } from './prepareAlerts'
 import { ResolvedPanel } from './ResolvedPanel'
 import './alerts.css'
 
-/** Lists the firing alerts, grouped by rule and with their charts, next to the pending and resolved alerts. */
+/** Lists the firing alerts, grouped by rule, next to the pending and resolved alerts. */
 export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
   const firing = useFiringAlerts(cluster)
@@ -18,10 +19,11 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const silences = useSilences()
   const channels = useChannels()
   const alerts = sortAlerts(firing.data?.items ?? [])
+  const pendingAlerts = unsuppressed(pending.data?.items ?? [])
   const summary = alertsSummary({
     cluster,
     firing: alerts,
-    pending: pending.data?.items.length ?? 0,
+    pending: pendingAlerts.length,
     silences: silences.data ?? [],
     channels: channels.data,
     nowMs,
@@ -34,7 +36,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
         {/* Render both panels after the pending alerts have loaded, so that the lower one does not jump. */}
         {!pending.isPending && (
           <div className="stack">
-            <PendingPanel alerts={pending.data?.items ?? []} />
+            <PendingPanel alerts={pendingAlerts} />
             <ResolvedPanel cluster={cluster} />
           </div>
         )}

@@ -10,16 +10,14 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
-import { formatRoundedDuration, plural } from '@/lib/format/units'
+import { formatCount, formatRoundedDuration, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
-import { AlertChart } from './AlertChart'
+import { deliveryText } from './deliveryText'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
 import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
-/** Only this many rules get a chart, because each chart costs a backtest request. */
-const CHARTS_LIMIT = 6
 /** The number of alerts per rule that are shown before the list is expanded. */
-const ROWS_SHOWN = 4
+const ROWS_SHOWN = 3
 
 interface FiringPanelProps {
   readonly query: UseQueryResult<unknown>
@@ -28,46 +26,55 @@ interface FiringPanelProps {
 
 /** Lists the firing alerts with one entry per rule, because one problem can affect many objects. */
 export function FiringPanel({ query, alerts }: FiringPanelProps) {
+  const active = unsuppressed(alerts)
+  const suppressed = alerts.filter((alert) => !active.includes(alert))
   const blocked = queryState(query, {
     failed: 'The alerts could not be loaded',
-    isEmpty: alerts.length === 0,
+    isEmpty: active.length === 0,
     empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
-  const active = unsuppressed(alerts)
-  const groups = [...groupAlerts(active), ...groupAlerts(alerts.filter((alert) => !active.includes(alert)))]
   return (
-    <Panel title="Firing" flush>
-      {blocked ?? (
-        <ul className="alert-list">
-          {groups.map((group, index) => (
-            <FiringGroup key={`${group.id} ${group.newest.id}`} group={group} withChart={index < CHARTS_LIMIT} />
-          ))}
-        </ul>
+    <div className="stack">
+      <Panel title="Firing" flush>
+        {blocked ?? <GroupList alerts={active} />}
+      </Panel>
+      {suppressed.length > 0 && (
+        <Panel title="Silenced or superseded" note={`${plural(suppressed.length, 'alert')}, not counted above`} flush>
+          <GroupList alerts={suppressed} />
+        </Panel>
       )}
-    </Panel>
+    </div>
   )
 }
 
-function FiringGroup({ group, withChart }: { group: AlertGroup; withChart: boolean }) {
+function GroupList({ alerts }: { alerts: readonly Alert[] }) {
+  return (
+    <ul className="alert-list alert-firing">
+      {groupAlerts(alerts).map((group) => (
+        <FiringGroup key={group.id} group={group} />
+      ))}
+    </ul>
+  )
+}
+
+function FiringGroup({ group }: { group: AlertGroup }) {
   const { nowMs } = useRange()
-  const { newest, alerts } = group
-  const isSuppressed = unsuppressed(alerts).length === 0
+  const { alerts } = group
   const [only] = alerts.length === 1 ? alerts : []
   return (
-    <li data-quiet={isSuppressed}>
+    <li>
       <StatusMark tone={severityTone[group.severity]} />
       <div>
         <div className="alert-head">
           <b>
-            {only === undefined ? group.rule : <AlertLink alert={only}>{group.rule}</AlertLink>}
-            {only === undefined && <span className="alert-count">{alerts.length}</span>}
+            <bdi>{only === undefined ? group.rule : <AlertLink alert={only}>{group.rule}</AlertLink>}</bdi>
+            {only === undefined && <span className="alert-count">{formatCount(alerts.length)}</span>}
           </b>
           <span className="visually-hidden">{group.severity}</span>
           <time dateTime={group.since}>{formatRoundedDuration(nowMs - Date.parse(group.since))}</time>
         </div>
         {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{alertSummaryText(only)}</p>}
-        {withChart && <AlertChart alert={newest} />}
-        <AlertActions alert={newest} wholeRule={only === undefined} />
+        <AlertActions alerts={alerts} />
       </div>
     </li>
   )
@@ -82,18 +89,20 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
   const { nowMs } = useRange()
   const [all, setAll] = useState(false)
   const shown = all ? alerts : alerts.slice(0, ROWS_SHOWN)
+  const statusesDiffer = new Set(alerts.map((alert) => deliveryText(alert, nowMs))).size > 1
   return (
     <ul className="alert-places">
       {shown.map((alert) => (
         <li key={alert.id}>
           <AlertLink alert={alert}>{alertSummaryText(alert)}</AlertLink>
+          {statusesDiffer && <span className="alert-delivery">{deliveryText(alert, nowMs)}</span>}
           <time dateTime={alert.startsAt}>{alertDurationText(alert, nowMs)}</time>
         </li>
       ))}
       {alerts.length > ROWS_SHOWN && (
         <li>
           <button type="button" className="link" aria-expanded={all} onClick={() => setAll(!all)}>
-            {all ? 'Fewer' : `${plural(alerts.length - ROWS_SHOWN, 'more alert')}`}
+            {all ? 'Show fewer' : `${plural(alerts.length - ROWS_SHOWN, 'more alert')}`}
           </button>
         </li>
       )}

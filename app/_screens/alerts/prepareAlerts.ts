@@ -1,11 +1,9 @@
-import { formatClock, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
+import { formatCount, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { Alert, Channel, Severity, Silence } from '@/lib/contract'
-import { highestSeverity, severitiesDescending, severityTone, unsuppressed } from '@/lib/format/severity'
+import type { Alert, Channel, Silence } from '@/lib/contract'
+import { highestSeverity, severitiesDescending, severityRank, severityTone, unsuppressed } from '@/lib/format/severity'
 
 /** Sorting and text for the alert screens. */
-
-const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 }
 
 /** Sorts by severity, then newest first. Alerts that are silenced or superseded by a more severe one come last. */
 export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
@@ -13,7 +11,7 @@ export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
   return [...alerts].sort(
     (a, b) =>
       suppressedRank(a) - suppressedRank(b) ||
-      rank[a.severity] - rank[b.severity] ||
+      severityRank[b.severity] - severityRank[a.severity] ||
       Date.parse(b.startsAt) - Date.parse(a.startsAt) ||
       a.id.localeCompare(b.id),
   )
@@ -36,7 +34,7 @@ export function alertsSummary(input: {
   const { cluster, firing, pending, nowMs } = input
   const active = unsuppressed(firing)
   const notes = [...severityNotes(active, nowMs), ...silenceNotes(firing, input.silences, nowMs)]
-  if (pending > 0) notes.push(`${pending} pending`)
+  if (pending > 0) notes.push(`${formatCount(pending)} pending`)
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
     notes.push('No notification channel is enabled')
   const failing = (input.channels ?? []).filter(({ enabled, health }) => enabled && health.state === 'failing')
@@ -47,7 +45,7 @@ export function alertsSummary(input: {
     sentence:
       active.length === 0
         ? `No alerts are firing on ${cluster}`
-        : `${plural(active.length, 'alert')} ${active.length === 1 ? 'fires' : 'fire'} on ${cluster}`,
+        : `${plural(active.length, 'alert')} firing on ${cluster}`,
     reasons: notes.map((note) => `${note}. `).join(''),
   }
 }
@@ -58,7 +56,7 @@ function severityNotes(active: readonly Alert[], nowMs: number): string[] {
     if (own.length === 0) return []
     const since = Math.min(...own.map(({ startsAt }) => Date.parse(startsAt)))
     return [
-      `${severity === 'warning' ? plural(own.length, severity) : `${own.length} ${severity}`} since ${formatTimestamp(since, nowMs)}`,
+      `${severity === 'warning' ? plural(own.length, severity) : `${formatCount(own.length)} ${severity}`} since ${formatTimestamp(since, nowMs)}`,
     ]
   })
   return parts.length === 0 ? [] : [parts.join(', ')]
@@ -71,22 +69,7 @@ function silenceNotes(firing: readonly Alert[], silences: readonly Silence[], no
     .filter(({ id }) => silenced.some((one) => one.silencedBy === id))
     .map(({ endsAt }) => Date.parse(endsAt))
   const until = ends.length === 0 ? '' : ` until ${formatTimestamp(Math.min(...ends), nowMs)}`
-  return [`${silenced.length} silenced${until}`]
-}
-
-/** Describes the delivery status: "sent to #etcd-oncall 13:21:19", "queued for pager" or "not sent". */
-export function notifiedText(alert: Alert): string {
-  const sent = alert.notified.filter(({ state }) => state === 'sent')
-  const newest = sent.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]
-  const failed = alert.notified.filter(({ state }) => state === 'failed').map(({ channel }) => channel)
-  const waiting = alert.notified.filter(({ state }) => state === 'waiting').map(({ channel }) => channel)
-  if (failed.length > 0) return `could not be sent to ${failed.join(', ')}`
-  if (waiting.length > 0) return `queued for ${waiting.join(', ')}`
-  if (newest !== undefined) {
-    const others = sent.length - 1
-    return `sent to ${newest.channel}${others > 0 ? ` and ${others} more` : ''} ${formatClock(Date.parse(newest.at))}`
-  }
-  return 'not sent'
+  return [`${formatCount(silenced.length)} silenced${until}`]
 }
 
 /** Formats how long the alert has been firing, or how long it fired. */

@@ -7,6 +7,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
+import { unsuppressed } from '@/lib/format/severity'
 import { Tabs } from '../Tabs'
 import { type NavSection, needsKubernetes } from './navSections'
 
@@ -23,8 +24,9 @@ export function SectionTabs(props: SectionTabsProps) {
 
 function AlertTabs(props: SectionTabsProps) {
   const silences = useSilences({ enabled: useDenialReason('silences') === null })
+  const firing = useFiringAlerts(props.cluster).data?.items
   const counts = {
-    alerts: useFiringAlerts(props.cluster).data?.items.length,
+    alerts: firing && unsuppressed(firing).length,
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
     'alerts/channels': useChannels({ enabled: useDenialReason('channels') === null }).data?.length,

@@ -1,32 +1,43 @@
 import { type Alert, settingsChannelName } from '../../contract'
 import { timeOf } from '../../query/common/instant'
-import type { Scope } from '../../query/common/scope'
+import type { Scope, WriteScope } from '../../query/common/scope'
 import type { AcknowledgeableAlert } from '../../store'
+import { loadChannels } from '../notify/channels/loadChannels'
 import { labelsOf } from '../notify/notification'
+import { deliveryOutlook } from '../notify/outlook'
 import { compileSilences } from '../notify/silencing'
 
-export type AlertContext = Pick<Alert, 'silencedBy' | 'notified'>
+export type AlertContext = Pick<Alert, 'silencedBy' | 'notified' | 'unsent'>
 export type AlertWithContext = { row: AcknowledgeableAlert; context: AlertContext }
 type ContextLookup = (alerts: readonly AcknowledgeableAlert[]) => Promise<AlertWithContext[]>
 
-/** Returns a function that looks up the matching silence and the notified channels of each alert. */
-export async function alertContext({ reader, nowMs }: Scope): Promise<ContextLookup> {
+/**
+ * Returns a function that looks up the matching silence and the delivery status of each alert. A CLI that reads the
+ * database directly does not know the channels of the server's configuration, so it gets no `unsent`.
+ */
+export async function alertContext(scope: Scope & Partial<Pick<WriteScope, 'notify'>>): Promise<ContextLookup> {
+  const { reader, nowMs, notify } = scope
   const silencing = compileSilences(await reader.silences(nowMs))
-  const names = new Map((await reader.channels()).map(({ id, name }) => [id, name]))
+  const channels = notify && (await loadChannels(reader, notify.keys, notify.settings.channels))
+  const names = new Map((channels ?? (await reader.channels())).map(({ id, name }) => [id, name]))
+  const outlook = channels && deliveryOutlook(reader, channels, nowMs)
   return async (alerts) => {
-    const notified = await reader.notifiedOf(alerts.map((alert) => alert.id))
-    return alerts.map((row) => ({
-      row,
-      context: {
-        silencedBy: row.phase === 'resolved' ? null : (silencing.of(labelsOf(row), nowMs)?.id ?? null),
-        notified: notified
-          .filter(({ alertId }) => alertId === row.id)
-          .map(({ channelId, atMs, state }) => ({
-            channel: names.get(channelId) ?? settingsChannelName(channelId),
-            at: timeOf(atMs),
-            state,
-          })),
-      },
-    }))
+    const notifications = await reader.notifiedOf(alerts.map((alert) => alert.id))
+    const contextOf = async (row: AcknowledgeableAlert): Promise<AlertContext> => {
+      const silence = row.phase === 'resolved' ? null : silencing.of(labelsOf(row), nowMs)
+      const own = notifications.filter(({ alertId }) => alertId === row.id)
+      const context = {
+        silencedBy: silence?.id ?? null,
+        notified: own.map(({ channelId, atMs, state }) => ({
+          channel: names.get(channelId) ?? settingsChannelName(channelId),
+          at: timeOf(atMs),
+          state,
+        })),
+      }
+      if (outlook === undefined || row.phase !== 'firing' || row.supersededBy !== null) return context
+      if (silence === null) return { ...context, unsent: await outlook(row, own) }
+      return { ...context, unsent: [{ channel: null, reason: 'silence', at: timeOf(silence.endsMs) }] }
+    }
+    return Promise.all(alerts.map(async (row) => ({ row, context: await contextOf(row) })))
   }
 }

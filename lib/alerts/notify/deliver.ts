@@ -1,4 +1,5 @@
 import type { ChannelKind } from '../../contract'
+import { escapeBidi } from '../../core/text/escapeBidi'
 import { traced } from '../../core/tracing'
 import { secretsIn } from './channels/channelSecrets'
 import type { ChannelOf, DecryptedChannel, Delivery, Sender } from './channels/decryptedChannel'
@@ -24,7 +25,7 @@ export type Deliver = (channel: DecryptedChannel, delivery: Delivery) => Promise
 export function createDeliver(network: Network): Deliver {
   return (channel, delivery) =>
     traced(`notify ${channel.target.kind}`, { kind: 'client' }, async (span) => {
-      const outcome = await send(channel, delivery, network)
+      const outcome = await send(channel, withoutBidi(delivery), network)
       span.add({ 'etcdscope.sent': outcome.ok })
       // A receiver may echo the request in its response.
       return { ...outcome, detail: redact(secretsIn(channel.target), outcome.detail) }
@@ -52,6 +53,19 @@ function send<K extends ChannelKind>(
   // TypeScript cannot infer that the sender of a kind accepts the targets of that kind.
   const sender = senders[channel.target.kind] as Sender<K>
   return sender(channel as ChannelOf<K>, delivery, network)
+}
+
+/** Escapes the fields that receivers display as text. Labels identify an alert, so they stay exact. */
+function withoutBidi({ notification, ...delivery }: Delivery): Delivery {
+  const alerts = notification.alerts.map(({ health, surroundings, ...alert }) => ({
+    ...alert,
+    rule: escapeBidi(alert.rule),
+    summary: escapeBidi(alert.summary),
+    annotations: Object.fromEntries(Object.entries(alert.annotations).map(([name, text]) => [name, escapeBidi(text)])),
+    ...(health !== undefined && { health: escapeBidi(health) }),
+    ...(surroundings !== undefined && { surroundings: escapeBidi(surroundings) }),
+  }))
+  return { ...delivery, notification: { ...notification, alerts } }
 }
 
 function redact(secrets: readonly string[], text: string): string {

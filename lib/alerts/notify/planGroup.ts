@@ -89,10 +89,8 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     (one) => (one.alert.firing ? !one.told : !one.endTold) && (rules.keepAlive || !isKnownProblem(one, members)),
   )
   const newsSinceMs = unsent.length === 0 ? null : (group.newsSinceMs ?? nowMs)
-  // An escalation to a higher severity does not wait for the group interval.
-  const lastMs = isEscalation(unsent, { ...group, members }) ? null : group.lastMs
-  const flushMs = flushTime(newsSinceMs, lastMs, rules)
   const next = { ...group, members, newsSinceMs }
+  const flushMs = flushTime(next, unsent, rules)
 
   if (flushMs !== null && flushMs <= nowMs && !context.full)
     return planMessage(next, reasonOf(unsent, members), muted, rules, nowMs)
@@ -109,7 +107,7 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
  * Tests whether an unsent alert is a further symptom of a problem that the channel was already notified of. It causes
  * no message of its own, but is included in the next one.
  */
-function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
+export function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
   const { problem } = alert.annotations
   const covers = (other: GroupMember) =>
     other.told &&
@@ -125,9 +123,12 @@ function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
   return { ...group, newsSinceMs: limited(group.newsSinceMs), lastMs: limited(group.lastMs) }
 }
 
-function flushTime(newsSinceMs: number | null, lastMs: number | null, rules: GroupRules): number | null {
+/** When the unsent changes of a group are due, or null if it has none. */
+export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], rules: GroupRules): number | null {
+  const { newsSinceMs, lastMs } = group
   if (newsSinceMs === null) return null
-  if (lastMs === null) return newsSinceMs + rules.groupWaitMs
+  // An escalation to a higher severity does not wait for the group interval.
+  if (lastMs === null || isEscalation(unsent, group)) return newsSinceMs + rules.groupWaitMs
   return Math.max(newsSinceMs, lastMs + rules.groupIntervalMs)
 }
 

@@ -1,14 +1,12 @@
 import { createHash } from 'node:crypto'
-import { severityRank } from '../../format/severity'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
 import { firingAlerts } from '../handlers/firingAlerts'
-import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import { type GroupDocument, type GroupMember, type GroupRules, groupDocument, type Mute, planGroup } from './planGroup'
+import { type GroupDocument, type GroupMember, type Mute, planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
-import { resendMs } from './senders/alertmanager'
+import { documentOf, emptyGroup, type Route, routesOf } from './routes'
 import { compileSilences, type Silencing } from './silencing'
 
 /**
@@ -43,12 +41,6 @@ const transitionsPerCycle = 500
 export const outboxLimit = 500
 /** How often an inhibited alert is checked again, because the end of an inhibition causes no transition. */
 const inhibitionCheckMs = 15_000
-
-interface Route {
-  readonly channel: DecryptedChannel
-  readonly rules: GroupRules
-  readonly matches: LabelMatch
-}
 
 interface TouchedGroup {
   readonly route: Route
@@ -113,9 +105,7 @@ export class Planner {
     this.#groupKeys.clear()
     await this.#options.writer.dropOtherChannels(channels.map((channel) => channel.id))
     this.#silencing = compileSilences(await this.#options.reader.silences(nowMs))
-    this.#routes = channels
-      .filter((channel) => channel.enabled)
-      .map((channel) => ({ channel, rules: rulesOf(channel), matches: compileMatchers(channel.matchers) }))
+    this.#routes = routesOf(channels)
   }
 
   /** Reconciles the firing alerts with the stored groups of every channel. */
@@ -147,9 +137,8 @@ export class Planner {
         this.#groupKeys.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labels, route.channel)
       const known = await this.#group(touched, route, groupKey)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
-      const isRouted = severityRank[alert.severity] >= severityRank[route.channel.minSeverity] && route.matches(labels)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
-      if (!member && !isRouted) continue
+      if (!member && !route.accepts(alert.severity, labels)) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${groupKey}`, known)
     }
@@ -246,13 +235,6 @@ export class Planner {
   }
 }
 
-const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
-
-/** Discards an unreadable group from another etcdscope release. A duplicate notification is better than a lost one. */
-function documentOf(row: NotifyGroupRow): GroupDocument {
-  return groupDocument.safeParse(row.document).data ?? emptyGroup
-}
-
 /** Adds or updates a group member. An ended alert stays ended, so that a late transition cannot revive it. */
 function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: string | null): void {
   const { members } = group.document
@@ -268,17 +250,6 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
     ...group.document,
     members: known === undefined ? [...members, next] : members.map((one) => (one === known ? next : one)),
   }
-}
-
-/** Alertmanager does its own grouping and repeating, so it gets every change immediately and is refreshed regularly. */
-function rulesOf(channel: DecryptedChannel): GroupRules {
-  const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
-  if (target.kind === 'alertmanager') {
-    const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
-    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false }
-  }
-  const sendAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
-  return { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, keepAlive: false, sendAcknowledged }
 }
 
 function groupKeyOf(

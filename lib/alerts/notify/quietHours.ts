@@ -13,6 +13,15 @@ export function isQuiet(hours: readonly Hours[], severity: Severity, nowMs: numb
   return hours.some((one) => !(one.exceptCritical && severity === 'critical') && covers(one, nowMs))
 }
 
+/** Returns when the alert may be sent: `nowMs` outside quiet hours, or null if they do not end within a week. */
+export function quietUntil(hours: readonly Hours[], severity: Severity, nowMs: number): number | null {
+  if (!isQuiet(hours, severity, nowMs)) return nowMs
+  for (let atMs = nowMs - (nowMs % quietStepMs); atMs <= nowMs + 7 * 86_400_000; atMs += quietStepMs) {
+    if (!isQuiet(hours, severity, atMs)) return atMs
+  }
+  return null
+}
+
 /** A range that passes midnight belongs to the day on which it starts. If `from` equals `to`, it lasts 24 hours. */
 function covers({ days, from, to, timeZone }: Hours, nowMs: number): boolean {
   const { day, minute } = wallClock(timeZone, nowMs)

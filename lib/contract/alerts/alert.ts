@@ -4,7 +4,7 @@ import { severity } from './alertRule'
 
 /**
  * Schemas for active and past alerts. The alert engine sets the state, value and times and records state transitions.
- * The notifier provides `silencedBy` and `notified`. Users set `acknowledged` through POST /alerts/{id}/acknowledge.
+ * The notifier provides `silencedBy`, `notified` and `unsent`. Users set `acknowledged` through POST /alerts/{id}/acknowledge.
  */
 
 export const alertPhase = z.enum(['pending', 'firing', 'resolved'])
@@ -39,6 +39,16 @@ export const alert = z.object({
   supersededBy: z.string().nullable().describe('ID of the more severe alert for the same rule and series.'),
   acknowledged: acknowledgement.nullable(),
   notified: z.array(z.object({ channel: z.string(), at: time, state: z.enum(['sent', 'waiting', 'failed']) })),
+  unsent: z
+    .array(
+      z.object({
+        channel: z.string().nullable().describe('Null if the reason applies to all channels.'),
+        reason: z.enum(['scheduled', 'retry', 'quiet-hours', 'known-problem', 'silence', 'no-channel', 'no-match']),
+        at: time.nullable().describe('When the alert is expected to be sent.'),
+      }),
+    )
+    .optional()
+    .describe('Why channels have not received the alert. Present while it is firing and not superseded.'),
   leaderChangeTerm: int64.nullable().describe('For leadership alerts, the Raft term of the related leader change.'),
 })
 export type Alert = z.infer<typeof alert>

@@ -85,6 +85,8 @@ export interface NotifyReader {
   notifiedOf(
     alertIds: readonly string[],
   ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
+  /** The alert groups of all channels. */
+  notifyGroups(): Promise<NotifyGroupRow[]>
   /** `cursor` is the last processed alert transition. `revision` increases when a silence or channel changes. */
   notifyState(): Promise<{ cursor: number; revision: number }>
 }

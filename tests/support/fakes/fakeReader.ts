@@ -217,6 +217,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     channelHealth: () => read(() => []),
     outboxCounts: () => read(() => []),
     notifiedOf: () => read(() => []),
+    notifyGroups: () => read(() => []),
     notifyState: () => read(() => ({ cursor: 0, revision: 0 })),
     verify: () =>
       read(() => ({

@@ -203,6 +203,17 @@ describe.each(texts)('a text that contains %s', (_what, text) => {
     expect(names).toContain('subject')
     expect(names).not.toContain('bcc')
     expect(mail?.to).toEqual(['<c@d.example>'])
+    const texts = [
+      slack,
+      teams,
+      discord,
+      telegram,
+      ntfy,
+      webhook.text,
+      opsgenie.description,
+      alertmanager[0].annotations,
+    ]
+    expect(JSON.stringify(texts)).not.toMatch(/\p{Bidi_Control}/u)
     const titles = [slack.text, pagerduty.payload.summary, webhook.title, opsgenie.message, ntfy.title, discord.content]
     for (const title of titles) {
       expect(title).toMatch(/^[^\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]*$/u)

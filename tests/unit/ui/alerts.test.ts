@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { acknowledgementText, deliveryText, groupDeliveryText } from '@/app/_screens/alerts/deliveryText'
 import { alertSeries, chartSpan } from '@/app/_screens/alerts/prepareAlertChart'
 import {
   alertDurationText,
   alertLabelsText,
   alertSummaryText,
   alertsSummary,
-  notifiedText,
   sortAlerts,
 } from '@/app/_screens/alerts/prepareAlerts'
 import { causeHref } from '@/lib/contract/plain'
@@ -23,7 +23,7 @@ describe('the alerts summary', () => {
   it('takes the tone of the most severe alert and counts each severity', () => {
     const summary = summaryOf({ firing: [alertOf(), alertOf({ id: 'a2', severity: 'critical' })] })
     expect(summary.tone).toBe('critical')
-    expect(summary.sentence).toBe('2 alerts fire on prod')
+    expect(summary.sentence).toBe('2 alerts firing on prod')
     expect(summary.reasons).toMatch(/1 critical since .*, 1 warning since /)
   })
 
@@ -57,30 +57,52 @@ describe('the order of alerts', () => {
 describe('the texts of an alert', () => {
   const sent = (channel: string, at: string) => ({ channel, at, state: 'sent' as const })
   it.each<[string, Parameters<typeof alertOf>[0], RegExp]>([
-    ['nothing sent', {}, /^not sent$/],
-    ['one sent', { notified: [sent('#oncall', '2026-11-28T12:11:00.000Z')] }, /^sent to #oncall \d\d:\d\d:\d\d$/],
+    ['nothing sent', {}, /^Not sent$/],
+    ['one sent', { notified: [sent('#oncall', '2026-11-28T12:11:00.000Z')] }, /^Sent to #oncall at \d\d:\d\d:\d\d$/],
     [
       'several sent: the newest',
       { notified: [sent('a', '2026-11-28T12:11:00.000Z'), sent('b', '2026-11-28T12:12:00.000Z')] },
-      /^sent to b and 1 more /,
+      /^Sent to b and a at \d\d:\d2:00$/,
     ],
     [
       'waiting',
       { notified: [{ channel: 'pager', at: '2026-11-28T12:11:00.000Z', state: 'waiting' }] },
-      /^queued for pager$/,
+      /^Queued for pager$/,
     ],
     [
-      'a failure takes precedence',
+      'a failure comes first',
       {
         notified: [
           sent('a', '2026-11-28T12:11:00.000Z'),
           { channel: 'pager', at: '2026-11-28T12:11:00.000Z', state: 'failed' },
         ],
       },
-      /^could not be sent to pager$/,
+      /^Could not be sent to pager\. Sent to a at /,
+    ],
+    [
+      'no channel',
+      { unsent: [{ channel: null, reason: 'no-channel', at: null }] },
+      /^Not sent: no channel is enabled$/,
+    ],
+    [
+      'a receiver that is down',
+      {
+        notified: [{ channel: 'pager', at: '2026-11-28T12:11:00.000Z', state: 'waiting' }],
+        unsent: [{ channel: 'pager', reason: 'retry', at: '2026-11-28T12:20:30.000Z' }],
+      },
+      /^Sending to pager failed, next attempt at \d\d:\d0:30$/,
     ],
   ])('describe the delivery status: %s', (_what, overrides, expected) => {
-    expect(notifiedText(alertOf(overrides))).toMatch(expected)
+    expect(deliveryText(alertOf(overrides), nowMs)).toMatch(expected)
+  })
+
+  it('count the sent and acknowledged alerts of a group', () => {
+    const at = '2026-11-28T12:11:00.000Z'
+    const later = alertOf({ unsent: [{ channel: 'a', reason: 'scheduled', at: '2026-11-28T12:25:07.000Z' }] })
+    const group = [later, later, alertOf({ notified: [sent('a', at)], acknowledged: { at, by: 'ana', note: '' } })]
+    expect(groupDeliveryText(group, nowMs)).toMatch(/^1 of 3 sent, next notification at \d\d:\d\d:07$/)
+    expect(groupDeliveryText([later, later], nowMs)).toMatch(/^Will be sent to a at \d\d:\d\d:07$/)
+    expect(acknowledgementText(group, nowMs)).toMatch(/^1 of 3 acknowledged by ana at /)
   })
 
   it('give the firing duration', () => {

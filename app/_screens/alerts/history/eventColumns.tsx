@@ -9,7 +9,7 @@ const kinds: Readonly<Record<AlertEvent['kind'], { readonly label: string; reado
   pending: { label: 'Pending', tone: 'progress' },
   firing: { label: 'Firing', tone: null },
   resolved: { label: 'Resolved', tone: 'ok' },
-  cancelled: { label: 'Ended before it fired', tone: 'unknown' },
+  cancelled: { label: 'Pending cleared', tone: 'unknown' },
   acknowledged: { label: 'Acknowledged', tone: 'info' },
 }
 
@@ -25,7 +25,7 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
     },
     {
       id: 'kind',
-      head: 'Event',
+      head: 'State',
       width: 'minmax(150px, 0.8fr)',
       text: ({ kind }) => kinds[kind].label,
       cell: ({ kind, severity }) => (
@@ -50,7 +50,7 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
     {
       id: 'words',
       narrow: 'line',
-      head: 'What',
+      head: 'Summary',
       width: 'minmax(240px, 3fr)',
       text: ({ summary }) => summary,
       cell: ({ summary, by, note }) => {

@@ -1,8 +1,9 @@
 'use client'
 
 import { useAlerts } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
 import { AlertRows } from '@/app/_screens/alerts/AlertRows'
-import { notifiedText } from '@/app/_screens/alerts/prepareAlerts'
+import { deliveryText } from '@/app/_screens/alerts/deliveryText'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
@@ -12,6 +13,7 @@ import { severityTone } from '@/lib/format/severity'
 const AROUND_MS = 10 * 60_000
 
 export function RelatedAlerts({ cluster, change }: { cluster: string; change: LeaderChange }) {
+  const { nowMs } = useRange()
   const firing = useAlerts({ cluster, state: 'firing' })
   const resolved = useAlerts({ cluster, state: 'resolved', limit: 1000 })
   const alerts = [...(firing.data?.items ?? []), ...(resolved.data?.items ?? [])].filter((one) => isNear(one, change))
@@ -23,7 +25,7 @@ export function RelatedAlerts({ cluster, change }: { cluster: string; change: Le
   })
   return (
     <Panel title="Related alerts" note={isPartial ? 'among the newest 1,000' : undefined} flush>
-      {fallback ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={notifiedText} />}
+      {fallback ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={(alert) => deliveryText(alert, nowMs)} />}
     </Panel>
   )
 }

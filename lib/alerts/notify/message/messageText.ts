@@ -1,3 +1,4 @@
+import { escapeBidi } from '../../../core/text/escapeBidi'
 import { fillTemplate, valueText } from '../../rules/template'
 import { alertUrl, type DecryptedChannel, type Delivery, runbookUrlOf } from '../channels/decryptedChannel'
 import { commonLabels, detailLines, isoOf, type NotifiedAlert } from '../notification'
@@ -43,11 +44,13 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
   const filled = (text: string, alert: NotifiedAlert) =>
     fillTemplate(text, { plain: templateValues(alert, alerts.length, externalUrl), labels: alert.labels })
   const rawTitle = title === undefined || first === undefined ? `[${state}] ${subjectOf(alerts)}` : filled(title, first)
-  // Line breaks would end an e-mail header, and bidirectional control characters could disguise the text.
-  const line = rawTitle
-    .replace(/[\p{Cc}\s\u202a-\u202e\u2066-\u2069]+/gu, ' ')
-    .trim()
-    .slice(0, titleLimit)
+  // Line breaks would end an e-mail header.
+  const line = truncate(
+    escapeBidi(rawTitle)
+      .replace(/[\p{Cc}\s]+/gu, ' ')
+      .trim(),
+    titleLimit,
+  )
   const isInTitle = ({ summary }: NotifiedAlert) => title === undefined && alerts.length === 1 && line.endsWith(summary)
   // Alerts of one group usually share their health and cause, which are then given once.
   const firstDetails = first === undefined ? [] : detailLines(first)
@@ -59,9 +62,14 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
   const shown = alerts.slice(0, partsLimit)
   return {
     title: line,
-    parts: shown.map((alert) => (body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
+    parts: shown.map((alert) => escapeBidi(body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
     omitted: alerts.length - shown.length,
   }
+}
+
+/** Cuts text to a length, but not inside a surrogate pair. Receivers reject half a character as invalid Unicode. */
+export function truncate(text: string, length: number): string {
+  return text.slice(0, length).replace(/[\ud800-\udbff]$/, '')
 }
 
 function subjectOf(alerts: readonly NotifiedAlert[]): string {

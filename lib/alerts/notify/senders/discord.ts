@@ -1,5 +1,5 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
@@ -21,13 +21,13 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   const embeds = parts.slice(0, embedsLimit).flatMap((part, i) => {
     const alert = alerts[i]
     if (alert === undefined) return []
-    const name = alert.summary.slice(0, Math.min(titleLimit, charactersPerEmbed >> 1))
+    const name = truncate(alert.summary, Math.min(titleLimit, charactersPerEmbed >> 1))
     return {
       title: name,
       ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
       color: colours[alert.firing ? alert.severity : 'resolved'],
       // A code block prevents labels from being rendered as Markdown.
-      description: `\`\`\`\n${part.replaceAll('`', '´').slice(0, charactersPerEmbed - name.length - 8)}\n\`\`\``,
+      description: `\`\`\`\n${truncate(part.replaceAll('`', '´'), charactersPerEmbed - name.length - 8)}\n\`\`\``,
     }
   })
   const omitted = alerts.length - embeds.length

@@ -1,5 +1,5 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
@@ -18,9 +18,9 @@ export const sendOpsgenie: Sender<'opsgenie'> = async (channel, delivery, networ
   const [first] = alerts
   const description = [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n')
   const alertOf = ({ key, severity }: IncidentStep) => ({
-    message: title.slice(0, messageLimit),
+    message: truncate(title, messageLimit),
     alias: key,
-    description: description.slice(0, descriptionLimit),
+    description: truncate(description, descriptionLimit),
     priority: priorities[severity],
     source: 'etcdscope',
     entity: first?.cluster ?? '',

@@ -1,5 +1,5 @@
 import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { isoOf } from '../notification'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
@@ -54,11 +54,11 @@ function triggerBody(
         .filter(({ href }) => href !== null)
         .slice(0, listedAlerts),
       payload: {
-        summary: title.slice(0, summaryLimit),
+        summary: truncate(title, summaryLimit),
         source: first.cluster,
         severity,
         timestamp: isoOf(Math.min(...alerts.map((alert) => alert.startsMs))),
-        group: groupKey.slice(0, 255),
+        group: truncate(groupKey, 255),
         class: first.rule,
         custom_details: {
           key: delivery.key,

@@ -1,5 +1,5 @@
 import type { Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import type { NotifiedAlert } from '../notification'
 import { notSent } from '../sendOutcome'
@@ -23,7 +23,7 @@ export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => 
           ...parts.map((part, i) => ({
             color: colourOf(alerts[i]),
             fallback: escaped(title),
-            text: escaped(part.slice(0, partCharacters)),
+            text: escaped(truncate(part, partCharacters)),
           })),
           ...(omitted === 0 ? [] : [{ color: '#888888', text: `and ${omitted} more` }]),
         ],

@@ -1,5 +1,5 @@
 import type { Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
@@ -19,7 +19,7 @@ export const sendTelegram: Sender<'telegram'> = async (channel, delivery, networ
       body: JSON.stringify({
         chat_id: chat,
         ...(topic !== undefined && { message_thread_id: Number(topic) }),
-        text: [title, ...parts, ...rest].join('\n\n').slice(0, textLimit),
+        text: truncate([title, ...parts, ...rest].join('\n\n'), textLimit),
         link_preview_options: { is_disabled: true },
       }),
     },

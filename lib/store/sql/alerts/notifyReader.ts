@@ -1,6 +1,6 @@
 import type { NotificationState, NotifyReader } from '../../interfaces/notify'
 import type { MetadataReader } from '../../metadata/metadataReader'
-import { int, mapped, text } from '../engine/columns'
+import { int, json, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 export function createNotifyReader(statements: Statements): Omit<NotifyReader, keyof MetadataReader> {
@@ -20,6 +20,11 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
         )
       return alertIds.flatMap((alertId) => newest.all(alertId).map((row) => ({ alertId, ...row })))
     },
+    notifyGroups: async () =>
+      statements
+        .select({ channelId: text, groupKey: text, dueMs: int.orNull, document: json })
+        .from('notify_group')
+        .all(),
     notifyState: async () =>
       statements.select({ cursor: int, revision: int }).from('notify_state').get() ?? { cursor: 0, revision: 0 },
   }

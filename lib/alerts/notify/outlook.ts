@@ -1,0 +1,64 @@
+import type { Alert } from '../../contract'
+import { timeOrNull } from '../../query/common/instant'
+import type { AcknowledgeableAlert, StoreReader } from '../../store'
+import type { DecryptedChannel } from './channels/decryptedChannel'
+import { labelsOf } from './notification'
+import { flushTime, type GroupMember, isKnownProblem } from './planGroup'
+import { quietUntil } from './quietHours'
+import { documentOf, routesOf } from './routes'
+
+type Unsent = NonNullable<Alert['unsent']>
+
+/**
+ * Returns a function that says, for each channel that has not received a firing alert, when it will or why it will
+ * not. It reads the planner's stored groups and applies the planner's rules to them. The alert must not be muted by a
+ * silence or a more severe alert.
+ */
+export function deliveryOutlook(reader: StoreReader, channels: readonly DecryptedChannel[], nowMs: number) {
+  const routes = routesOf(channels)
+  const quietEnds = new Map<string, number | null>()
+  let members: ReturnType<typeof readMembers> | undefined
+  let health: ReturnType<StoreReader['channelHealth']> | undefined
+
+  return async (alert: AcknowledgeableAlert, notified: readonly { channelId: string; state: string }[]) => {
+    const labels = labelsOf(alert)
+    const matching = routes.filter((route) => route.accepts(alert.severity, labels))
+    const unsent: Unsent = []
+    if (matching.length === 0 && notified.length === 0) {
+      unsent.push({ channel: null, reason: routes.length === 0 ? 'no-channel' : 'no-match', at: null })
+    }
+    for (const { channel, rules } of matching) {
+      const add = (reason: Unsent[number]['reason'], atMs: number | null) =>
+        unsent.push({ channel: channel.name, reason, at: timeOrNull(atMs) })
+      const state = notified.find(({ channelId }) => channelId === channel.id)?.state
+      if (state === 'waiting') {
+        health ??= reader.channelHealth()
+        const own = (await health).find(({ channelId }) => channelId === channel.id)
+        if (own !== undefined && own.failures > 0) add('retry', own.nextTryMs)
+      }
+      if (state !== undefined) continue
+      members ??= readMembers(reader)
+      const found = (await members).get(`${channel.id}\n${alert.id}`)
+      if (found?.member.told) continue
+      const key = `${channel.id}\n${alert.severity}`
+      if (!quietEnds.has(key)) quietEnds.set(key, quietUntil(channel.quietHours, alert.severity, nowMs))
+      const quietEndMs = quietEnds.get(key) ?? null
+      if (quietEndMs !== nowMs) add('quiet-hours', quietEndMs)
+      else if (found === undefined) add('scheduled', null)
+      else if (found.group.newsSinceMs === null && isKnownProblem(found.member, found.group.members)) {
+        add('known-problem', null)
+      } else add('scheduled', flushTime(found.group, found.group.members.filter(isWaiting), rules))
+    }
+    return unsent
+  }
+}
+
+const isWaiting = ({ told, supersededBy }: GroupMember) => !told && supersededBy === null
+
+async function readMembers(reader: StoreReader) {
+  const entries = (await reader.notifyGroups()).flatMap((row) => {
+    const group = documentOf(row)
+    return group.members.map((member) => [`${row.channelId}\n${member.alert.id}`, { group, member }] as const)
+  })
+  return new Map(entries)
+}

@@ -1,0 +1,45 @@
+import type { Severity } from '../../contract'
+import { severityRank } from '../../format/severity'
+import type { NotifyGroupRow } from '../../store'
+import { compileMatchers } from '../rules/labelMatch'
+import type { DecryptedChannel } from './channels/decryptedChannel'
+import { type GroupDocument, type GroupRules, groupDocument } from './planGroup'
+import { resendMs } from './senders/alertmanager'
+
+/** An enabled channel with its filter and timing. */
+export interface Route {
+  readonly channel: DecryptedChannel
+  readonly rules: GroupRules
+  accepts(severity: Severity, labels: Readonly<Record<string, string>>): boolean
+}
+
+export function routesOf(channels: readonly DecryptedChannel[]): Route[] {
+  return channels
+    .filter((channel) => channel.enabled)
+    .map((channel) => {
+      const matches = compileMatchers(channel.matchers)
+      return {
+        channel,
+        rules: rulesOf(channel),
+        accepts: (severity, labels) => severityRank[severity] >= severityRank[channel.minSeverity] && matches(labels),
+      }
+    })
+}
+
+/** Alertmanager does its own grouping and repeating, so it gets every change immediately and is refreshed regularly. */
+function rulesOf(channel: DecryptedChannel): GroupRules {
+  const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
+  if (target.kind === 'alertmanager') {
+    const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
+    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false }
+  }
+  const sendAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
+  return { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, keepAlive: false, sendAcknowledged }
+}
+
+export const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
+
+/** Discards an unreadable group from another etcdscope release. A duplicate notification is better than a lost one. */
+export function documentOf(row: NotifyGroupRow): GroupDocument {
+  return groupDocument.safeParse(row.document).data ?? emptyGroup
+}
