@@ -158,11 +158,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }
   // Ingest has its own signal, because the recorder still stores the events that it has received when it is stopped.
   const ingestAbort = new AbortController()
-  const { kubernetesPrefixes: prefixes, redact, profiles, healthRules } = settings
+  const { kubernetesPrefixes: prefixes, redact, profiles, healthRules, healthScripts } = settings
   const ingesting = failureLog
     .run('the writer failed', () =>
       ingest.follow(
-        { cluster, ownership, healthRules },
+        { cluster, ownership, healthRules, healthScripts },
         { prefixes, redact, profiles, fingerprintKey: context.fingerprintKey },
         async ([message, level]) => log(`${settings.name}: ${message}`, level),
         ingestAbort.signal,

@@ -133,7 +133,7 @@ function findClusters(
     const at = config.where(['clusters'])
     throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)
   }
-  return withSharedSettings(clusters, config)
+  return withSharedSettings(clusters, config, context.folder)
 }
 
 const clusterVariables = ['ETCDCTL_ENDPOINTS', 'ETCDCTL_DISCOVERY_SRV', 'ETCDSCOPE_KUBECONFIG', 'ETCDSCOPE_IN_CLUSTER']

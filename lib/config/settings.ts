@@ -1,5 +1,5 @@
 import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
-import type { HealthRule } from '../core/cluster/healthRule'
+import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
 import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { RedactionDefault, RedactionRule } from '../core/cluster/redactionRule'
 import type { AccessSettings } from './access/accessSettings'
@@ -103,6 +103,7 @@ export interface ClusterSettings {
   readonly logs?: readonly LogSourceSettings[] | undefined
   readonly keepLogsMs?: number | undefined
   readonly healthRules?: readonly HealthRule[] | undefined
+  readonly healthScripts?: readonly HealthScript[] | undefined
   /** Application profiles in addition to the built-in ones. */
   readonly profiles?: readonly ProfileInput[] | undefined
   readonly demo: boolean
