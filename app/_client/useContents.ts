@@ -17,3 +17,7 @@ export const useHasNoKeys = (name: string): boolean =>
   useClustersSelector((clusters) =>
     clusters.some((cluster) => cluster.name === name && cluster.epoch === 1 && cluster.storedRevision === '1'),
   ) ?? false
+
+/** Whether the cluster's source is the API server, as it is for managed Kubernetes. */
+export const useIsManaged = (name: string | null): boolean =>
+  useClustersSelector((clusters) => clusters.some((one) => one.name === name && one.source === 'apiserver')) ?? false

@@ -3,13 +3,16 @@
 import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { useConnectivity } from '@/app/_client/live/connectivity'
+import { useClustersSelector } from '@/app/_client/queries'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
+import { type Replacement, replacementOf } from './replacementOf'
 import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'
 
 type ScreenComponent = ComponentType<ScreenProps>
+type ScreenId = ScreenPath | Replacement
 
-const loaders: Readonly<Record<ScreenPath, () => Promise<ScreenComponent>>> = {
+const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   '': async () => (await import('./overview/OverviewScreen')).OverviewScreen,
   'all/history': async () => (await import('./history/all/AllHistoryScreen')).AllHistoryScreen,
   overview: async () => (await import('./overview/ClusterOverview')).ClusterOverview,
@@ -45,11 +48,14 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<ScreenComponent>>> = {
   'settings/people': async () => (await import('./settings/people/PeopleScreen')).PeopleScreen,
   'settings/general': async () => (await import('./settings/GeneralScreen')).GeneralScreen,
   'settings/log': async () => (await import('./settings/log/LogScreen')).LogScreen,
+  'not-connected': async () => (await import('./settings/connect/NotConnectedScreen')).NotConnectedScreen,
+  nodes: async () => (await import('./managed/NodesScreen')).NodesScreen,
+  storage: async () => (await import('./managed/StorageScreen')).StorageScreen,
 }
 /** Caches the loaded screens. Each screen is loaded when it is first opened. */
-const screens = new Map<ScreenPath, ScreenComponent>()
+const screens = new Map<ScreenId, ScreenComponent>()
 
-async function load(path: ScreenPath): Promise<void> {
+async function load(path: ScreenId): Promise<void> {
   if (!screens.has(path)) screens.set(path, await loaders[path]())
 }
 
@@ -65,8 +71,8 @@ if (initialScreen?.path === '') loadScreen('overview')
 const subscribeToNothing = () => () => undefined
 
 /** Loads and renders a screen without Suspense, which delays content by about 300 ms once it has shown a fallback. */
-function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenPath }) {
-  const [, setLoaded] = useState<ScreenPath | null>(null)
+function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenId }) {
+  const [, setLoaded] = useState<ScreenId | null>(null)
   const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)
   useEffect(() => {
     if (screens.has(path)) return
@@ -87,10 +93,11 @@ function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenPat
 
 /** Renders the screen that matches the URL. An error boundary keeps a failure from affecting the rest of the page. */
 export function Screen({ found }: { found: FoundScreen }) {
-  const screenKey = [found.path, found.cluster, ...found.parts].join('/')
+  const { path, cluster } = useClustersSelector((clusters) => replacementOf(found, clusters)) ?? found
+  const screenKey = [path, cluster, ...found.parts].join('/')
   return (
     <ErrorBoundary key={screenKey}>
-      <LazyScreen path={found.path} cluster={found.cluster ?? ''} parts={found.parts} />
+      <LazyScreen path={path} cluster={cluster ?? ''} parts={found.parts} />
     </ErrorBoundary>
   )
 }

@@ -30,8 +30,9 @@ export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Hea
   const [worst] = clusterProblems(cluster, nowMs)
   if (worst !== undefined) return { tone: worst.tone, label: worst.label, detail: worst.detail }
   if (source === 'apiserver') {
-    const detail = ['the source is the apiserver', error].filter(Boolean).join('. ')
-    return { tone: 'unknown', label: 'Members not visible', detail }
+    if (state === 'reconnecting') return { tone: 'unknown', label: 'API server not seen yet', detail: 'connecting' }
+    const detail = [`Kubernetes ${cluster.version ?? 'version unknown'}`, error].filter(Boolean).join('. ')
+    return { tone: error === null ? 'ok' : 'info', label: 'API server responding', detail }
   }
   if (quorum.voters === 0) return { tone: 'unknown', label: 'Members not seen yet', detail: 'connecting' }
   return { tone: quorum.isPartial ? 'unknown' : 'ok', label: memberCount(cluster), detail: tolerance(quorum) }
@@ -152,12 +153,24 @@ export function wasNeverCompacted({ compactRevision }: Cluster): boolean {
   return compactRevision !== null && BigInt(compactRevision) <= 0n
 }
 
+/** True while a cluster that has no history is waiting for its first successful connection. */
+export const hasNeverConnected = ({ state, coverage, storedRevision, demo }: Cluster): boolean =>
+  state === 'reconnecting' && coverage.length === 0 && storedRevision === null && !demo
+
+export const sourceName = ({ source }: Pick<Cluster, 'source'>) => (source === 'etcd' ? 'etcd' : 'the API server')
+
 function recordingProblems(cluster: Cluster, nowMs: number): Problem[] {
   const { state, quorum } = cluster
   if (state !== 'stopped' && state !== 'reconnecting') return []
   if (state === 'reconnecting' && cluster.error === null && nowMs - Date.parse(cluster.since) < connectingMs) return []
   const detail = causeOf(cluster, state === 'stopped' ? 'the collector is not running' : 'reconnecting')
   const tone = state === 'stopped' || quorum.voters === 0 ? 'critical' : 'warn'
+  if (hasNeverConnected(cluster)) {
+    const source = sourceName(cluster)
+    return [
+      { tone, label: `Cannot connect to ${source}`, detail, predicate: `has no connection to ${source} (${detail})` },
+    ]
+  }
   return [{ tone, label: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
 }
 
@@ -175,7 +188,7 @@ export function formatQuotaUsage(cluster: Cluster): string | null {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   if (dbSizeBytes === null || quotaBytes === null) return null
   return [
-    `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used`,
+    `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used${cluster.quotaAssumed ? ' (quota assumed)' : ''}`,
     ...(quota.mainPrefix === null ? [] : [`${quota.mainPrefix} is growing fastest`]),
     ...(wasNeverCompacted(cluster) ? ['never compacted'] : []),
   ].join(', ')

@@ -142,11 +142,12 @@ function healthySummary(clusters: readonly Cluster[], nowMs: number): OverviewSu
     return { tone: health.tone, sentence: formatHealth(health), reasons: '' }
   }
   const unknown = clusters.filter((cluster) => clusterHealth(cluster, nowMs).tone === 'unknown')
-  if (unknown.length === clusters.length) return { tone: 'unknown', sentence: 'No members are visible', reasons: '' }
+  if (unknown.length === clusters.length)
+    return { tone: 'unknown', sentence: 'No cluster has responded yet', reasons: '' }
   return {
     tone: 'ok',
     sentence: `${unknown.length === 0 ? 'All' : `${clusters.length - unknown.length} of`} ${clusters.length} clusters are healthy`,
-    reasons: unknown.length === 0 ? '' : `Members of ${joinClauses(unknown.map((one) => one.name))} are not visible.`,
+    reasons: unknown.length === 0 ? '' : `The health of ${joinClauses(unknown.map((one) => one.name))} is unknown.`,
   }
 }
 

@@ -73,11 +73,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
         </WithSide>
       ) : (
         <div className="panel">
-          <UnknownState title="No members to show">
-            {cluster.source === 'apiserver'
-              ? 'The API server does not expose etcd members. Connect etcdscope to etcd to see them.'
-              : 'Members appear here as soon as one of them responds.'}
-          </UnknownState>
+          <UnknownState title="No members to show">Members appear here as soon as one of them responds.</UnknownState>
         </div>
       )}
     </div>

@@ -6,7 +6,9 @@ import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { formatMetric } from '@/app/_client/format'
 import { useLeaderChanges, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useIsManaged } from '@/app/_client/useContents'
 import { queryState } from '@/app/_ui/States'
+import { apiServerScrapeMs } from '@/lib/contract/plain'
 import type { NamedMember } from '../members/memberNames'
 import { isUnmeasured } from '../members/prepareMemberSeries'
 import type { MetricPanel, MetricQuery } from './metricPanels'
@@ -27,9 +29,10 @@ interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'ever
 
 export function MetricChart({ cluster, members, title, query, warnsAt, byMember = true, ...props }: MetricChartProps) {
   const { params, span } = useRange()
-  const stepMs = Math.max(props.everyMs ?? SCRAPE_MS, stepForSpan(span.toMs - span.fromMs))
+  const scrapeMs = useIsManaged(cluster) ? apiServerScrapeMs : SCRAPE_MS
+  const stepMs = Math.max(props.everyMs ?? scrapeMs, stepForSpan(span.toMs - span.fromMs))
   const result = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs }, REFRESH_MS)
-  const maxGapMs = 3 * (props.everyMs ?? SCRAPE_MS)
+  const maxGapMs = 3 * (props.everyMs ?? scrapeMs)
   const series = useMemo(() => labelledSeries(result.data, members, maxGapMs), [result.data, members, maxGapMs])
   const unit = result.data?.unit ?? ''
   const thresholds = useMemo(

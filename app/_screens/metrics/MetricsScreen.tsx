@@ -10,7 +10,7 @@ import { useRange } from '@/app/_client/range'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
-import { queryState, UnknownState } from '@/app/_ui/States'
+import { queryState } from '@/app/_ui/States'
 import { isSimulated } from '@/lib/core/cluster/simulatedEtcd'
 import { memberName, type NamedMember, sortMembers } from '../members/memberNames'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
@@ -33,15 +33,6 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
   const [only, setOnly] = useUrlList('only')
   const fallback = queryState(query, { failed: 'The members could not be loaded' })
   if (fallback !== null) return <div className="panel">{fallback}</div>
-  if (clusterInfo?.source === 'apiserver') {
-    return (
-      <div className="panel">
-        <UnknownState title="No etcd metrics">
-          This cluster is recorded through the API server, which does not expose them.
-        </UnknownState>
-      </div>
-    )
-  }
   const chosen = members.filter(({ id }) => only.includes(id))
   const options = [
     { value: 'all', label: 'All members' },

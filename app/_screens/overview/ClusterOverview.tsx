@@ -9,6 +9,7 @@ import { Headline } from '@/app/_ui/Headline'
 import { LoadingState } from '@/app/_ui/States'
 import { overviewSummary } from '@/lib/format/overviewSummary'
 import { useApplications } from '../applications/useApplications'
+import { AuditLogNote, MissingMetricsNote } from '../managed/ManagedNotes'
 import { RecordingNotes } from '../RecordingNotes'
 import { KeyFigures } from './KeyFigures'
 import { OverviewCharts } from './OverviewCharts'
@@ -31,19 +32,23 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       ? ({ tone: 'unknown', sentence: `${name} is an archive`, reasons: '' } as const)
       : overviewSummary([cluster], () => ({ ...factsOf(name), otherProblems }), nowMs)
   const facts = factsOf(name)
+  const isManaged = cluster.source === 'apiserver'
   return (
     <>
       {cluster.demo && <DemoBanner cluster={name} />}
       <Headline reservesLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <RecordingNotes cluster={cluster} />
+      {isManaged && <MissingMetricsNote cluster={cluster} />}
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
       <ProblemsPanel cluster={name} query={problems} />
       <OverviewCharts
         cluster={name}
+        hasStorage={isManaged && cluster.dbSizeBytes !== null}
         hasMembers={cluster.source === 'etcd' && (cluster.state !== 'archived' || cluster.quorum.voters > 0)}
       />
       <Deferred>
         <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
+        {isManaged && <AuditLogNote cluster={name} />}
       </Deferred>
     </>
   )

@@ -93,7 +93,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: OverviewFacts
       </td>
       <td data-label="Leader">
         {cluster.leader === null ? (
-          <span className="dim">Unknown</span>
+          cluster.source === 'etcd' && <span className="dim">Unknown</span>
         ) : (
           <>
             <span className="mono">{cluster.leader.name}</span>

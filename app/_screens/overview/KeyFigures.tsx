@@ -9,6 +9,7 @@ import type { Application, Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { unsuppressed } from '@/lib/format/severity'
+import { useNodes } from '../managed/nodes'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
 export function KeyFigures({
@@ -24,10 +25,11 @@ export function KeyFigures({
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
+  const nodes = useNodes(cluster.name, 1, cluster.source === 'apiserver').data
   return (
     <section className="key-figures" aria-label="Key figures">
-      {prepareKeyFigures(cluster, facts, nowMs, applications, pending)
-        .filter(({ screen }) => mayReadMembers || screen !== 'members')
+      {prepareKeyFigures(cluster, facts, nowMs, applications, pending, nodes)
+        .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>
             <span>{title}</span>

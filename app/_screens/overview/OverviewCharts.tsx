@@ -12,14 +12,15 @@ import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries }
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { type Span, urlStateParams } from '@/app/_client/urlState'
-import { useHasKubernetes } from '@/app/_client/useContents'
+import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { queryState, UnknownState } from '@/app/_ui/States'
-import { leaderChangeHref, revisionsMetric, screenHref } from '@/lib/contract/plain'
+import { leaderChangeHref, revisionsMetric, screenHref, storageLatencyMetric } from '@/lib/contract/plain'
 import { HolderLanes } from '../applications/HolderLanes'
 import { hasLeaderElection, sortByChurn } from '../applications/prepareApplications'
 import { useApplications } from '../applications/useApplications'
+import { StorageChart } from '../managed/StorageChart'
 import { sortMembers } from '../members/memberNames'
 import { bridgeShortGaps, isUnmeasured, medianPoints, ratePerSecond } from '../members/prepareMemberSeries'
 import { withLeaderless } from '../members/prepareStates'
@@ -37,7 +38,9 @@ const MAX_LEADER_LANES = 6
 export const OverviewCharts = memo(function OverviewCharts({
   cluster,
   hasMembers,
-}: ClusterProps & { hasMembers: boolean }) {
+  hasStorage,
+}: ClusterProps & { hasMembers: boolean; hasStorage: boolean }) {
+  const isManaged = useIsManaged(cluster)
   const mayReadMembers = useDenialReason('members') === null
   const hasKubernetes = useHasKubernetes(cluster)
   return (
@@ -45,7 +48,8 @@ export const OverviewCharts = memo(function OverviewCharts({
       <div className="panel-body">
         <Tracks>
           {mayReadMembers && <Revisions cluster={cluster} />}
-          {mayReadMembers && (
+          {mayReadMembers && hasStorage && <StorageLatency cluster={cluster} />}
+          {mayReadMembers && !isManaged && (
             <div className="overview-lanes">
               {hasMembers ? (
                 <Leaders cluster={cluster} />
@@ -54,7 +58,7 @@ export const OverviewCharts = memo(function OverviewCharts({
               )}
             </div>
           )}
-          <ApplicationLeaders cluster={cluster} />
+          <ApplicationLeaders cluster={cluster} isManaged={isManaged} />
           {hasKubernetes && <Replicas cluster={cluster} />}
         </Tracks>
       </div>
@@ -111,6 +115,20 @@ function Revisions({ cluster }: ClusterProps) {
   )
 }
 
+function StorageLatency({ cluster }: ClusterProps) {
+  const { open, around } = useOpen(cluster)
+  return (
+    <StorageChart
+      cluster={cluster}
+      label="etcd request latency p99"
+      track={{ title: 'etcd request latency' }}
+      query={{ metric: storageLatencyMetric, agg: 'p99' }}
+      mergedAs="p99"
+      onPick={(ms) => open('metrics', around(ms))}
+    />
+  )
+}
+
 function Leaders({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
@@ -141,23 +159,27 @@ function Leaders({ cluster }: ClusterProps) {
   )
 }
 
-/** Draws the leaders of applications. Kubernetes has many Leases, so a Lease is drawn only if its holder changed. */
-function ApplicationLeaders({ cluster }: ClusterProps) {
+/**
+ * Draws the leaders of applications. Kubernetes has many Leases, so a Lease is drawn only if its holder changed. In a
+ * managed cluster, Leases take the place of etcd's leader and are always drawn.
+ */
+function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(
     () =>
       sortByChurn(all ?? [])
         .filter(
           (item) =>
-            hasLeaderElection(item) && (item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0),
+            hasLeaderElection(item) &&
+            (isManaged || item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0),
         )
         .slice(0, MAX_LEADER_LANES),
-    [all],
+    [all, isManaged],
   )
   if (items.length === 0) return null
   return (
     <div className="overview-applications">
-      <HolderLanes cluster={cluster} title="Applications" items={items} />
+      <HolderLanes cluster={cluster} title={isManaged ? 'Controller leaders' : 'Applications'} items={items} />
     </div>
   )
 }

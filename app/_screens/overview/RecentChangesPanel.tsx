@@ -71,6 +71,11 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   const shared = useSharedSearch()
   const [label] = useUrlParam('label')
   const several = clusters.length > 1
+  const empty = clusters.every(({ coverage }) => coverage.length === 0)
+    ? { title: 'Nothing is recorded yet' }
+    : items.length > 0
+      ? { title: 'No configuration among the newest changes', children: 'History lists all changes.' }
+      : { title: 'No configuration change in this range', children: 'Try a longer time range.' }
   const hasAuthors = clusters.some(({ contents }) => contents.kubernetes !== false)
   return (
     <Panel
@@ -106,13 +111,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
         </div>
       ) : (
         (queryState(others.isSuccess ? updates : others, { failed: 'The change log could not be loaded' }) ?? (
-          <EmptyState
-            title={
-              items.length > 0 ? 'No configuration among the newest changes' : 'No configuration change in this range'
-            }
-          >
-            {items.length > 0 ? 'History lists all changes.' : 'Try a longer time range.'}
-          </EmptyState>
+          <EmptyState {...empty} />
         ))
       )}
     </Panel>

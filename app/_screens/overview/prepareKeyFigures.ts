@@ -1,12 +1,13 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatBytes, formatCount, formatTimestamp, plural } from '@/app/_client/format'
-import type { Alert, Application, Cluster } from '@/lib/contract'
+import type { Alert, Application, Cluster, WorkloadsResponse } from '@/lib/contract'
 import { clusterHealth } from '@/lib/format/clusterHealth'
 import { quotaStatus, workloadsStatus } from '@/lib/format/clusterStatus'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { convergence } from '../applications/prepareApplications'
+import { nodesStatus } from '../managed/nodes'
 
 interface Figure {
   readonly tone: StatusTone
@@ -24,8 +25,22 @@ export function prepareKeyFigures(
   nowMs: number,
   applications?: readonly Application[],
   pending: readonly Pick<Alert, 'severity'>[] = [],
+  nodes?: WorkloadsResponse,
 ) {
   const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
+  if (cluster.source === 'apiserver') {
+    const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')
+    // A figure that cannot be read is left out. If a permission is missing, a note above the figures names it.
+    return [
+      { title: 'Control plane', screen: 'metrics', tone, value: words, detail },
+      ...(nodes?.counts.total === 0 ? [] : [{ title: 'Nodes', screen: 'members', ...nodesFigure }]),
+      { title: 'Workloads', screen: 'workloads', ...workloads(cluster, facts) },
+      ...(cluster.dbSizeBytes === null
+        ? []
+        : [{ title: 'Database size', screen: 'metrics', ...database(cluster, nowMs) }]),
+      { title: 'Alerts', screen: 'alerts', ...alerts(facts, pending) },
+    ]
+  }
   return [
     { title: 'etcd health', screen: 'members', tone, value: words, detail },
     { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
@@ -37,12 +52,7 @@ export function prepareKeyFigures(
   ]
 }
 
-function leaderChanges(
-  { leader, source, quorum }: Cluster,
-  { leaderChanges: changes }: ClusterFacts,
-  nowMs: number,
-): Figure {
-  if (source === 'apiserver') return unknown('The API server does not expose etcd members')
+function leaderChanges({ leader, quorum }: Cluster, { leaderChanges: changes }: ClusterFacts, nowMs: number): Figure {
   if (changes == null) return loading
   const now =
     leader === null

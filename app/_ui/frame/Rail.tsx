@@ -4,7 +4,7 @@ import { useConnectivity } from '@/app/_client/live/connectivity'
 import { goTo } from '@/app/_client/navigation'
 import { useClustersSelector } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
-import { useHasKubernetes } from '@/app/_client/useContents'
+import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import type { Cluster } from '@/lib/contract'
 import { Icon } from '../Icon'
@@ -33,11 +33,12 @@ export function Rail({
   // Without a selected cluster, links go to the only cluster. If there are several, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
+  const isManaged = useIsManaged(target)
   return (
     <>
       <ClusterSwitcher cluster={cluster} section={section} />
       <div className="rail-places">
-        {visibleSections(user, hasKubernetes).map((one) => {
+        {visibleSections(user, hasKubernetes, isManaged).map((one) => {
           const content = (
             <>
               <Icon name={one.icon} />

@@ -101,14 +101,27 @@ export const navSections: readonly NavSection[] = [
 export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)
 
 /** Returns the sections that a user may see. All are returned while the user is unknown. */
-export function visibleSections(user: Grant | null | undefined, hasKubernetes = true): readonly NavSection[] {
+export function visibleSections(
+  user: Grant | null | undefined,
+  hasKubernetes = true,
+  isManaged = false,
+): readonly NavSection[] {
   return navSections
+    .filter(({ id }) => !isManaged || id !== 'incidents')
     .filter(({ endpoint }) => user == null || endpointDenialReason(routes[endpoint], user) === null)
-    .map((section) => adaptTitle(section, hasKubernetes))
+    .map((section) => adaptTitle(section, hasKubernetes, isManaged))
 }
 
-export const adaptTitle = (section: NavSection, hasKubernetes: boolean): NavSection =>
-  section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
+export function adaptTitle(section: NavSection, hasKubernetes: boolean, isManaged = false): NavSection {
+  if (section.id === 'members' && isManaged) return { ...section, title: 'Nodes', tabs: managedTabs }
+  return section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
+}
+
+/** Providers do not give access to etcd's log. If a cluster has one, the command palette still finds its screen. */
+const managedTabs: NonNullable<NavSection['tabs']> = [
+  ['members', 'Nodes', 'workloads'],
+  ['members/leases', 'Controller leaders', 'leases'],
+]
 
 /** Screens that show nothing for a cluster without Kubernetes. */
 export const needsKubernetes = (screen: string): boolean => /^(workloads\/|history\/requests)/.test(screen)

@@ -84,11 +84,12 @@ export function findPages(options: {
   /** The cluster whose screens are linked. */
   readonly cluster: string | null
   readonly hasKubernetes?: boolean
+  readonly isManaged?: boolean
 }): readonly FoundPage[] {
-  const { text, who, clusters, cluster, hasKubernetes = true } = options
+  const { text, who, clusters, cluster, hasKubernetes = true, isManaged = false } = options
   const words = text.split(/\s+/).filter((word) => word !== '')
   const matches = (candidate: string) => words.every((word) => candidate.toLowerCase().includes(word))
-  const sections = visibleSections(who, hasKubernetes)
+  const sections = visibleSections(who, hasKubernetes, isManaged)
     .filter(({ id, title }) => (id === 'overview' || cluster !== null) && matches(title))
     .map((section) => ({
       title: section.title,
@@ -101,6 +102,7 @@ export function findPages(options: {
     .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
   const found = entries
     .filter(({ screen }) => hasKubernetes || !needsKubernetes(screen))
+    .filter(({ screen }) => !isManaged || (screen !== 'incidents' && screen !== 'metrics'))
     .filter(({ endpoint }) => who == null || endpointDenialReason(routes[endpoint], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && matches(`${part.title} ${part.keywords}`))
     .map(({ title, icon, screen, params }) => ({

@@ -2,7 +2,7 @@
 
 import { useAlertRules, useClusters, useSearch } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
-import { useHasKubernetes } from '@/app/_client/useContents'
+import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
 import { groupResults, type PaletteGroup, type PaletteItem } from './groupResults'
@@ -26,6 +26,7 @@ export function usePaletteResults(
   const isSearching = text !== debouncedText || (shouldSearch && found.isPending)
   const rules = useAlertRules(first, { enabled: open }).data ?? []
   const hasKubernetes = useHasKubernetes(first)
+  const isManaged = useIsManaged(first)
   const lowerCaseText = text.toLowerCase()
 
   const pages = findPages({
@@ -34,6 +35,7 @@ export function usePaletteResults(
     clusters: clusters.map(({ name }) => name),
     cluster: first,
     hasKubernetes,
+    isManaged,
   }).map(
     ({ title, note, icon, href }): PaletteItem => ({
       id: `page ${href}`,

@@ -1,15 +1,22 @@
 import { useMemo } from 'react'
 import { useAlertRules } from '@/app/_client/queries'
-import { useHasKubernetes } from '@/app/_client/useContents'
+import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { needsKubernetes } from './templates'
 
-/** Returns a cluster's rules. The built-in Kubernetes rules are left out if the cluster has no Kubernetes data. */
+/** The groups of built-in rules that never have data with each source. */
+const unusedGroups = { etcd: ['API server storage'], apiserver: ['Members and quorum', 'Leadership', 'Certificates'] }
+
+/** Returns a cluster's rules, without the built-in ones for data that this cluster cannot have. */
 export function useClusterRules(cluster: string) {
   const query = useAlertRules(cluster)
   const hasKubernetes = useHasKubernetes(cluster)
+  const unused = unusedGroups[useIsManaged(cluster) ? 'apiserver' : 'etcd']
   const rules = useMemo(
-    () => query.data?.filter(({ group, measure }) => hasKubernetes || group === 'Custom' || !needsKubernetes(measure)),
-    [query.data, hasKubernetes],
+    () =>
+      query.data
+        ?.filter(({ group }) => !unused.includes(group))
+        .filter(({ group, measure }) => hasKubernetes || group === 'Custom' || !needsKubernetes(measure)),
+    [query.data, hasKubernetes, unused],
   )
   return { query, rules }
 }

@@ -32,7 +32,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
     meta: { everyMs: 15_000 },
   })
   const { data } = query
-  const series = useMemo(() => clientSeries(data?.items ?? [], span), [data, span])
+  const series = useMemo(() => clientSeries(data?.items ?? [], span, data?.span ?? null), [data, span])
   if (data?.span === null) {
     return (
       <div className="stack">

@@ -21,17 +21,20 @@ const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
     ? shortUser(user).replace('kube-system/', '')
     : tool
 
-/** Builds series for the busiest clients. A minute without requests is zero, because every request is logged. */
+/** Builds series for the busiest clients. A minute without requests is zero only within the range of the audit log. */
 export function clientSeries(
   clients: readonly Client[],
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  logged: ResponseOf<'clients'>['span'],
 ): readonly ChartSeries[] {
+  const isLogged = (ms: number) =>
+    logged !== null && ms + minuteMs > Date.parse(logged.from) && ms <= Date.parse(logged.to)
   const charted = clients.filter(({ points }) => points.length > 0).slice(0, maxChartedClients)
   return charted.map((client, index) => {
     const counts = new Map(client.points)
-    const points: [number, number][] = []
+    const points: [number, number | null][] = []
     for (let ms = Math.ceil(fromMs / minuteMs) * minuteMs; ms < toMs; ms += minuteMs)
-      points.push([ms, counts.get(ms) ?? 0])
+      points.push([ms, counts.get(ms) ?? (isLogged(ms) ? 0 : null)])
     const name = `${shortClient(client)}: ${requestLabel(client)}`
     return { id: `${client.user} ${client.agent} ${name}`, name, points, ...seriesAppearance(index) }
   })

@@ -13,10 +13,8 @@ import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
-import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
-import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
-import { connectionStepLabels } from '@/lib/format/connectionStepLabels'
-import { startCommand, summarizeConnectionTest } from './prepareConnection'
+import type { ConnectionInput } from '@/lib/contract'
+import { ConnectionOutcome } from './ConnectionOutcome'
 import './connect.css'
 
 const fields = [
@@ -97,7 +95,7 @@ export function ConnectScreen() {
             <p className="mid">The test checks DNS, TCP, TLS, authentication, permissions and the etcd version.</p>
           )}
           {!check.isPending && check.data !== undefined && (
-            <Outcome
+            <ConnectionOutcome
               result={check.data}
               draft={check.variables?.cluster === undefined ? (check.variables ?? null) : null}
               onAdd={addEndpoints}
@@ -107,72 +105,12 @@ export function ConnectScreen() {
       </div>
       <Panel title="Without access to etcd" className="connect-kubeconfig">
         <p className="mid">
-          For a managed Kubernetes cluster, start etcdscope with a kubeconfig. It records history and workloads through
-          the API server, but not members or metrics.
+          For a managed Kubernetes cluster, start etcdscope with a kubeconfig. It records history, workloads and etcd's
+          size and latency through the API server, but not etcd's members.
         </p>
         <pre>{kubeconfigCommand}</pre>
         <CopyButton label="Copy command" text={() => kubeconfigCommand} />
       </Panel>
-    </div>
-  )
-}
-
-const tones: Readonly<Record<ConnectionResponse['endpoints'][number]['steps'][number]['outcome'], StatusTone>> = {
-  passed: 'ok',
-  failed: 'critical',
-  'not-needed': 'info',
-  'not-tried': 'unknown',
-}
-
-interface OutcomeProps {
-  readonly result: ConnectionResponse
-  /** What was tested. Null for a cluster that is already configured. */
-  readonly draft: ConnectionInput | null
-  readonly onAdd: (endpoints: readonly string[]) => void
-}
-
-function Outcome({ result, draft, onAdd }: OutcomeProps) {
-  const { works, sentence } = summarizeConnectionTest(result)
-  return (
-    <div className="connect-outcome">
-      <p role="status">
-        <b>{sentence}</b>
-      </p>
-      {draft !== null && result.discovered.length > 0 && (
-        <section aria-label="Other members">
-          <p>
-            The cluster has other members: <span className="mono">{result.discovered.join(', ')}</span>. List all of
-            them, so that etcdscope can start while one is down.
-          </p>
-          <Button icon="plus" onClick={() => onAdd(result.discovered)}>
-            Add them and test again
-          </Button>
-        </section>
-      )}
-      {result.endpoints.map(({ endpoint, steps }) => (
-        <section key={endpoint} aria-label={endpoint}>
-          <h3 className="mono">{endpoint}</h3>
-          <ol>
-            {steps.map(({ step, outcome, detail, remedy }) => (
-              <li key={step} data-outcome={outcome}>
-                <StatusMark tone={tones[outcome]} />
-                <b>{connectionStepLabels[step]}</b>
-                <span>
-                  {outcome === 'not-tried' ? 'skipped' : detail}
-                  {remedy !== null && <small>{remedy}</small>}
-                </span>
-              </li>
-            ))}
-          </ol>
-        </section>
-      ))}
-      {works && draft !== null && (
-        <section aria-label="Settings">
-          <h3>To record this cluster, stop etcdscope and start it with this command</h3>
-          <pre>{startCommand(draft)}</pre>
-          <CopyButton label="Copy" text={() => startCommand(draft)} />
-        </section>
-      )}
     </div>
   )
 }

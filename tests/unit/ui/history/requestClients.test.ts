@@ -42,12 +42,14 @@ describe('client summaries on the requests screen', () => {
     ).toBe('')
   })
 
-  it('draws a minute without a request as zero', () => {
-    const [series] = clientSeries([client], { fromMs: 0, toMs: 180_000 })
+  it('draws a minute without a request as zero, unless it is outside the audit log', () => {
+    const logged = { requests: 20, from: '1970-01-01T00:01:30Z', to: '1970-01-01T00:02:30Z' }
+    const [series] = clientSeries([client], { fromMs: 0, toMs: 240_000 }, logged)
     expect(series?.points).toEqual([
-      [0, 0],
+      [0, null],
       [60_000, 20],
       [120_000, 0],
+      [180_000, null],
     ])
   })
 })

@@ -159,13 +159,6 @@ const cases: readonly Case[] = [
     tone: 'critical',
     sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
-  {
-    name: 'the apiserver as source',
-    members: [],
-    cluster: { source: 'apiserver' },
-    tone: 'unknown',
-    sentence: 'Members not visible: the source is the apiserver',
-  },
   { name: 'nothing seen yet', members: [], tone: 'unknown', sentence: 'Members not seen yet: connecting' },
   {
     name: 'NOSPACE without compaction',

@@ -1,0 +1,66 @@
+'use client'
+
+import { useSteadyCluster } from '@/app/_client/queries'
+import { useSharedSearch } from '@/app/_client/useUrlState'
+import { Time } from '@/app/_ui/Figures'
+import { Headline } from '@/app/_ui/Headline'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState } from '@/app/_ui/States'
+import { Status } from '@/app/_ui/StatusMark'
+import { objectHref } from '@/lib/contract/plain'
+import { nodesStatus, useNodes } from './nodes'
+
+const MAX_ROWS = 200
+
+/** Takes the place of Members if the source is the API server, which does not expose etcd's members. */
+export function NodesScreen({ cluster }: { cluster: string }) {
+  const query = useNodes(cluster, MAX_ROWS)
+  const isLive = useSteadyCluster(cluster)?.state === 'live'
+  const shared = useSharedSearch()
+  const { data } = query
+  if (data === undefined) return queryState(query, { failed: 'The Nodes could not be loaded' })
+  if (data.items.length === 0) {
+    const reasons = 'The cluster has none, or they are outside the recorded scope or your permissions.'
+    return <Headline tone="unknown" sentence="No Nodes are recorded" reasons={reasons} />
+  }
+  const { tone, value, detail } = nodesStatus(data, isLive)
+  return (
+    <div className="stack">
+      <Headline tone={tone} sentence={`Nodes: ${value}`} reasons={detail || undefined} />
+      <Panel title="Nodes" note={data.nextCursor === null ? 'now' : `the first ${MAX_ROWS}, not ready first`} flush>
+        <div className="overflow-x-auto">
+          <table className="plain-table">
+            <thead>
+              <tr>
+                <th>Node</th>
+                <th>Status</th>
+                <th>Since</th>
+                <th>Created</th>
+                <th>Message</th>
+              </tr>
+            </thead>
+            <tbody>
+              {data.items.map(({ key, name, status, message, healthSince, healthSinceIsBound, createdAt }) => (
+                <tr key={key}>
+                  <td>
+                    <a className="link" href={objectHref(cluster, { key }, {}, shared)}>
+                      {name}
+                    </a>
+                  </td>
+                  <td>
+                    <Status tone={status === 'Current' ? 'ok' : 'warn'}>
+                      {status === 'Current' ? 'Ready' : status === 'Terminating' ? status : 'NotReady'}
+                    </Status>
+                  </td>
+                  <td className="mid">{healthSinceIsBound ? 'Before the recording' : <Time value={healthSince} />}</td>
+                  <td className="mid">{createdAt !== null && <Time value={createdAt} />}</td>
+                  <td className="mid">{status !== 'Current' && message}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      </Panel>
+    </div>
+  )
+}

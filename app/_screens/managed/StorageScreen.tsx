@@ -1,0 +1,80 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { request } from '@/app/_client/api'
+import { useCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { Headline } from '@/app/_ui/Headline'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState } from '@/app/_ui/States'
+import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from '@/lib/contract/plain'
+import { formatQuotaUsage } from '@/lib/format/clusterHealth'
+import { quotaStatus } from '@/lib/format/clusterStatus'
+import { memberMetrics } from '../members/memberMetrics'
+import { AlertLink } from '../metrics/AlertLink'
+import { ExplorePanel } from '../metrics/ExplorePanel'
+import type { MetricQuery } from '../metrics/metricPanels'
+import { MissingMetricsNote } from './ManagedNotes'
+import { StorageChart } from './StorageChart'
+import '../metrics/metrics.css'
+
+const panels: readonly (readonly [title: string, query: MetricQuery, note: string])[] = [
+  ['Database size', { metric: memberMetrics.dbSize, agg: 'max' }, 'Expected: < 80% of the quota.'],
+  [
+    'Objects by resource',
+    { metric: storageObjectsMetric, agg: 'max' },
+    'The largest resources, counted once a minute.',
+  ],
+  [
+    'etcd request latency p99',
+    { metric: storageLatencyMetric, agg: 'p99' },
+    'Expected: < 1 s, except for large lists.',
+  ],
+  ['etcd requests', { metric: storageLatencyMetric, agg: 'rate' }, 'The requests of one API server, by operation.'],
+  ['Failed etcd requests', { metric: storageErrorsMetric, agg: 'rate' }, 'Expected: 0.'],
+]
+
+/** Takes the place of Metrics if the source is the API server. A metric that it never reported gets no panel. */
+export function StorageScreen({ cluster: name }: { cluster: string }) {
+  const cluster = useCluster(name).data
+  // Unlike `useMetrics`, this follows new samples, so that panels appear once the permission is granted.
+  const metrics = useQuery({
+    queryKey: ['metrics', name, 'names'],
+    queryFn: async ({ signal }) => (await request('metrics', { cluster: name }, signal)).items,
+    meta: { everyMs: 5_000 },
+  })
+  const { nowMs } = useRange()
+  const fallback = queryState(metrics, { failed: 'The metrics could not be loaded' })
+  if (fallback !== null || cluster === undefined) return fallback
+  const usage = formatQuotaUsage(cluster)
+  const { tone, label } = quotaStatus(cluster, nowMs)
+  const reasons = [
+    label && `${label.charAt(0).toUpperCase()}${label.slice(1)}.`,
+    cluster.quotaAssumed &&
+      'The API server does not report the quota. Set it with ETCDSCOPE_ETCD_QUOTA or kubernetes.etcdQuota.',
+  ]
+  const recorded = panels.filter(([, { metric }]) => metrics.data?.some((one) => one.name === metric))
+  return (
+    <>
+      {usage !== null && (
+        <Headline
+          tone={tone === 'neutral' ? undefined : tone}
+          sentence={`Database: ${usage}`}
+          reasons={reasons.filter(Boolean).join(' ')}
+        />
+      )}
+      <MissingMetricsNote cluster={cluster} />
+      <section className="metric-group" aria-label="Storage">
+        {recorded.map(([title, query, note]) => (
+          <div key={title} className="metric-card">
+            <Panel title={title} actions={<AlertLink cluster={name} title={title} query={query} />}>
+              <p className="metric-normal">{note}</p>
+              <StorageChart cluster={name} label={title} query={query} />
+            </Panel>
+          </div>
+        ))}
+      </section>
+      <ExplorePanel cluster={name} members={[]} />
+    </>
+  )
+}

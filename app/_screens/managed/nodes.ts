@@ -1,0 +1,19 @@
+import { useQuery } from '@tanstack/react-query'
+import { formatCount } from '@/app/_client/format'
+import { searchWorkloadsQuery } from '@/app/_client/workloadQueries'
+import type { WorkloadsResponse } from '@/lib/contract'
+
+/** The current Nodes, with those that are not ready first. The counts cover all Nodes, whatever the limit. */
+export const useNodes = (cluster: string, limit: number, enabled = true) =>
+  useQuery({ ...searchWorkloadsQuery(cluster, { kind: ['Node'], limit }), enabled })
+
+/** Without a live connection, the counts are only the last recorded state. */
+export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {
+  const notReady = counts.total - counts.Current
+  const value = `${formatCount(counts.Current)} of ${formatCount(counts.total)} ready`
+  if (!isLive) return { tone: 'unknown', value, detail: 'Last recorded state' } as const
+  if (notReady === 0) return { tone: 'ok', value, detail: '' } as const
+  const subject =
+    notReady === 1 ? `${items[0]?.name} is` : `${items[0]?.name} and ${formatCount(notReady - 1)} more are`
+  return { tone: 'warn', value, detail: `${subject} not ready` } as const
+}

@@ -1,0 +1,21 @@
+import type { Cluster } from '@/lib/contract'
+import { hasNeverConnected } from '@/lib/format/clusterHealth'
+import type { FoundScreen } from './screenPaths'
+
+/** The screens that have no URL. Each takes the place of another screen, depending on the state of the cluster. */
+export type Replacement = 'not-connected' | 'nodes' | 'storage'
+
+/** Returns the screen to show instead of the one that the URL names, and its cluster. Null keeps the URL's screen. */
+export function replacementOf(
+  { path, cluster: name }: Pick<FoundScreen, 'path' | 'cluster'>,
+  clusters: readonly Cluster[],
+): { readonly path: Replacement; readonly cluster: string } | null {
+  const shown = clusters.filter((one) => name === null || one.name === name)
+  const [first] = shown
+  if (first === undefined || /^(alerts|settings|$)/.test(path)) return null
+  // Members can respond although history cannot be read, for example if the user may not read any keys.
+  const showsMembers = first.quorum.voters > 0 && /^(members(?!\/leases)|metrics|incidents)/.test(path)
+  if (shown.every(hasNeverConnected) && !showsMembers) return { path: 'not-connected', cluster: first.name }
+  if (first.source !== 'apiserver' || (path !== 'members' && path !== 'metrics')) return null
+  return { path: path === 'members' ? 'nodes' : 'storage', cluster: first.name }
+}

@@ -1,0 +1,61 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { request } from '@/app/_client/api'
+import { useSteadyCluster } from '@/app/_client/queries'
+import { useDenialReason } from '@/app/_client/session'
+import { Button, LinkButton } from '@/app/_ui/Button'
+import { Headline } from '@/app/_ui/Headline'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState } from '@/app/_ui/States'
+import { screenHref } from '@/lib/contract/plain'
+import { sourceName } from '@/lib/format/clusterHealth'
+import { ConnectionOutcome } from './ConnectionOutcome'
+import './connect.css'
+
+/** Replaces the screens that need history until the first connection succeeds. They would look like an idle cluster. */
+export function NotConnectedScreen({ cluster: name }: { cluster: string }) {
+  const cluster = useSteadyCluster(name)
+  const mayTest = useDenialReason('checkConnection') === null
+  if (cluster === undefined) return null
+  if (cluster.error === null) return <Headline tone="progress" sentence={`Connecting to ${sourceName(cluster)}…`} />
+  return (
+    <div className="stack">
+      <Headline tone="critical" sentence={`Cannot connect to ${sourceName(cluster)}`} reasons={cluster.error} />
+      <p className="mid">
+        Nothing of {name} is recorded yet. etcdscope keeps trying, and this page continues when it succeeds.
+      </p>
+      {cluster.source === 'apiserver' ? (
+        <Panel title="Connection test" className="connect-kubeconfig">
+          <p className="mid">Run this where etcdscope runs, with the same kubeconfig and context or service account:</p>
+          <pre>kubectl auth can-i watch pods --all-namespaces</pre>
+        </Panel>
+      ) : (
+        mayTest && <ConnectionTest cluster={name} />
+      )}
+    </div>
+  )
+}
+
+function ConnectionTest({ cluster }: { cluster: string }) {
+  const test = useQuery({
+    queryKey: ['connection-test', cluster],
+    queryFn: ({ signal }) => request('checkConnection', { body: { cluster } }, signal),
+    // Moving between screens does not repeat the test. Only the button does.
+    staleTime: Number.POSITIVE_INFINITY,
+  })
+  return (
+    <Panel title="Connection test">
+      <div className="connect-outcome">
+        {queryState(test, { failed: 'The connection could not be tested' }) ??
+          (test.data && <ConnectionOutcome result={test.data} />)}
+        <div className="flex flex-wrap gap-2">
+          <Button icon="check" disabled={test.isFetching} onClick={() => void test.refetch()}>
+            Test again
+          </Button>
+          <LinkButton href={screenHref(cluster, 'settings/connect')}>Try other settings</LinkButton>
+        </div>
+      </div>
+    </Panel>
+  )
+}
