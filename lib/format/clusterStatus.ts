@@ -16,7 +16,8 @@ export interface QuotaStatus {
 
 export function quotaStatus(cluster: Cluster, nowMs: number): QuotaStatus {
   const { tone, label } = quotaOutlook(cluster, nowMs)
-  return { tone, label: [label, wasNeverCompacted(cluster) ? 'never compacted' : ''].filter(Boolean).join(', ') }
+  const notes = [cluster.quotaAssumed && 'quota assumed', wasNeverCompacted(cluster) && 'never compacted']
+  return { tone, label: [label, ...notes].filter(Boolean).join(', ') }
 }
 
 function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {

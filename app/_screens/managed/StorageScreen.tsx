@@ -47,7 +47,8 @@ export function StorageScreen({ cluster: name }: { cluster: string }) {
   const fallback = queryState(metrics, { failed: 'The metrics could not be loaded' })
   if (fallback !== null || cluster === undefined) return fallback
   const usage = formatQuotaUsage(cluster)
-  const { tone, label } = quotaStatus(cluster, nowMs)
+  // The headline already says that the quota is assumed.
+  const { tone, label } = quotaStatus({ ...cluster, quotaAssumed: false }, nowMs)
   const reasons = [
     label && `${label.charAt(0).toUpperCase()}${label.slice(1)}.`,
     cluster.quotaAssumed &&

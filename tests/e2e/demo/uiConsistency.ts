@@ -180,18 +180,24 @@ describe('the alert list', () => {
 })
 
 describe('a cluster that was never reached', () => {
-  it('does not claim a complete history, and suggests a fix', async () => {
+  it('shows the cause and the connection test instead of empty screens', async () => {
     const [port] = await freePorts(1)
     const unconnected = await startProduct({ ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` })
     try {
       const page = await (await openContext()).newPage()
-      await page.goto(`${unconnected.address}/c/default/record`)
-      await page.getByText('Nothing is stored yet').waitFor()
-      expect(await page.locator('main').innerText()).not.toMatch(/Every revision|Complete/)
-      await page.getByRole('button', { name: 'Test the connection' }).click()
+      await page.goto(unconnected.address)
+      const main = page.locator('main')
+      for (const name of ['Overview', 'Incidents', 'Members', 'Metrics', 'Revisions', 'Workloads', 'History', 'Keys']) {
+        await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
+        await page.waitForURL(`**/${name.toLowerCase()}`)
+        await main.getByRole('heading', { name: 'Cannot connect to etcd' }).waitFor()
+        await main.getByText(/--listen-client-urls/).waitFor()
+        expect(await main.innerText()).toMatch(/refused/)
+        expect(await main.innerText()).not.toMatch(/in this range|longer time range/)
+      }
+      await page.getByRole('link', { name: 'Try other settings' }).click()
       await page.getByRole('button', { name: 'Test default' }).click()
       await page.getByText('This cluster cannot be recorded yet').waitFor()
-      await page.getByText(/--listen-client-urls/).waitFor()
     } finally {
       await unconnected.dispose()
     }

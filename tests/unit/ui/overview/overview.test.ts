@@ -96,10 +96,10 @@ describe('cluster health', () => {
     ],
     [
       'apiserver',
-      { source: 'apiserver', quorum: quorum(0, 0) },
-      'unknown',
-      'Members not visible',
-      'the source is the apiserver',
+      { source: 'apiserver', version: '1.34.3', quorum: quorum(0, 0) },
+      'ok',
+      'API server responding',
+      'Kubernetes 1.34.3',
     ],
     [
       'unreachable apiserver',
@@ -110,10 +110,17 @@ describe('cluster health', () => {
     ],
     [
       'apiserver with a forbidden resource',
-      { source: 'apiserver', error: 'Not recorded: secrets (not permitted)', quorum: quorum(0, 0) },
-      'unknown',
-      'Members not visible',
-      'the source is the apiserver. Not recorded: secrets (not permitted)',
+      { source: 'apiserver', version: '1.34.3', error: 'Not recorded: secrets (not permitted)', quorum: quorum(0, 0) },
+      'info',
+      'API server responding',
+      'Kubernetes 1.34.3. Not recorded: secrets (not permitted)',
+    ],
+    [
+      'first connection failed',
+      { state: 'reconnecting', error: 'Refused.', quorum: quorum(0, 0), coverage: [], storedRevision: null },
+      'critical',
+      'Cannot connect to etcd',
+      'Refused',
     ],
     [
       'never reached',
