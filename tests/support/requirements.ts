@@ -42,6 +42,12 @@ const requirements = (): Requirement[] => [
     isInstalled('prometheus-alertmanager'),
     'sudo apt-get install prometheus-alertmanager',
   ],
+  [
+    'node-exporter',
+    'node_exporter',
+    isInstalled('node-exporter'),
+    install('prometheus-node-exporter', 'node_exporter'),
+  ],
   ['node-20', 'Node.js 20.19', isInstalled('node-20'), conda('node-20.19', 'nodejs=20.19')],
   ['node-26', 'Node.js 26', isInstalled('node-26'), conda('node-26', 'nodejs=26')],
   ['actionlint', 'actionlint', isInstalled('actionlint'), conda('actionlint', 'actionlint')],
