@@ -46,7 +46,7 @@ export const diff = queryCommand(
       await printJson(response)
       return isSame ? 0 : 1
     }
-    const unified = more['show-managed-fields'] ? response.unified : await withoutManagedFields(response)
+    const unified = more['show-managed-fields'] ? response.unified : await diffWithoutManagedFields(response)
     await terminal.write(colorizeDiff(visibleLines(unified), terminal.paint))
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return isSame || unified === '' ? 0 : 1
@@ -54,7 +54,7 @@ export const diff = queryCommand(
 )
 
 /** Returns the revisions before and after the key's latest change, which may be a deletion. */
-async function latestChangeRange(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
+export async function latestChangeRange(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
   const { items } = await source.request('changes', { ...of, ...bound, limit: 2 })
   const [newest, before] = items
@@ -66,7 +66,12 @@ async function latestChangeRange(source: Source, of: KeyName & { cluster: string
   return { epoch, from, to: revision }
 }
 
-async function withoutManagedFields({ language, before, after, unified }: ResponseOf<'diff'>): Promise<string> {
+export async function diffWithoutManagedFields({
+  language,
+  before,
+  after,
+  unified,
+}: ResponseOf<'diff'>): Promise<string> {
   if (language !== 'yaml') return unified
   const { unifiedDiff } = await import('../../query/values/unifiedDiff')
   const [old, now] = unified.split('\n', 2).map((header) => {

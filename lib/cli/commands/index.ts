@@ -19,6 +19,7 @@ import { importAudit, importLog, importMetrics, importSnapshot } from './imports
 import { incidents } from './incidents'
 import { keys } from './keys'
 import { logs } from './logs'
+import { mcp } from './mcp'
 import { migrateStore } from './migrateStore'
 import { purge } from './purge'
 import { report } from './report'
@@ -61,6 +62,7 @@ export const commands: readonly Command[] = [
   importMetrics,
   importAudit,
   importLog,
+  mcp,
   adminLink,
   completion,
   completeLine(() => commands),

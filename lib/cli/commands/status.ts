@@ -13,6 +13,7 @@ import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
+import type { Source } from '../source/source'
 import { type Column, Table } from '../terminal/table'
 import type { Terminal, Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
@@ -40,6 +41,18 @@ interface ClusterStatus {
   readonly incidents: readonly Incident[]
 }
 
+export async function readClusterStatus(source: Source, cluster: Cluster): Promise<ClusterStatus> {
+  const [members, alerts, pending, recent] = [
+    await source.request('members', { cluster: cluster.name }).catch(emptyIfDenied),
+    await source.request('alerts', { cluster: cluster.name, state: 'firing' }),
+    await source.request('alerts', { cluster: cluster.name, state: 'pending' }),
+    await source.request('incidents', { cluster: cluster.name, from: '-1m', to: 'now' }).catch(emptyIfUnsupported),
+  ]
+  const firing = unsuppressed(alerts.items)
+  const incidents = recent.items.filter(({ to }) => to === null)
+  return { cluster, members: members.items, firing, pending: unsuppressed(pending.items), incidents }
+}
+
 export const status = queryCommand(
   {
     name: 'status',
@@ -58,17 +71,7 @@ export const status = queryCommand(
     const { items } = await source.request('clusters', {})
     const clusters = named === undefined ? items : [await chosenCluster(source, named)]
     const found: ClusterStatus[] = []
-    for (const cluster of clusters) {
-      const [members, alerts, pending, recent] = [
-        await source.request('members', { cluster: cluster.name }).catch(emptyIfDenied),
-        await source.request('alerts', { cluster: cluster.name, state: 'firing' }),
-        await source.request('alerts', { cluster: cluster.name, state: 'pending' }),
-        await source.request('incidents', { cluster: cluster.name, from: '-1m', to: 'now' }).catch(emptyIfUnsupported),
-      ]
-      const firing = unsuppressed(alerts.items)
-      const incidents = recent.items.filter(({ to }) => to === null)
-      found.push({ cluster, members: members.items, firing, pending: unsuppressed(pending.items), incidents })
-    }
+    for (const cluster of clusters) found.push(await readClusterStatus(source, cluster))
     if (asJson) await printJson(found)
     else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
     else await terminal.write(found.map((one) => formatClusterStatus(one, terminal)).join('\n'))

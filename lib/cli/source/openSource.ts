@@ -10,17 +10,29 @@ interface SourceFlags {
   readonly token: string | undefined
 }
 
-/** Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database. */
-export async function openSource({ server, token }: SourceFlags, { env, abort }: CommandContext): Promise<Source> {
+/**
+ * Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database.
+ * The database ignores tokens, so `enforcesToken` rejects a token without a server.
+ */
+export async function openSource(
+  { server, token }: SourceFlags,
+  { env, abort }: CommandContext,
+  { enforcesToken = false } = {},
+): Promise<Source> {
   const { settings, env: withFile } = readSettings(env)
   const url = server ?? readText(withFile, 'ETCDSCOPE_URL')
+  const apiToken = token ?? readText(withFile, 'ETCDSCOPE_TOKEN')
   const { signal } = abort
+  if (url === null && apiToken !== null && enforcesToken) {
+    const message = 'A token restricts access only through a server. Set ETCDSCOPE_URL or --server.'
+    throw new ScopeError('BAD_REQUEST', message, { subject: '--server' })
+  }
   if (url === null) {
     const { openDatabaseSource: openRecordSource } = await import('./databaseSource')
     return openRecordSource({ settings, version: version(), signal })
   }
   const { openServerSource } = await import('./serverSource')
-  return openServerSource({ url: baseUrlOf(url), token: token ?? readText(withFile, 'ETCDSCOPE_TOKEN'), signal })
+  return openServerSource({ url: baseUrlOf(url), token: apiToken, signal })
 }
 
 /** Accepts `localhost:4380` as well as `https://etcdscope.example/`. */

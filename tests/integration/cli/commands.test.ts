@@ -7,6 +7,8 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
+import { Client } from '@modelcontextprotocol/client'
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { type Product, startProduct } from '../../support/product/product'
@@ -53,6 +55,23 @@ async function waitForRevision(revision: number) {
 const processOptions = (env: Record<string, string>) => ({
   env: { ...env, PATH: process.env.PATH ?? '', NODE_ENV: 'production' as const },
   cwd: tmpdir(),
+})
+
+it('serves an assistant on standard input and output', async () => {
+  const client = new Client({ name: 'test', version: '1' })
+  const args = [program, 'mcp']
+  await client.connect(
+    new StdioClientTransport({ command: process.execPath, args, ...processOptions(sources.http.env) }),
+  )
+  const call = async (name: string, input = {}) =>
+    JSON.parse((await client.callTool({ name, arguments: input })).content[0].text)
+  try {
+    expect(await call('status')).toMatchObject({ name: 'prod', cluster: { storedRevision: '4' } })
+    expect(await call('value', { key: 'app/config', at: 2 })).toMatchObject({ text: 'a\nb\n' })
+    expect((await call('diff', { key: 'app/config' })).unified).toContain('-b\n+c\n')
+  } finally {
+    await client.close()
+  }
 })
 
 it.each([

@@ -1,0 +1,181 @@
+import { z } from 'zod'
+import type { Cluster } from '../../contract'
+import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
+import { chosenCluster } from '../chosenCluster'
+import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
+import { readClusterStatus } from '../commands/status'
+import { withoutManagedFields } from '../managedFields'
+import { resolveKey } from '../objectKey'
+import type { Source } from '../source/source'
+import { fits } from './boundedJson'
+
+/** The tools of `etcdscope mcp`. Each returns the response of an API endpoint, which also validates the values. */
+
+interface Tool {
+  readonly description: string
+  readonly inputSchema: z.ZodObject
+  readonly run: (input: unknown, source: Source) => Promise<object>
+}
+
+/** Unknown arguments are rejected, because an ignored filter would give a wrong answer. */
+function tool<Shape extends z.ZodRawShape>(
+  description: string,
+  shape: Shape,
+  run: (input: z.infer<z.ZodObject<Shape, z.core.$strict>>, source: Source) => Promise<object>,
+): Tool {
+  const inputSchema = z.strictObject(shape)
+  return { description, inputSchema, run: (input, source) => run(inputSchema.parse(input), source) }
+}
+
+const text = (description: string) => z.string().optional().describe(description)
+const time = (what: string) => text(`${what}: an RFC 3339 time, "now", or a relative time such as "-1h".`)
+const point = (what: string) =>
+  z
+    .union([z.string(), z.number().int()])
+    .optional()
+    .describe(`${what}: a revision, an RFC 3339 time, or a relative time such as "-1h".`)
+const cluster = text('The name of the cluster. Optional if there is only one.')
+const object = {
+  cluster,
+  key: z.string().min(1).describe('An etcd key, or a Kubernetes object as KIND/NAME or KIND/NAMESPACE/NAME.'),
+  namespace: text('The namespace of KIND/NAME.'),
+}
+const paging = {
+  limit: z.number().int().min(1).max(100).default(20).describe('The most items to return.'),
+  cursor: text('The nextCursor of the previous result.'),
+}
+
+const nameOf = async (source: Source, named: string | undefined) => (await chosenCluster(source, named)).name
+
+async function locate(source: Source, input: z.infer<z.ZodObject<typeof object>>) {
+  const name = await nameOf(source, input.cluster)
+  return { cluster: name, ...(await resolveKey(source, name, input.key, input.namespace)) }
+}
+
+/** Requests a smaller page if it is too large. Cutting the page would make its cursor skip items. */
+async function page(
+  limit: number,
+  request: (limit: number) => Promise<{ nextCursor: string | null }>,
+): Promise<object> {
+  const response = await request(limit)
+  const truncated = 'There are more items. Repeat the call with nextCursor as cursor.'
+  const result = response.nextCursor === null ? response : { ...response, truncated }
+  return fits(result) || limit === 1 ? result : page(Math.ceil(limit / 2), request)
+}
+
+function summaryOf(one: Cluster) {
+  const nowMs = Date.now()
+  const problems = clusterProblems(one, nowMs).map(formatHealth)
+  return { name: one.name, health: formatHealth(clusterHealth(one, nowMs)), problems }
+}
+
+export const tools: Readonly<Record<string, Tool>> = {
+  status: tool(
+    'Get the health, leader, members, recording gaps, alerts and open incidents of a cluster. Members and incidents are empty if the token may not see them. If there are several clusters and none is named, list only their names and the health of etcd.',
+    { cluster },
+    async (input, source) => {
+      const { items } = await source.request('clusters', {})
+      if (input.cluster === undefined && items.length !== 1) return { clusters: items.map(summaryOf) }
+      const chosen = await chosenCluster(source, input.cluster)
+      return { ...summaryOf(chosen), ...(await readClusterStatus(source, chosen)) }
+    },
+  ),
+  incidents: tool(
+    'List the incidents of etcd, such as slow disks, elections and lost quorum, newest first. With id, get the ranked causes, evidence and next steps of one incident.',
+    { cluster, id: text('The ID of an incident.'), from: time('Start (default -24h)'), to: time('End') },
+    async ({ id, from, to, ...input }, source) => {
+      const name = await nameOf(source, input.cluster)
+      if (id !== undefined) return source.request('incident', { cluster: name, id })
+      const response = await source.request('incidents', { cluster: name, from, to })
+      const items = response.items.map(({ id, title, severity, from, to, impact }) => ({
+        id,
+        title,
+        severity,
+        from,
+        to,
+        impact: impact.summary,
+      }))
+      return { ...response, items }
+    },
+  ),
+  alerts: tool(
+    'List alerts, newest first.',
+    {
+      cluster: text('The name of a cluster. The default is all clusters.'),
+      state: z.enum(['pending', 'firing', 'resolved']).optional(),
+      rule: text('The name of a rule.'),
+      ...paging,
+    },
+    async (input, source) => {
+      // The API returns an empty list for an unknown cluster, which would read as "no alerts".
+      if (input.cluster !== undefined) await chosenCluster(source, input.cluster)
+      return page(input.limit, (limit) => source.request('alerts', { ...input, limit }))
+    },
+  ),
+  workloads: tool(
+    'List Kubernetes workloads with their health and replica counts, now or in the past.',
+    {
+      cluster,
+      namespace: text('Comma-separated namespaces.'),
+      kind: text('Comma-separated kinds, such as Deployment.'),
+      health: text('Comma-separated values of Healthy, Progressing, Degraded, Suspended and Unknown.'),
+      q: text('Text in the name or the reason.'),
+      at: point('The point in time (default now)'),
+      ...paging,
+    },
+    async (input, source) => {
+      const name = await nameOf(source, input.cluster)
+      return page(input.limit, (limit) => source.request('workloads', { ...input, cluster: name, limit }))
+    },
+  ),
+  explain: tool(
+    'Find the change that broke or deleted a Kubernetes object, and who made it. The causes start with the root cause.',
+    { ...object, at: point('When the problem existed (default now)') },
+    async (input, source) => source.request('explain', { ...(await locate(source, input)), at: input.at }),
+  ),
+  changes: tool(
+    'List recorded changes with their summary and author, newest first.',
+    {
+      cluster,
+      prefix: text('The start of the etcd key.'),
+      resource: text('Comma-separated Kubernetes resources, such as deployments. A leading minus excludes one.'),
+      namespace: text('Comma-separated namespaces.'),
+      name: text('The name of the object.'),
+      op: text('Comma-separated values of create, update and delete.'),
+      manager: text('Comma-separated field managers, such as helm.'),
+      user: text('Text in the user name from the audit log.'),
+      q: text('Text to search for.'),
+      significance: z
+        .string()
+        .default('spec,metadata')
+        .describe('Comma-separated values of spec, metadata, status, heartbeat and none.'),
+      from: time('Start'),
+      to: time('End'),
+      ...paging,
+    },
+    async (input, source) => {
+      const name = await nameOf(source, input.cluster)
+      return page(input.limit, (limit) => source.request('changes', { ...input, cluster: name, limit }))
+    },
+  ),
+  diff: tool(
+    'Compare a key or object at two points in time, as a unified diff. Without from, show the latest change at or before to.',
+    { ...object, from: point('The older version'), to: point('The newer version (default now)') },
+    async ({ from, to, ...input }, source) => {
+      const located = await locate(source, input)
+      const range = from === undefined ? await latestChangeRange(source, located, to?.toString()) : { from, to }
+      const response = await source.request('diff', { ...located, ...range })
+      // The unified diff has the same information as these fields.
+      const repeated = { before: undefined, after: undefined, changes: undefined }
+      return { ...response, ...repeated, unified: await diffWithoutManagedFields(response) }
+    },
+  ),
+  value: tool(
+    'Get a key or object as it is now or was in the past. Secret values are redacted, and managedFields is omitted.',
+    { ...object, at: point('The point in time (default now)') },
+    async (input, source) => {
+      const response = await source.request('value', { ...(await locate(source, input)), at: input.at })
+      return { ...response, object: withoutManagedFields(response.object) }
+    },
+  ),
+}
