@@ -12,7 +12,7 @@ export function checkSettingsRules({ alerts, clusters, demo }: RuleSettings): vo
       throw badRule(at, `${at}.clusters refers to ${JSON.stringify(unknown)}, which is not defined in this file.`)
     }
     try {
-      checkRule(rule)
+      checkRule(rule, new Set(), demo ? [] : clusters)
     } catch (error) {
       if (!(error instanceof ScopeError)) throw error
       throw badRule(at, `${at}.${error.message}`)

@@ -28,7 +28,9 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
           unit={alert.unit}
           series={series}
           heightPx={heightPx}
-          thresholds={[{ value: alert.threshold, label: `fires ${condition}`, severity }]}
+          thresholds={
+            alert.comparison === 'any' ? [] : [{ value: alert.threshold, label: `fires ${condition}`, severity }]
+          }
           bands={[
             {
               fromMs: Date.parse(alert.startsAt),

@@ -84,8 +84,9 @@ function AlertDetails({ alert }: { alert: Alert }) {
               {subject !== '' && <dd>{subject}</dd>}
               <dt>Value</dt>
               <dd>
-                {alert.value === null ? 'no data' : formatMetric(alert.value, alert.unit)}, threshold {alert.comparison}{' '}
-                {formatMetric(alert.threshold, alert.unit)}
+                {alert.value === null ? 'no data' : formatMetric(alert.value, alert.unit)}
+                {alert.comparison !== 'any' &&
+                  `, threshold ${alert.comparison} ${formatMetric(alert.threshold, alert.unit)}`}
               </dd>
               <dt>Active since</dt>
               <dd>

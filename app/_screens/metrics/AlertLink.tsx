@@ -5,7 +5,8 @@ import { Icon } from '@/app/_ui/Icon'
 import { screenHref } from '@/lib/contract/plain'
 import type { MetricPanel } from './metricPanels'
 
-interface AlertLinkProps extends Pick<MetricPanel, 'title' | 'query' | 'warnsAt' | 'template'> {
+interface AlertLinkProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'template'> {
+  readonly query: MetricPanel['query'] | { readonly expr: string }
   readonly cluster: string
 }
 

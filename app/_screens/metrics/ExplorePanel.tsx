@@ -9,13 +9,14 @@ import { aggregationsOf } from '@/lib/contract/plain'
 import type { NamedMember } from '../members/memberNames'
 import { AlertLink } from './AlertLink'
 import { MetricChart } from './MetricChart'
+import { PromqlChart } from './PromqlChart'
 
 const groupings = [
   { value: 'member', label: 'By member' },
   { value: 'labels', label: 'All labels' },
 ] as const
 
-/** Charts any collected metric. */
+/** Charts any collected metric, or a PromQL expression. */
 export function ExplorePanel({ cluster, members }: { cluster: string; members: readonly NamedMember[] }) {
   const metrics = useMetrics(cluster).data ?? []
   const [name] = useUrlParam('metric')
@@ -25,14 +26,20 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
   const metric = metrics.find((one) => one.name === name) ?? (similar.length === 1 ? similar[0] : undefined)
   const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
   const query = metric && { metric: metric.name, agg: offered.find((one) => one === aggParam) ?? offered[0] ?? 'max' }
+  // A word is a search for a metric. Anything else is PromQL.
+  const expr = name !== null && /[^\w:]/.test(name) ? name : null
+  const charted = expr === null ? query : { expr }
   return (
-    <Panel title="Explore" actions={query && <AlertLink cluster={cluster} title={query.metric} query={query} />}>
+    <Panel
+      title="Explore"
+      actions={charted && <AlertLink cluster={cluster} title={query?.metric ?? 'PromQL'} query={charted} />}
+    >
       <div className="explore-controls">
         <input
           className="text-field"
           list="collected-metrics"
           aria-label="Metric"
-          placeholder="Search for any collected metric"
+          placeholder="Search for a metric, or enter PromQL"
           defaultValue={name ?? ''}
           spellCheck={false}
           onChange={({ target }) => writeParams({ metric: target.value.trim(), agg: null }, 'replace')}
@@ -56,7 +63,8 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
           </>
         )}
       </div>
-      {name !== null && metrics.length > 0 && query === undefined && (
+      {expr !== null && <PromqlChart {...{ cluster, members, expr }} />}
+      {name !== null && expr === null && metrics.length > 0 && query === undefined && (
         <p className="metric-normal" role="status">
           {similar.length > 1
             ? `${similar.length} metrics match. Choose one from the list.`

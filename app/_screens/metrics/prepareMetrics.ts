@@ -11,7 +11,7 @@ export const DAY_MS = 86_400_000
  * Removed members keep their lines.
  */
 export function labelledSeries(
-  response: SeriesResponse | undefined,
+  response: Pick<SeriesResponse, 'series'> | undefined,
   members: readonly NamedMember[],
   maxGapMs: number,
 ): readonly ChartSeries[] {

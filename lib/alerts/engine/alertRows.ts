@@ -1,11 +1,14 @@
 import { createHash } from 'node:crypto'
+import type { AlertRuleInput } from '../../contract'
+import { compileTemplate } from '../../promql/goTemplate'
 import type { AlertInput, AlertTransitionInput, ClusterRef } from '../../store'
-import { labelsKey } from '../evaluation/measured'
+import { type Labels, labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
+import { annotationPlaceholders } from '../rules/checkRule'
 import { defaultSummary } from '../rules/defaultSummary'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { windowText } from '../rules/ruleWindow'
-import { fillTemplate, valueText } from '../rules/template'
+import { fillTemplate, type TemplateValues, truncated, valueText } from '../rules/template'
 
 /** The rule and cluster that an alert belongs to. Converting an `AlertState` to a database row requires them. */
 
@@ -41,21 +44,14 @@ export function openAlert(
   const { rule } = subject.effective
   const { cluster, unit } = subject
   const fingerprint = fingerprintOf(subject, state)
-  const labels = { ...state.labels, ...rule.labels }
-  const values = {
-    plain: {
-      value: valueText(state.value, unit),
-      threshold: valueText(state.threshold, unit),
-      window: windowText(rule.measure),
-      cluster: cluster.name,
-      severity: state.severity,
-      rule: rule.name,
-    },
-    labels: { ...state.details, ...labels },
-  }
-  const annotations = Object.fromEntries(
-    Object.entries(rule.annotations).map(([name, text]) => [name, fillTemplate(text, values)]),
-  )
+  const { labels, annotations } = filledTexts(rule, state, {
+    value: valueText(state.value, unit),
+    threshold: valueText(state.threshold, unit),
+    window: windowText(rule.measure),
+    cluster: cluster.name,
+    severity: state.severity,
+    rule: rule.name,
+  })
   // Custom rules keep the grouping that their author chose.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
@@ -85,6 +81,25 @@ export function openAlert(
     leaderChangeTerm: termOf(state),
     state,
   }
+}
+
+/** In a PromQL rule, labels and annotations are Go templates, as in Prometheus. */
+function filledTexts(rule: AlertRuleInput, state: AlertState, plain: TemplateValues['plain']) {
+  const filled = (texts: Labels, fill: (text: string) => string) =>
+    Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, fill(text)]))
+  if (rule.measure.kind !== 'promql') {
+    const labels = { ...state.labels, ...rule.labels }
+    const values = { plain, labels: { ...state.details, ...labels } }
+    return { labels, annotations: filled(rule.annotations, (text) => fillTemplate(text, values)) }
+  }
+  const data = {
+    value: state.value ?? Number.NaN,
+    labels: state.labels,
+    externalLabels: state.details,
+    placeholder: (name: string) => plain[name] ?? '',
+  }
+  const fill = (text: string) => truncated(compileTemplate(text, annotationPlaceholders)(data))
+  return { labels: { ...state.labels, ...filled(rule.labels, fill) }, annotations: filled(rule.annotations, fill) }
 }
 
 /** Builds the final row of an alert: resolved if it was firing, cancelled if it was pending. */

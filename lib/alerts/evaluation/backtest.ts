@@ -59,10 +59,13 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     ...options.thresholds.map((value) => new RuleReplay(atThreshold(rule, value), options)),
   ]
   const points = options.series ? new MeasuredPoints(rule.comparison, evaluations) : null
+  const { expression } = prepared
+  const withoutData = new Set(expression.op === 'promql' ? expression.selectors.map(({ metric }) => metric) : [])
   let yieldAtMs = elapsedMs() + yieldEveryMs
   for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs; nowMs += intervalMs) {
     const now = await view.at(nowMs, signal)
-    const measured = evaluate(prepared.expression, now)
+    const measured = evaluate(expression, now)
+    for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(measured, nowMs, stepOptions)
     if (nowMs >= firstMs) points?.record(measured, nowMs)
@@ -88,6 +91,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
       firings: others[index]?.count() ?? 0,
       openMs: others[index]?.openMs() ?? 0,
     })),
+    metricsWithoutData: [...withoutData],
     tookMs: Math.round(elapsedMs() - startedMs),
   }
 }

@@ -10,6 +10,7 @@ import type { Measured } from './measured'
 import { SampleStore } from './sampleStore'
 import type { ChangesRead, StateEvaluator } from './states/state'
 import { stateTable } from './states/stateTable'
+import { TargetReader } from './targetReader'
 import type { ClusterView, View } from './view'
 
 /**
@@ -32,6 +33,8 @@ export function openClusterView(
   { aheadMs }: FeedOptions = { aheadMs: 0 },
 ): ClusterView {
   const samples = new SampleStore(reader, cluster, aheadMs)
+  const targets = new TargetReader(reader, cluster, aheadMs === 0)
+  let readsTarget = false
   let needs = collect([])
   let changeFeed = new ChangeFeed(reader, cluster, [], needs.reads)
   let tallies = new Map<string, ChangeTally>()
@@ -53,6 +56,7 @@ export function openClusterView(
   return {
     setDependencies(dependencies) {
       needs = collect(dependencies)
+      readsTarget = dependencies.some((one) => one.readsTarget)
       samples.setRequiredMetrics(needs.metrics)
       // Rules rarely change, so all tallies are rebuilt if the set of required tallies has changed.
       if (sameKeys(tallies, needs.tallies)) return
@@ -71,8 +75,10 @@ export function openClusterView(
       await samples.readThrough(nowMs, signal)
       await changeFeed.readThrough(nowMs, aheadMs > 0, signal)
       await readStates(nowMs)
+      if (readsTarget) await targets.refresh(nowMs)
       const view: View = {
         nowMs,
+        target: targets.current,
         memo: new Map<string, readonly Measured[]>(),
         series: (metric) => samples.of(metric),
         changes: (where, by, windowMs) => tallyOf(changesId(where, by, windowMs)).at(nowMs),

@@ -1,4 +1,5 @@
-import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
+import type { AlertStateName, ChangeSelector } from '../../contract'
+import type { Expression } from '../../promql/expression'
 import { metricEquivalents } from '../rules/metricEquivalents'
 
 /** The data that an expression reads. It is loaded in bulk before evaluation. */
@@ -7,21 +8,24 @@ export interface Dependencies {
   readonly metrics: Map<string, number>
   readonly changes: { readonly where: ChangeSelector; readonly by: readonly string[]; readonly windowMs: number }[]
   readonly states: { readonly state: AlertStateName; readonly windowMs: number }[]
+  /** True if the expression is PromQL, which needs the labels and member addresses of the cluster. */
+  readsTarget?: true
 }
 
 /** The maximum age of a sample that still counts as the current value, as in Prometheus. */
 export const lookbackMs = 300_000
 export const defaultStateWindowMs = 900_000
 
-export function ruleDependencies(expressions: readonly AlertExpression[]): Dependencies {
+export function ruleDependencies(expressions: readonly Expression[]): Dependencies {
   const dependencies: Dependencies = { metrics: new Map(), changes: [], states: [] }
   for (const expression of expressions) add(dependencies, expression)
   return dependencies
 }
 
-function add(dependencies: Dependencies, node: AlertExpression): void {
+/** `earlierMs` is how long before the evaluation time the node is evaluated, because of offsets and subqueries. */
+function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void {
   const metric = (name: string, windowMs: number) =>
-    dependencies.metrics.set(name, Math.max(windowMs, dependencies.metrics.get(name) ?? 0))
+    dependencies.metrics.set(name, Math.max(earlierMs + windowMs, dependencies.metrics.get(name) ?? 0))
   switch (node.op) {
     case 'number':
       return
@@ -41,11 +45,30 @@ function add(dependencies: Dependencies, node: AlertExpression): void {
       if (equivalent !== undefined) add(dependencies, equivalent)
       return
     }
-    case 'aggregate':
+    case 'select':
+      metric(node.metric, lookbackMs)
+      // A member's last values end when it goes down.
+      if (earlierMs > 0) metric('up', lookbackMs)
+      return
+    case 'range':
+      if (node.stepMs === undefined) metric(node.of.metric, node.windowMs)
+      else add(dependencies, node.of, earlierMs + node.windowMs)
+      return
+    case 'offset':
+      add(dependencies, node.of, earlierMs + node.offsetMs)
+      return
+    case 'call':
+      for (const argument of node.args) add(dependencies, argument, earlierMs)
+      return
+    case 'promql':
+      dependencies.readsTarget = true
       add(dependencies, node.of)
       return
+    case 'aggregate':
+      add(dependencies, node.of, earlierMs)
+      return
     default:
-      add(dependencies, node.left)
-      add(dependencies, node.right)
+      add(dependencies, node.left, earlierMs)
+      add(dependencies, node.right, earlierMs)
   }
 }

@@ -1,13 +1,18 @@
-import type { AlertExpression } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import type { Expression, RangeCall } from '../../promql/expression'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import { metricEquivalents } from '../rules/metricEquivalents'
-import { latestPollMs, membershipOf } from './currentMembers'
-import { defaultStateWindowMs, lookbackMs } from './dependencies'
+import { call } from './calls'
+import { latestPollMs } from './currentMembers'
+import { defaultStateWindowMs } from './dependencies'
+import { latestOf } from './latestValue'
 import { labelsKey, type Measured } from './measured'
 import { quantiles } from './quantile'
-import { aggregate, arithmetic, compare, type Operand, pick, setOperation } from './vectors'
-import type { SampleSeries, View } from './view'
+import { rangeValue } from './rangeFunctions'
+import { clusterMatchers } from './scrapeTarget'
+import { selectLatest, selectRange } from './selectors'
+import { aggregate, asVector, binaryOperation, type Operand, pick } from './vectors'
+import { SampleSeries, type View } from './view'
 import { windowValue } from './windowFunctions'
 
 /**
@@ -19,9 +24,8 @@ import { windowValue } from './windowFunctions'
 export const seriesLimit = 1_000
 
 /** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */
-export function evaluate(expression: AlertExpression, view: View): readonly Measured[] {
-  const operand = operandOf(expression, view)
-  const values = 'scalar' in operand ? [{ labels: {}, value: operand.scalar }] : operand.vector
+export function evaluate(expression: Expression, view: View): readonly Measured[] {
+  const values = vectorOf(expression, view)
   if (values.length > seriesLimit) {
     throw new ScopeError(
       'BAD_REQUEST',
@@ -32,7 +36,7 @@ export function evaluate(expression: AlertExpression, view: View): readonly Meas
   return values
 }
 
-function operandOf(node: AlertExpression, view: View): Operand {
+function operandOf(node: Expression, view: View): Operand {
   switch (node.op) {
     case 'number':
       return { scalar: node.value }
@@ -44,21 +48,61 @@ function operandOf(node: AlertExpression, view: View): Operand {
       return { vector: readMemoized(node, view) }
     case 'aggregate':
       return { vector: aggregate(node, vectorOf(node.of, view)) }
-    case 'arithmetic':
-      return arithmetic(node.fn, operandOf(node.left, view), operandOf(node.right, view), node.on)
-    case 'compare':
-      return compare(node.fn, operandOf(node.left, view), operandOf(node.right, view), node.bool, node.on)
+    case 'select':
+      return { vector: selectLatest(node, view) }
+    case 'range':
+      return { vector: node.stepMs === undefined ? selectRange(node, view) : subquery(node, node.stepMs, view) }
+    case 'offset':
+      return operandOf(node.of, viewAt(view, view.nowMs - node.offsetMs))
+    case 'call':
+      return call(
+        node,
+        node.args.map((one) => operandOf(one, view)),
+        view.nowMs,
+      )
+    case 'promql':
+      return { vector: promqlResult(node, view) }
     default:
-      return { vector: setOperation(node.op, vectorOf(node.left, view), vectorOf(node.right, view), node.on) }
+      return binaryOperation(node, operandOf(node.left, view), operandOf(node.right, view))
   }
 }
 
-function vectorOf(node: AlertExpression, view: View): readonly Measured[] {
-  const operand = operandOf(node, view)
-  return 'scalar' in operand ? [{ labels: {}, value: operand.scalar }] : operand.vector
+const vectorOf = (node: Expression, view: View) => asVector(operandOf(node, view))
+
+const viewAt = (view: View, nowMs: number): View => ({ ...view, nowMs, memo: new Map() })
+
+/** An expression about another cluster has no result. Otherwise, `absent(up{job="prod"})` would fire for staging. */
+function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, view: View): Measured[] {
+  const { target } = view
+  const isSelected = selectors.every((selector) =>
+    clusterMatchers(selector).every((matcher) => target.matches(matcher, selector.metric, {})),
+  )
+  if (!isSelected) return []
+  const details = target.clusterLabels
+  return vectorOf(of, view).map(({ labels, value }) => ({ labels: target.withMember(labels), value, details }))
 }
 
-type Leaf = Extract<AlertExpression, { op: 'latest' | 'window' | 'quantile' | 'changes' | 'state' }>
+/** Evaluates the inner expression at the multiples of the step, and applies the range function to the results. */
+function subquery(node: RangeCall, stepMs: number, view: View): Measured[] {
+  const results = new Map<string, SampleSeries>()
+  for (
+    let atMs = (Math.floor((view.nowMs - node.windowMs) / stepMs) + 1) * stepMs;
+    atMs <= view.nowMs;
+    atMs += stepMs
+  ) {
+    for (const { labels, value } of vectorOf(node.of, viewAt(view, atMs))) {
+      const series = results.get(labelsKey(labels)) ?? new SampleSeries(labels, 'gauge')
+      results.set(labelsKey(labels), series)
+      series.push({ atMs, value, spanMs: 0 })
+    }
+  }
+  return [...results.values()].flatMap((series) => {
+    const value = rangeValue(node, series, view.nowMs)
+    return value === null ? [] : [{ labels: series.labels, value }]
+  })
+}
+
+type Leaf = Extract<Expression, { op: 'latest' | 'window' | 'quantile' | 'changes' | 'state' }>
 
 const memoKeys = new WeakMap<Leaf, string>()
 
@@ -120,28 +164,4 @@ function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: Sample
     if (value !== null) values.set(labelsKey(series.labels), { labels: series.labels, value })
   }
   return [...values.values()]
-}
-
-/**
- * Returns a gauge's newest value. Returns null if that value is too old or its member has since stopped responding.
- * Counters give null, because their totals are not stored. Validation rejects rules that need those totals.
- */
-function latestOf(series: SampleSeries, view: View): number | null {
-  if (series.kind !== 'gauge') return null
-  const newest = series.rows[series.firstAfter(view.nowMs) - 1]
-  if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  // Drop the values of a removed member, unless the latest poll wrote them. Polls still write that member's alarms.
-  if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
-  return lastSeenDownMs(view, series.labels.member_id) > newest.atMs ? null : newest.value
-}
-
-/** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
-function lastSeenDownMs(view: View, memberId: string | undefined): number {
-  if (memberId === undefined) return Number.NEGATIVE_INFINITY
-  for (const up of view.series('up')) {
-    if (up.labels.member_id !== memberId) continue
-    const newest = up.rows[up.firstAfter(view.nowMs) - 1]
-    if (newest !== undefined) return newest.value === 0 ? newest.atMs : Number.NEGATIVE_INFINITY
-  }
-  return Number.NEGATIVE_INFINITY
 }

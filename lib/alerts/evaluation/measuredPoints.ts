@@ -1,4 +1,4 @@
-import type { BacktestResponse, Comparison } from '../../contract'
+import type { AlertRuleInput, BacktestResponse } from '../../contract'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
@@ -23,7 +23,7 @@ export class MeasuredPoints {
   readonly #series = new Map<string, ChartSeries>()
   #evaluations = 0
 
-  constructor(comparison: Comparison, evaluations: number) {
+  constructor(comparison: AlertRuleInput['comparison'], evaluations: number) {
     this.#firesBelow = comparison === '<' || comparison === '<='
     this.#perPoint = Math.max(1, Math.ceil(evaluations / maxPoints))
   }
@@ -32,7 +32,7 @@ export class MeasuredPoints {
     const bucket = Math.floor(this.#evaluations++ / this.#perPoint)
     if (bucket === this.#starts.length) this.#starts.push(nowMs)
     for (const { labels, value } of measured) {
-      if (Number.isNaN(value)) continue
+      if (!Number.isFinite(value)) continue
       const key = labelsKey(labels)
       let series = this.#series.get(key)
       if (series === undefined) {

@@ -1,5 +1,6 @@
-import type { AlertExpression, AlertRuleInput } from '../../contract'
+import type { AlertRuleInput } from '../../contract'
 import { median } from '../../core/median'
+import type { Expression } from '../../promql/expression'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
 import { type Dependencies, ruleDependencies } from './dependencies'
@@ -12,7 +13,7 @@ import type { View } from './view'
 /** A rule that is compiled once and evaluated many times. */
 export interface PreparedRule {
   readonly rule: AlertRuleInput
-  readonly expression: AlertExpression
+  readonly expression: Expression
   readonly dependencies: Dependencies
   /** The unit of the value and the thresholds. */
   readonly unit: string

@@ -1,6 +1,6 @@
 import { type Labels, labelsKey, type Measured } from './measured'
 import type { SampleSeries } from './view'
-import { spansWithin, type TimeWindow } from './windowFunctions'
+import { type Spans, spansWithin, type TimeWindow } from './windowFunctions'
 
 /**
  * Implements Prometheus' histogram_quantile over bucket rates. The increase of each bucket within the window is
@@ -22,8 +22,9 @@ export function quantiles(
 ): Measured[] {
   const groups = new Map<string, Group>()
   for (const series of found) {
-    const counts = countsWithin(series, within)
-    if (counts === null) continue
+    const spans = spansWithin(series, within)
+    if (spans === null) continue
+    const counts = countsWithin(series, spans)
     const labels = groupOf(series.labels)
     const key = labelsKey(labels)
     const group = groups.get(key) ?? { labels, cumulative: new Map<number, number>() }
@@ -37,9 +38,7 @@ export function quantiles(
   return [...groups.values()].map(({ labels, cumulative }) => ({ labels, value: quantileOf(quantile, cumulative) }))
 }
 
-function countsWithin(series: SampleSeries, within: TimeWindow): number[] | null {
-  const spans = spansWithin(series, within)
-  if (spans === null) return null
+export function countsWithin(series: SampleSeries, spans: Spans): number[] {
   const counts = new Array<number>(series.bounds.length).fill(0)
   for (let index = spans.from; index < spans.to; index++) {
     const row = series.rows[index]
@@ -53,7 +52,7 @@ function countsWithin(series: SampleSeries, within: TimeWindow): number[] | null
   return counts
 }
 
-function quantileOf(quantile: number, cumulative: ReadonlyMap<number, number>): number {
+export function quantileOf(quantile: number, cumulative: ReadonlyMap<number, number>): number {
   const buckets = [...cumulative].sort(([a], [b]) => a - b)
   const top = buckets.at(-1)
   if (buckets.length < 2 || top?.[0] !== Number.POSITIVE_INFINITY) return Number.NaN

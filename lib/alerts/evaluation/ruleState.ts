@@ -19,6 +19,8 @@ export interface AlertState {
   readonly activeMs: number
   /** When the alert fired, or null while it is pending. */
   readonly firedMs: number | null
+  /** When the condition became false. It is only set while `keepFiringForMs` keeps the alert firing. */
+  readonly clearedMs?: number
   /** The higher severity of the same series that is firing. It inhibits notifications for this alert. */
   readonly supersededBy: Severity | null
 }

@@ -1,5 +1,6 @@
-import type { AlertRuleInput, Comparison } from '../../contract'
+import type { AlertRuleInput } from '../../contract'
 import { severityRank } from '../../format/severity'
+import { comparisonOperators } from '../../promql/operators'
 import { type Labels, labelsKey, type Measured } from './measured'
 import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleState'
 
@@ -24,6 +25,7 @@ export const outageToleranceMs = 3_600_000
 export const knownForMs = 86_400_000
 const maxKnownSeries = 1_000
 
+type Comparison = RuleCondition['comparison']
 type Threshold = RuleCondition['thresholds'][number]
 
 interface SeriesInput {
@@ -58,7 +60,9 @@ export function advanceRuleState(
     for (const threshold of thresholds) {
       const key = alertKey({ severity: threshold.severity, labels: series.labels })
       const previousAlert = unlessExpired(before.get(key), sinceMs)
-      const next = nextAlertState(rule, threshold, series, previousAlert, { nowMs, observedMs })
+      const next =
+        nextAlertState(rule, threshold, series, previousAlert, { nowMs, observedMs }) ??
+        keptFiring(threshold, previousAlert, nowMs)
       if (next === null) continue
       if (previousAlert !== undefined) before.delete(key)
       if (previousAlert?.phase !== next.phase)
@@ -93,6 +97,17 @@ function unlessExpired(alert: AlertState | undefined, sinceMs: number): AlertSta
   return alert?.phase === 'pending' && sinceMs > outageToleranceMs ? undefined : alert
 }
 
+/** Returns the state of an alert whose condition is false, or null if the alert ends. */
+function keptFiring(
+  { keepFiringForMs = 0 }: Threshold,
+  alert: AlertState | undefined,
+  nowMs: number,
+): AlertState | null {
+  if (alert?.phase !== 'firing' || keepFiringForMs === 0) return null
+  const { clearedMs = nowMs } = alert
+  return nowMs - clearedMs < keepFiringForMs ? { ...alert, clearedMs } : null
+}
+
 function nextAlertState(
   { comparison, missingData }: RuleCondition,
   threshold: Threshold,
@@ -109,7 +124,7 @@ function nextAlertState(
   const countedMs = previousAlert?.value === null && missingData === 'keep' ? 0 : observedMs
   const heldMs = previousAlert === undefined ? 0 : previousAlert.heldMs + countedMs
   const firing = previousAlert?.phase === 'firing' || heldMs >= threshold.forMs
-  const value = measured === null ? null : measured.value
+  const value = measured === null || Number.isNaN(measured.value) ? null : measured.value
   return {
     severity: threshold.severity,
     labels,
@@ -173,23 +188,9 @@ function updateKnownSeries(
   return [...measured.map(({ labels }) => ({ labels, seenMs: nowMs })), ...gone, ...absent].slice(0, maxKnownSeries)
 }
 
-/** Every comparison with NaN is false. */
-export function comparisonHolds(comparison: Comparison, value: number, threshold: number): boolean {
-  if (Number.isNaN(value) || Number.isNaN(threshold)) return false
-  switch (comparison) {
-    case '>':
-      return value > threshold
-    case '>=':
-      return value >= threshold
-    case '<':
-      return value < threshold
-    case '<=':
-      return value <= threshold
-    case '==':
-      return value === threshold
-    case '!=':
-      return value !== threshold
-  }
+/** NaN means that there was no observation, so it reaches no threshold. */
+function comparisonHolds(comparison: Comparison, value: number, threshold: number): boolean {
+  return comparison === 'any' || (!Number.isNaN(value) && comparisonOperators[comparison](value, threshold))
 }
 
 function moreExtreme(comparison: Comparison, a: number | null, b: number | null): number | null {

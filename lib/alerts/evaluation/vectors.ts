@@ -1,9 +1,10 @@
-import type { AlertExpression, Comparison } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import type { Aggregation, BinaryOperation, VectorMatching } from '../../promql/expression'
+import { arithmeticOperators, comparisonOperators } from '../../promql/operators'
 import { type Labels, labelsKey, type Measured } from './measured'
-import { comparisonHolds } from './stateMachine'
+import { quantileOfValues, variance } from './rangeFunctions'
 
-/** Vector operators: aggregation, label matching and set operations. They follow PromQL, without group_left. */
+/** Vector operators: aggregation, label matching and set operations. They follow PromQL. */
 
 const pickCache = new Map<string, WeakMap<Labels, Labels>>()
 /** Label lists come from rules, so there are normally few. The cache is cleared if it reaches this size anyway. */
@@ -25,25 +26,47 @@ export function pick(labels: Labels, names: readonly string[], keep: boolean): L
   return picked
 }
 
-type Aggregate = Extract<AlertExpression, { op: 'aggregate' }>
+export const labelOf = (labels: Labels, name: string) => (Object.hasOwn(labels, name) ? labels[name] : '') ?? ''
 
-export function aggregate({ fn, by, without }: Aggregate, values: readonly Measured[]): Measured[] {
-  const groups = new Map<string, { labels: Labels; values: number[]; details: Labels | undefined }>()
-  for (const { labels, value, details } of values) {
-    const kept = without === undefined ? pick(labels, by ?? [], true) : pick(labels, without, false)
-    const key = labelsKey(kept)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, { labels: kept, values: [value], details })
-    else group.values.push(value)
-  }
-  return [...groups.values()].map(({ labels, values, details }) => ({
-    labels,
-    value: reduced(fn, values),
-    ...(details === undefined ? {} : { details }),
-  }))
+/** Sets a label. An empty value removes it. */
+export function withLabel(labels: Labels, name: string, value: string): Labels {
+  return value === '' ? pick(labels, [name], false) : { ...labels, [name]: value }
 }
 
-function reduced(fn: Aggregate['fn'], values: readonly number[]): number {
+export function aggregate(node: Aggregation, values: readonly Measured[]): Measured[] {
+  const { fn, by, without, parameter = 0 } = node
+  const groups = new Map<string, { labels: Labels; members: Measured[] }>()
+  for (const one of values) {
+    const labels = without === undefined ? pick(one.labels, by ?? [], true) : pick(one.labels, without, false)
+    const group = groups.get(labelsKey(labels))
+    if (group === undefined) groups.set(labelsKey(labels), { labels, members: [one] })
+    else group.members.push(one)
+  }
+  return [...groups.values()].flatMap(({ labels, members }) => {
+    if (fn === 'topk' || fn === 'bottomk')
+      return ranked(members, fn === 'topk' ? -1 : 1).slice(0, Math.max(0, parameter))
+    const details = members[0]?.details
+    const value = reduced(
+      node,
+      members.map((one) => one.value),
+    )
+    return [{ labels, value, ...(details === undefined ? {} : { details }) }]
+  })
+}
+
+/** Sorts by value, with NaN last. Ties are ordered by label, so that the selection does not change at random. */
+function ranked(values: readonly Measured[], direction: 1 | -1): Measured[] {
+  const numbers = values
+    .filter(({ value }) => !Number.isNaN(value))
+    .sort((a, b) => direction * (a.value - b.value) || labelsKey(a.labels).localeCompare(labelsKey(b.labels)))
+  return [...numbers, ...values.filter(({ value }) => Number.isNaN(value))]
+}
+
+function reduced({ fn, parameter = 0 }: Aggregation, values: readonly number[]): number {
+  if (fn === 'group') return 1
+  if (fn === 'quantile') return quantileOfValues(parameter, values)
+  if (fn === 'stdvar') return variance(values)
+  if (fn === 'stddev') return Math.sqrt(variance(values))
   if (fn === 'count') return values.length
   if (fn === 'sum' || fn === 'avg') {
     const sum = values.reduce((a, b) => a + b, 0)
@@ -57,47 +80,22 @@ function reduced(fn: Aggregate['fn'], values: readonly number[]): number {
 
 export type Operand = { readonly scalar: number } | { readonly vector: readonly Measured[] }
 
-export function arithmetic(
-  fn: 'add' | 'subtract' | 'multiply' | 'divide',
-  left: Operand,
-  right: Operand,
-  on: readonly string[] | undefined,
-): Operand {
-  return combine(left, right, on, (a, b) => {
-    switch (fn) {
-      case 'add':
-        return a + b
-      case 'subtract':
-        return a - b
-      case 'multiply':
-        return a * b
-      case 'divide':
-        return a / b
-    }
-  })
+export const asVector = (operand: Operand): readonly Measured[] =>
+  'scalar' in operand ? [{ labels: {}, value: operand.scalar }] : operand.vector
+
+/** Returns the value of a pair, or null to drop the pair. */
+type Operator = (a: number, b: number) => number | null
+
+export function binaryOperation(node: BinaryOperation, left: Operand, right: Operand): Operand {
+  if (node.op === 'arithmetic') return combine(left, right, node, arithmeticOperators[node.fn])
+  if (node.op !== 'compare') return { vector: setOperation(node, asVector(left), asVector(right)) }
+  const holds = comparisonOperators[node.fn]
+  if (node.bool) return combine(left, right, node, (a, b) => Number(holds(a, b)))
+  // A comparison keeps the series that pass, with the leftmost vector's value.
+  return combine(left, right, node, (a, b) => (holds(a, b) ? ('scalar' in left ? b : a) : null))
 }
 
-/** With `bool`, returns 1 or 0. Otherwise, keeps the series that pass, with the leftmost vector's value. */
-export function compare(
-  fn: Comparison,
-  left: Operand,
-  right: Operand,
-  bool: boolean,
-  on: readonly string[] | undefined,
-): Operand {
-  if (bool) return combine(left, right, on, (a, b) => (comparisonHolds(fn, a, b) ? 1 : 0))
-  return combine(left, right, on, (a, b) => {
-    if (!comparisonHolds(fn, a, b)) return null
-    return 'scalar' in left ? b : a
-  })
-}
-
-function combine(
-  left: Operand,
-  right: Operand,
-  on: readonly string[] | undefined,
-  operator: (a: number, b: number) => number | null,
-): Operand {
+function combine(left: Operand, right: Operand, matching: VectorMatching, operator: Operator): Operand {
   if ('scalar' in left && 'scalar' in right) return { scalar: operator(left.scalar, right.scalar) ?? Number.NaN }
   if ('scalar' in left) {
     const { scalar } = left
@@ -107,7 +105,7 @@ function combine(
     const { scalar } = right
     return { vector: mapped(left.vector, (value) => operator(value, scalar)) }
   }
-  return { vector: matched(left.vector, right.vector, on, operator) }
+  return { vector: matched(left.vector, right.vector, matching, operator) }
 }
 
 function mapped(values: readonly Measured[], operator: (value: number) => number | null): Measured[] {
@@ -117,30 +115,47 @@ function mapped(values: readonly Measured[], operator: (value: number) => number
   })
 }
 
+function matchingLabels({ on, ignoring }: VectorMatching, { labels }: Measured): Labels {
+  if (on !== undefined) return pick(labels, on, true)
+  return ignoring === undefined ? labels : pick(labels, ignoring, false)
+}
+
 function matched(
   left: readonly Measured[],
   right: readonly Measured[],
-  on: readonly string[] | undefined,
-  operator: (a: number, b: number) => number | null,
-): Measured[] {
-  const labelsOf = (one: Measured) => (on === undefined ? one.labels : pick(one.labels, on, true))
+  matching: VectorMatching,
+  operator: Operator,
+): readonly Measured[] {
+  const { group } = matching
+  const isSwapped = group?.many === 'right'
+  const [many, unique] = isSwapped ? [right, left] : [left, right]
+  if (many.length === 0) return []
   const byKey = new Map<string, Measured>()
-  for (const one of right) {
-    const key = labelsKey(labelsOf(one))
-    if (byKey.has(key)) throw manyToMany('right', key)
+  for (const one of unique) {
+    const key = labelsKey(matchingLabels(matching, one))
+    if (byKey.has(key)) throw manyToMany(isSwapped ? 'left' : 'right', key)
     byKey.set(key, one)
   }
   const used = new Set<string>()
-  return left.flatMap((one) => {
-    const labels = labelsOf(one)
-    const key = labelsKey(labels)
-    const other = byKey.get(key)
+  return many.flatMap((one) => {
+    const other = byKey.get(labelsKey(matchingLabels(matching, one)))
     if (other === undefined) return []
-    if (used.has(key)) throw manyToMany('left', key)
+    const value = isSwapped ? operator(other.value, one.value) : operator(one.value, other.value)
+    if (value === null) return []
+    const labels =
+      group?.include.reduce((all, name) => withLabel(all, name, labelOf(other.labels, name)), one.labels) ??
+      matchingLabels(matching, one)
+    const key = labelsKey(labels)
+    if (used.has(key)) throw manyToMany(isSwapped ? 'right' : 'left', key)
     used.add(key)
-    const value = operator(one.value, other.value)
-    return value === null ? [] : [{ ...one, labels, value }]
+    return [{ ...one, labels, value }]
   })
+}
+
+/** Throws BAD_REQUEST if two series have the same labels. */
+export function distinct(values: readonly Measured[]): readonly Measured[] {
+  if (new Set(values.map(({ labels }) => labelsKey(labels))).size === values.length) return values
+  throw new ScopeError('BAD_REQUEST', 'Several series have the same labels after relabelling.', { subject: 'measure' })
 }
 
 function manyToMany(side: string, key: string): ScopeError {
@@ -151,17 +166,16 @@ function manyToMany(side: string, key: string): ScopeError {
   )
 }
 
-export function setOperation(
-  op: 'and' | 'or' | 'unless',
+function setOperation(
+  node: BinaryOperation,
   left: readonly Measured[],
   right: readonly Measured[],
-  on: readonly string[] | undefined,
 ): readonly Measured[] {
-  const keyOf = (one: Measured) => labelsKey(on === undefined ? one.labels : pick(one.labels, on, true))
-  if (op === 'or') {
+  const keyOf = (one: Measured) => labelsKey(matchingLabels(node, one))
+  if (node.op === 'or') {
     const keys = new Set(left.map(keyOf))
     return [...left, ...right.filter((one) => !keys.has(keyOf(one)))]
   }
   const keys = new Set(right.map(keyOf))
-  return left.filter((one) => keys.has(keyOf(one)) === (op === 'and'))
+  return left.filter((one) => keys.has(keyOf(one)) === (node.op === 'and'))
 }

@@ -2,6 +2,7 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import type { StoredSample } from '../../store'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
+import type { ScrapeTarget } from './scrapeTarget'
 
 /**
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
@@ -14,6 +15,8 @@ export interface View {
   /** Counts the changes in (nowMs - windowMs, nowMs] per `by` group. If `by` is empty, an empty window gives 0. */
   changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
   state(state: AlertStateName, windowMs: number): readonly Measured[]
+  /** The cluster as PromQL sees it. */
+  readonly target: ScrapeTarget
   /** Leaf results that the rules of this evaluation share, keyed by expression. */
   readonly memo: Map<string, readonly Measured[]>
 }

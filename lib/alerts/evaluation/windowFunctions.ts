@@ -32,9 +32,9 @@ export function windowValue(fn: WindowFunction, series: SampleSeries, within: Ti
     case 'sum':
       return reduce(rows, from, to, 0, (sum, row) => sum + (row.bucket?.sum ?? row.value))
     case 'min':
-      return reduce(rows, from, to, Number.POSITIVE_INFINITY, (m, row) => Math.min(m, row.bucket?.min ?? row.value))
+      return reduce(rows, from, to, Number.NaN, (m, row) => extreme(Math.min, m, row.bucket?.min ?? row.value))
     case 'max':
-      return reduce(rows, from, to, Number.NEGATIVE_INFINITY, (m, row) => Math.max(m, row.bucket?.max ?? row.value))
+      return reduce(rows, from, to, Number.NaN, (m, row) => extreme(Math.max, m, row.bucket?.max ?? row.value))
     case 'avg': {
       let [count, sum] = [0, 0]
       for (let index = from; index < to; index++) {
@@ -56,6 +56,10 @@ export function windowValue(fn: WindowFunction, series: SampleSeries, within: Ti
     }
   }
 }
+
+/** Ignores NaN unless both values are NaN. */
+const extreme = (choose: typeof Math.min, a: number, b: number) =>
+  Number.isNaN(a) ? b : Number.isNaN(b) ? a : choose(a, b)
 
 function reduce(
   rows: readonly StoredSample[],
@@ -103,13 +107,20 @@ function spanStartMs(row: StoredSample | undefined): number {
 
 /**
  * Computes Prometheus' extrapolation factor. The sampled span is extended to each window edge that is within 1.1 sample
- * intervals, and otherwise by half an interval. Returns 0 if the samples cover no time.
+ * intervals, and otherwise by half an interval. A counter is not extended to before it was zero, which was
+ * `sinceZeroMs` before the first sample. Returns 0 if the samples cover no time.
  */
-function extrapolation(firstMs: number, lastMs: number, intervals: number, { nowMs, windowMs }: TimeWindow): number {
+export function extrapolation(
+  firstMs: number,
+  lastMs: number,
+  intervals: number,
+  { nowMs, windowMs }: TimeWindow,
+  sinceZeroMs = Number.POSITIVE_INFINITY,
+): number {
   const measuredMs = lastMs - firstMs
   if (measuredMs <= 0 || intervals === 0) return 0
   const intervalMs = measuredMs / intervals
-  const beforeMs = extensionMs(firstMs - (nowMs - windowMs), intervalMs)
+  const beforeMs = extensionMs(Math.min(sinceZeroMs, firstMs - (nowMs - windowMs)), intervalMs)
   return (measuredMs + beforeMs + extensionMs(nowMs - lastMs, intervalMs)) / measuredMs
 }
 

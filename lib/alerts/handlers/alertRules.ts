@@ -2,9 +2,11 @@ import { randomUUID } from 'node:crypto'
 import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
+import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
 import { builtInRules, groupOf, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleCache'
+import type { LabelledCluster } from '../evaluation/scrapeTarget'
 import { checkRule } from '../rules/checkRule'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
@@ -74,6 +76,11 @@ export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<st
   return new Set(names.flat().map(({ metric }) => metric))
 }
 
+/** Returns the clusters with their labels, which PromQL selectors can match. */
+export async function labelledClusters({ reader, nowMs }: Scope): Promise<LabelledCluster[]> {
+  return (await reader.clusters()).map((row) => ({ name: row.name, labels: snapshotOf(row, nowMs)?.document.labels }))
+}
+
 /** Finds a rule by ID or name. Rejects with NOT_FOUND. */
 export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Promise<EffectiveRule> {
   const rules = await loadEffectiveRules(scope)
@@ -100,7 +107,7 @@ async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
   if (unknown >= 0) throw badRule('clusters contains an unknown cluster.', `clusters.${unknown}`)
-  checkRule(rule, await recordedMetrics(scope))
+  checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
 }
 
 function badRule(message: string, field: string): ScopeError {

@@ -5,7 +5,7 @@ import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'
 import { checkRule } from '../rules/checkRule'
 import { ruleFileOf } from '../rules/ruleFile'
-import { loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
+import { labelledClusters, loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
 
 /** Backtests an existing rule, given by name or ID, or an unsaved rule definition. */
 export async function backtestAlertRule(
@@ -15,7 +15,7 @@ export async function backtestAlertRule(
   const { rule: requested, cluster: name, intervalMs, series, thresholds, ...range } = body
   const cluster = await clusterOf(scope, name)
   const rule = typeof requested === 'string' ? (await ruleOf(scope, requested, 'rule')).rule : requested
-  checkRule(rule, await recordedMetrics(scope))
+  checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
   return await backtest({
     reader: scope.reader,
     cluster,

@@ -1,15 +1,18 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
+import { problemsText, type ReadRules, rulesOfFile } from '../../config/alerts/prometheusRules'
 import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { printYaml } from '../../core/text/printYaml'
+import { withUniqueNames } from '../../promql/ruleGroups'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import { builtInRules } from '../builtin'
+import type { LabelledCluster } from '../evaluation/scrapeTarget'
 import { checkRule } from '../rules/checkRule'
 import { builtinId, type EffectiveRule } from '../rules/effectiveRules'
-import { loadEffectiveRules, recordedMetrics } from './alertRules'
+import { labelledClusters, loadEffectiveRules, recordedMetrics } from './alertRules'
 
 /** Exports the rules that users created or edited, in the format of the configuration file. */
 
@@ -44,9 +47,10 @@ export async function importAlertRules(
   scope: WriteScope,
   { body }: InputOf<'importAlertRules'>,
 ): Promise<ResponseOf<'importAlertRules'>> {
-  const imported = parseRules(body.yaml)
+  const labelled = await labelledClusters(scope)
+  const imported = parseRules(body.yaml, labelled)
   const metrics = await recordedMetrics(scope)
-  const clusters = new Set((await scope.reader.clusters()).map(({ name }) => name))
+  const clusters = new Set(labelled.map(({ name }) => name))
   const existingByName = new Map((await loadEffectiveRules(scope)).map((one) => [one.rule.name, one]))
   const originals = new Map(builtInRules.map((rule) => [rule.name, rule]))
   const result: Record<Outcome, string[]> = { created: [], changed: [], unchanged: [], removed: [] }
@@ -54,7 +58,7 @@ export async function importAlertRules(
   for (const rule of imported) {
     const existing = existingByName.get(rule.name)
     checkImportable(rule, existing, clusters)
-    checkRule(rule, metrics)
+    checkRule(rule, metrics, labelled)
     if (existing !== undefined && isDeepStrictEqual(existing.rule, rule)) {
       result.unchanged.push(rule.name)
       continue
@@ -74,12 +78,16 @@ export async function importAlertRules(
   return result
 }
 
-function parseRules(text: string): AlertRuleInput[] {
+function parseRules(text: string, clusters: readonly LabelledCluster[]): AlertRuleInput[] {
   const { value, fault } = parseYaml(text)
-  if (fault !== null) throw badRequest(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
   const read = ruleCode.safeParse(value)
-  if (!read.success)
-    throw badRequest('The YAML must contain an alerts.rules list, as in an export or the configuration file.')
+  if (!read.success) {
+    // Only a Prometheus file may have several documents.
+    if (fault !== null && !/^---/m.test(text)) throw badRequest(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
+    const found = rulesOfFile('File', text)
+    if (found !== null) return checkedPrometheusRules(found, clusters)
+    throw badRequest('The YAML must be a Prometheus rule file or a PrometheusRule, or contain an alerts.rules list.')
+  }
   const { length } = read.data.alerts.rules
   if (length > maxRules) throw badRequest(`alerts.rules has ${length} rules. The maximum is ${maxRules}.`)
   const rules = read.data.alerts.rules.map((raw, index) => {
@@ -97,6 +105,24 @@ function parseRules(text: string): AlertRuleInput[] {
   const duplicate = rules.find(({ name }, index) => rules.findIndex((one) => one.name === name) !== index)
   if (duplicate !== undefined) throw badRequest(`alerts.rules has two rules named ${duplicate.name}.`)
   return rules
+}
+
+/** Rejects with the location of every invalid rule. */
+function checkedPrometheusRules(
+  { rules, problems }: ReadRules,
+  clusters: readonly LabelledCluster[],
+): AlertRuleInput[] {
+  if (rules.length > maxRules) throw badRequest(`The file has ${rules.length} rules. The maximum is ${maxRules}.`)
+  for (const { rule, at } of rules) {
+    try {
+      checkRule(rule, new Set(), clusters)
+    } catch (error) {
+      if (!(error instanceof ScopeError)) throw error
+      problems.push(`${at}.${error.message.replace(/^measure\./, '')}`)
+    }
+  }
+  if (problems.length > 0) throw badRequest(problemsText(problems))
+  return withUniqueNames(rules).map(({ rule }) => rule)
 }
 
 /** Counts the values in a parsed document. The recursion is safe, because `parseYaml` limits the nesting depth. */

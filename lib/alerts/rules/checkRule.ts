@@ -1,24 +1,43 @@
-import { type AlertExpression, type AlertRuleInput, expressionDepthLimit, metricCatalogue } from '../../contract'
+import { type AlertExpression, type AlertRuleInput, expressionDepthLimit } from '../../contract'
+import { thresholdProblem } from '../../contract/alerts/thresholdProblem'
 import { ScopeError } from '../../core/errors'
 import { regexError } from '../../core/parse/linearRegex'
-import { severityRank } from '../../format/severity'
+import { metricKind } from '../../promql/exposedMetrics'
+import { compileTemplate } from '../../promql/goTemplate'
+import { PositionedError } from '../../promql/syntax'
+import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { checkPromql } from './checkPromql'
 import { windowedStates } from './describeExpression'
-import { expressionOf } from './expressionOf'
+import { jsonExpressionOf } from './expressionOf'
 import { unknownPlaceholder } from './template'
 
 /**
  * Performs the semantic checks that the schema cannot express. Throws BAD_REQUEST with the path of the invalid field as
  * its subject.
  */
-export function checkRule(rule: AlertRuleInput, recorded: ReadonlySet<string> = new Set()): void {
-  checkThresholds(rule)
-  checkAnnotations(rule)
+export function checkRule(
+  rule: AlertRuleInput,
+  recorded: ReadonlySet<string> = new Set(),
+  clusters: readonly LabelledCluster[] = [],
+): void {
+  const problem = thresholdProblem(rule)
+  if (problem !== null) reject(problem.field, problem.reason)
   const { measure } = rule
+  if (measure.kind === 'promql') {
+    const own = clusters.filter(({ name }) => rule.clusters.length === 0 || rule.clusters.includes(name))
+    checkText('measure.expr', measure.expr, (expr) => checkPromql(expr, own))
+    for (const field of ['labels', 'annotations'] as const) {
+      for (const [name, text] of Object.entries(rule[field]))
+        checkText(`${field}.${name}`, text, () => compileTemplate(text, annotationPlaceholders))
+    }
+    return
+  }
+  checkAnnotations(rule)
   if (measure.kind === 'metric' && measure.across === 'each' && measure.by !== undefined && !isQuantile(measure.agg)) {
     reject('measure.by', 'grouping labels require an aggregation across members')
   }
   const path = measure.kind === 'expression' ? 'measure.expression' : 'measure'
-  checkNode(expressionOf(measure), path, 1, recorded)
+  checkNode(jsonExpressionOf(measure), path, 1, recorded)
 }
 
 const isQuantile = (agg: string) => /^p\d\d$/.test(agg)
@@ -27,36 +46,12 @@ function reject(subject: string, reason: string): never {
   throw new ScopeError('BAD_REQUEST', `${subject}: ${reason}.`, { subject })
 }
 
-function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
-  for (const [at, { value }] of thresholds.entries()) {
-    if (!Number.isFinite(value)) reject(`thresholds.${at}.value`, 'the threshold must be a finite number')
-  }
-  const bySeverity = thresholds
-    .map((one, at) => ({ ...one, at }))
-    .sort((a, b) => severityRank[a.severity] - severityRank[b.severity])
-  for (const [index, next] of bySeverity.entries()) {
-    const lower = bySeverity[index - 1]
-    if (lower === undefined) continue
-    if (lower.severity === next.severity)
-      reject(`thresholds.${next.at}.severity`, `${next.severity} has two thresholds`)
-    if (comparison === '==' || comparison === '!=') {
-      if (lower.value !== next.value || lower.forMs !== next.forMs) continue
-      reject(`thresholds.${next.at}.value`, `${next.severity} and ${lower.severity} would always fire together`)
-    }
-    const upward = comparison === '>' || comparison === '>='
-    const isLooser = upward ? next.value < lower.value : next.value > lower.value
-    if (isLooser) {
-      reject(
-        `thresholds.${next.at}.value`,
-        `${next.severity} is more severe than ${lower.severity}, so its threshold must be ${upward ? 'above' : 'below'} ${lower.value}`,
-      )
-    }
-    if (next.value === lower.value && next.forMs <= lower.forMs) {
-      reject(
-        `thresholds.${next.at}.value`,
-        `${lower.severity} would never be sent, because ${next.severity} has the same threshold and fires at least as early`,
-      )
-    }
+function checkText(subject: string, text: string, check: (text: string) => unknown): void {
+  try {
+    check(text)
+  } catch (error) {
+    if (error instanceof PositionedError) reject(subject, error.within(text))
+    throw error
   }
 }
 
@@ -124,32 +119,31 @@ function checkMetric(
   recorded: ReadonlySet<string>,
 ): void {
   const { metric } = node
-  const known = metricCatalogue.get(metric)
-  if (known === undefined && !recorded.has(metric)) reject(`${path}.metric`, `${metric} is not a recorded metric`)
+  const kind = metricKind(metric)
+  if (kind === undefined && !recorded.has(metric)) reject(`${path}.metric`, `${metric} is not a recorded metric`)
   for (const [at, { op, value }] of node.where.entries()) {
     const error = op === '=~' || op === '!~' ? regexError(value) : null
     if (error !== null) reject(`${path}.where.${at}.value`, error)
   }
   const field = path.endsWith('expression') || path.includes('expression.') ? 'fn' : 'agg'
   if (node.op === 'quantile') {
-    if (known !== undefined && known.kind !== 'histogram')
-      reject(`${path}.metric`, `${metric} is a ${known.kind}, but quantiles require a histogram`)
+    if (kind !== undefined && kind !== 'histogram')
+      reject(`${path}.metric`, `${metric} is a ${kind}, but quantiles require a histogram`)
     return
   }
-  if (known === undefined) return
+  if (kind === undefined) return
   if (node.op === 'latest') {
-    if (known.kind !== 'gauge')
+    if (kind !== 'gauge')
       reject(
         `${path}.metric`,
-        `${metric} is a ${known.kind}. Use rate or increase${known.kind === 'histogram' ? ', or a quantile' : ''}`,
+        `${metric} is a ${kind}. Use rate or increase${kind === 'histogram' ? ', or a quantile' : ''}`,
       )
     return
   }
   const needsCounter = counterFunctions.includes(node.fn)
-  if (known.kind === 'gauge' && needsCounter)
+  if (kind === 'gauge' && needsCounter)
     reject(`${path}.${field}`, `${metric} is a gauge, but ${node.fn} requires a counter`)
-  if (known.kind !== 'gauge' && !needsCounter)
-    reject(`${path}.${field}`, `${metric} is a ${known.kind}. Use rate or increase`)
+  if (kind !== 'gauge' && !needsCounter) reject(`${path}.${field}`, `${metric} is a ${kind}. Use rate or increase`)
   if (node.fn === 'predict-linear' && node.aheadMs === undefined)
     reject(`${path}.aheadMs`, 'predict-linear requires aheadMs')
   if (node.fn !== 'predict-linear' && node.aheadMs !== undefined)

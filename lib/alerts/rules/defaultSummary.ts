@@ -6,7 +6,7 @@ import { valueText } from './template'
 
 /** Builds the summary of a rule that has none: "prod: 4 leader changes in the last hour (threshold 3)". */
 export function defaultSummary(
-  { name, measure }: AlertRuleInput,
+  { name, measure, comparison }: AlertRuleInput,
   cluster: string,
   { value, threshold, labels }: Pick<AlertState, 'value' | 'threshold' | 'labels'>,
   unit: string,
@@ -14,7 +14,11 @@ export function defaultSummary(
   const series = Object.entries(labels)
     .filter(
       ([label, text]) =>
-        text !== '' && !(label === 'member_id' && labels.member) && !(label === 'root' && labels.application),
+        text !== '' &&
+        label !== 'job' &&
+        !(label === 'instance' && labels.member) &&
+        !(label === 'member_id' && labels.member) &&
+        !(label === 'root' && labels.application),
     )
     .map(([label, text]) => `${label} ${text}`)
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
@@ -24,7 +28,8 @@ export function defaultSummary(
     event === null ? `${name}: ${valueText(value, unit)}` : `${plural(value, event)} in the last ${windowText(measure)}`
   // The rule's name is included, because nothing else identifies the keys that were counted.
   const subject = measure.kind === 'changes' ? `${name}: ` : ''
-  return `${cluster}: ${subject}${finding}${where} (threshold ${valueText(threshold, unit)})`
+  const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`
+  return `${cluster}: ${subject}${finding}${where}${limit}`
 }
 
 function countedEvent(measure: AlertMeasure): string | null {

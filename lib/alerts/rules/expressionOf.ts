@@ -1,7 +1,19 @@
 import type { AlertExpression, AlertMeasure } from '../../contract'
+import type { Expression } from '../../promql/expression'
+import { translatePromql } from '../../promql/translate'
 
-/** Converts any measure, including the editor's three simple forms, to an expression. */
-export function expressionOf(measure: AlertMeasure): AlertExpression {
+const translated = new WeakMap<AlertMeasure, Expression>()
+
+/** Converts any measure to the tree that the evaluator runs. PromQL must have passed `checkRule`. */
+export function expressionOf(measure: AlertMeasure): Expression {
+  if (measure.kind !== 'promql') return jsonExpressionOf(measure)
+  const expression = translated.get(measure) ?? translatePromql(measure.expr).expression
+  translated.set(measure, expression)
+  return expression
+}
+
+/** Converts the editor's three simple forms to a JSON expression. */
+export function jsonExpressionOf(measure: Exclude<AlertMeasure, { kind: 'promql' }>): AlertExpression {
   if (measure.kind === 'expression') return measure.expression
   if (measure.kind === 'changes') {
     return { op: 'changes', where: measure.where, by: measure.by, windowMs: measure.windowMs }

@@ -3,7 +3,7 @@ import { metricCatalogue } from '../../contract'
 import { describeExpression } from './describeExpression'
 import { durationText } from './durationText'
 import { etcdLabelsOf, etcdLabelsWithout, metricsIn, peersDiffer } from './etcdLabels'
-import { expressionOf } from './expressionOf'
+import { jsonExpressionOf } from './expressionOf'
 import { metricEquivalents } from './metricEquivalents'
 
 /**
@@ -18,7 +18,8 @@ export interface PrintedExpression {
 }
 
 export function printMeasure({ measure }: Pick<AlertRuleInput, 'measure'>): PrintedExpression {
-  return printExpression(expressionOf(measure))
+  if (measure.kind === 'promql') return { text: measure.expr, promql: !/\betcdscope_/.test(measure.expr) }
+  return printExpression(jsonExpressionOf(measure))
 }
 
 export function printExpression(expression: AlertExpression): PrintedExpression {

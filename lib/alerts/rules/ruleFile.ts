@@ -2,9 +2,9 @@ import type { AlertRuleInput } from '../../contract'
 import { printYaml } from '../../core/text/printYaml'
 import { durationText } from './durationText'
 import { etcdLabelsOf, metricsIn } from './etcdLabels'
-import { expressionOf } from './expressionOf'
+import { expressionOf, jsonExpressionOf } from './expressionOf'
 import { type KnownMember, UnknownMember, withInstances } from './instances'
-import { type PrintedExpression, printExpression } from './promql'
+import { type PrintedExpression, printExpression, printMeasure } from './promql'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'
 import { unitOf } from './unitOf'
@@ -40,8 +40,9 @@ export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly K
 }
 
 function printed(rule: AlertRuleInput, members: readonly KnownMember[]): PrintedExpression {
+  if (rule.measure.kind === 'promql') return printMeasure(rule)
   try {
-    return printExpression(withInstances(expressionOf(rule.measure), members))
+    return printExpression(withInstances(jsonExpressionOf(rule.measure), members))
   } catch (error) {
     if (error instanceof UnknownMember) return { text: error.message, promql: false }
     throw error
@@ -51,15 +52,25 @@ function printed(rule: AlertRuleInput, members: readonly KnownMember[]): Printed
 /** YAML forbids control characters, even in comments. */
 const comment = (line: string) => `#   ${line.replace(/[\s\p{C}]+/gu, ' ')}`
 
-function alertOf(rule: AlertRuleInput, measure: string, threshold: AlertRuleInput['thresholds'][number]) {
+function alertOf(rule: AlertRuleInput, text: string, threshold: AlertRuleInput['thresholds'][number]) {
+  const isPromql = rule.measure.kind === 'promql'
+  // The line break ends a comment on the last line.
+  const measure = isPromql && text.includes('#') ? `${text}\n` : text
+  const compared = rule.comparison === 'any' ? '' : ` ${rule.comparison} ${threshold.value}`
   const ifMissing = rule.missingData === 'fire' ? ` or absent(${measure})` : ''
   const simple = /^[a-z_]+(\{[^{}]*\})?$/.test(measure) || /^[a-z_]+\([^()]*\)$/.test(measure)
   return {
     alert: rule.name,
-    expr: `${simple ? measure : `(${measure})`} ${rule.comparison} ${threshold.value}${ifMissing}`,
+    expr: `${simple ? measure : `(${measure})`}${compared}${ifMissing}`,
     ...(threshold.forMs > 0 ? { for: durationText(threshold.forMs) } : {}),
+    ...(threshold.keepFiringForMs ? { keep_firing_for: durationText(threshold.keepFiringForMs) } : {}),
     labels: {
-      ...Object.fromEntries(ownLabels(rule).map(([name, text]) => [name, escapeTemplate(text)])),
+      ...Object.fromEntries(
+        ownLabels(rule).map(([name, text]) => [
+          name,
+          isPromql ? goTemplate(text, rule, threshold) : escapeTemplate(text),
+        ]),
+      ),
       severity: threshold.severity,
     },
     annotations: {
@@ -100,8 +111,8 @@ const valueTemplates: Readonly<Record<string, string>> = {
 
 /** Translates etcdscope's placeholders to a Go template. Other text that looks like a template is escaped. */
 function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInput['thresholds'][number]): string {
-  const expression = expressionOf(rule.measure)
-  const unit = unitOf(expression)
+  const { measure } = rule
+  const unit = unitOf(expressionOf(measure))
   const placeholders: Readonly<Record<string, string>> = {
     value: valueTemplates[unit] ?? count,
     threshold: valueText(threshold.value, unit),
@@ -110,11 +121,17 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
     severity: threshold.severity,
     rule: inlined(rule.name),
   }
+  // The text of a PromQL rule is already a Go template, which can also contain etcdscope's placeholders.
+  if (measure.kind === 'promql') {
+    return text.replace(/\{\{\s*(labels\.)?(\w+)\s*\}\}/g, (match, isLabel: string | undefined, name: string) =>
+      isLabel ? `{{ $labels.${name} }}` : (new Map(Object.entries(placeholders)).get(name) ?? match),
+    )
+  }
   const labelPlaceholder = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
     // Prometheus adds a rule's own labels after templating, so their values are inlined.
     if (own !== undefined) return inlined(own)
-    return `{{ $labels.${etcdLabelsOf(metricsIn(expression), [label])[0] ?? label} }}`
+    return `{{ $labels.${etcdLabelsOf(metricsIn(jsonExpressionOf(measure)), [label])[0] ?? label} }}`
   }
   return text.replace(
     /\{\{\s*\$?([A-Za-z_]+)(?:\.([A-Za-z_][A-Za-z0-9_]*))?\s*\}\}|\{\{[^{}]*\}\}|\{\{/g,

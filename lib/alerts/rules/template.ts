@@ -22,8 +22,10 @@ export function fillTemplate(text: string, { plain, labels }: TemplateValues): s
     if (part === undefined) return own(plain, name) ?? match
     return name === 'labels' ? (own(labels, part) ?? '') : match
   })
-  return filled.length > maxOutputLength ? `${filled.slice(0, maxOutputLength)}…` : filled
+  return truncated(filled)
 }
+
+export const truncated = (text: string) => (text.length > maxOutputLength ? `${text.slice(0, maxOutputLength)}…` : text)
 
 /** Returns the text of the first unknown placeholder, or null. */
 export function unknownPlaceholder(text: string, names: readonly string[]): string | null {

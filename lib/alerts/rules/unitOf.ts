@@ -1,4 +1,6 @@
-import { type AlertExpression, type AlertStateName, describeMetric, metricCatalogue } from '../../contract'
+import { type AlertStateName, describeMetric, metricCatalogue } from '../../contract'
+import type { Expression } from '../../promql/expression'
+import { ruleDependencies } from '../evaluation/dependencies'
 
 /** The unit of each state (a rule input that etcdscope computes). The unit names are those of the metric catalogue. */
 
@@ -46,7 +48,7 @@ const stateUnits: Readonly<Record<AlertStateName, string>> = {
   'secrets-read': 'count',
 }
 
-export function unitOf(node: AlertExpression): string {
+export function unitOf(node: Expression): string {
   switch (node.op) {
     case 'number':
     case 'changes':
@@ -66,8 +68,37 @@ export function unitOf(node: AlertExpression): string {
       return node.bool ? 'ratio' : unitOf(node.left.op === 'number' ? node.right : node.left)
     case 'arithmetic':
       return arithmeticUnit(node)
-    default:
+    case 'and':
+    case 'or':
+    case 'unless':
       return unitOf(node.left)
+    default:
+      return promqlUnit(node)
+  }
+}
+
+/** PromQL often scales its values, as in `100 * a / b`. So a result only has a unit if nothing can have changed it. */
+function promqlUnit(node: Expression): string {
+  switch (node.op) {
+    case 'select':
+      return /^(bytes|seconds)$/.test(metricUnit(node.metric)) && !node.metric.includes('_time_')
+        ? metricUnit(node.metric)
+        : ''
+    case 'range':
+      return ['avg', 'min', 'max', 'last', 'predict-linear'].includes(node.fn) ? promqlUnit(node.of) : ''
+    case 'call': {
+      const [histogram] = node.fn === 'histogram_quantile' ? ruleDependencies(node.args).metrics.keys() : []
+      return histogram?.endsWith('_seconds') ? 'seconds' : ''
+    }
+    case 'aggregate':
+      return ['count', 'group', 'stdvar'].includes(node.fn) ? '' : promqlUnit(node.of)
+    case 'compare':
+      return node.bool ? '' : promqlUnit(node.left)
+    case 'promql':
+    case 'offset':
+      return promqlUnit(node.of)
+    default:
+      return ''
   }
 }
 
@@ -75,7 +106,7 @@ function metricUnit(name: string): string {
   return metricCatalogue.get(name)?.unit ?? describeMetric(name, 'gauge').unit
 }
 
-function windowUnit({ fn, metric }: Extract<AlertExpression, { op: 'window' }>): string {
+function windowUnit({ fn, metric }: Extract<Expression, { op: 'window' }>): string {
   if (fn === 'count') return 'count'
   const kind = metricCatalogue.get(metric)?.kind
   if (fn === 'rate') return kind === 'histogram' ? '1/s' : describeMetric(metric, 'counter').unit
@@ -84,7 +115,7 @@ function windowUnit({ fn, metric }: Extract<AlertExpression, { op: 'window' }>):
   return fn === 'deriv' ? (unit === 'bytes' ? 'bytes/s' : '1/s') : unit
 }
 
-function arithmeticUnit({ fn, left, right }: Extract<AlertExpression, { op: 'arithmetic' }>): string {
+function arithmeticUnit({ fn, left, right }: Extract<Expression, { op: 'arithmetic' }>): string {
   const [a, b] = [left, right].map((side) => (side.op === 'number' ? null : unitOf(side)))
   if (fn === 'divide') return a !== null && a === b ? 'ratio' : b === null ? (a ?? 'count') : 'count'
   if (fn === 'multiply') return a ?? b ?? 'count'

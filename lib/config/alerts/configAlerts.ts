@@ -1,11 +1,14 @@
+import { withUniqueNames } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
 import { alertIntervalBoundsMs, alertIntervalMs } from '../clusters/clusterDefaults'
 import { boundedDurationMs } from '../durations'
 import { type Environment, readFlag } from '../environment'
 import type { ReadConfig } from '../file/configFile'
+import { readTextFile } from '../file/namedFile'
 import { readCertificate } from '../file/tlsFiles'
 import type { AlertSettings, NotifySettings } from '../settings'
 import { configChannels } from './configChannels'
+import { problemsText, rulesOfFile, rulesOfGroups } from './prometheusRules'
 
 /** Reads the `alerts` section of the configuration file. lib/alerts validates the contents of rules at startup. */
 export function configAlerts(
@@ -25,7 +28,32 @@ export function configAlerts(
     names.add(rule.name)
     return { rule, at: config.where(rulePath) }
   })
-  return { intervalMs: intervalOf(config, alerts.interval), rules, notify }
+  const converted = prometheusRulesOf(config, context.folder)
+  const repeated = converted.find(({ rule }) => names.has(rule.name))
+  if (repeated !== undefined) {
+    throw badSetting(repeated.at, `${repeated.at} repeats the name "${repeated.rule.name}" of a rule in alerts.rules.`)
+  }
+  return { intervalMs: intervalOf(config, alerts.interval), rules: [...rules, ...converted], notify }
+}
+
+const maxPrometheusRules = 500
+
+function prometheusRulesOf(config: ReadConfig, folder: string): AlertSettings['rules'] {
+  const { groups = [], ruleFiles = [] } = config.content.alerts ?? {}
+  const inFiles = ruleFiles.map((path, index) => {
+    const subject = config.where(['alerts', 'ruleFiles', index])
+    const found = rulesOfFile(path, readTextFile({ subject, path }, folder))
+    if (found !== null) return found
+    throw badSetting(subject, `${subject} points to ${path}, which is not a Prometheus rule file or a PrometheusRule.`)
+  })
+  const read = [rulesOfGroups(groups, ['alerts', 'groups'], config.where), ...inFiles]
+  const at = config.where(['alerts'])
+  const problems = read.flatMap((one) => one.problems)
+  if (problems.length > 0) throw badSetting(at, problemsText(problems))
+  const rules = read.flatMap((one) => one.rules)
+  if (rules.length > maxPrometheusRules)
+    throw badSetting(at, `${at} has more than ${maxPrometheusRules} Prometheus rules.`)
+  return withUniqueNames(rules)
 }
 
 function intervalOf(config: ReadConfig, written: string | undefined): number {

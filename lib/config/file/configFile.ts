@@ -1,12 +1,11 @@
 import { type Document, isNode, LineCounter, parseDocument } from 'yaml'
 import type { z } from 'zod'
 import type { ScopeError } from '../../core/errors'
+import type { Path } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
 import { type ConfigFile, configFile, knownKeys } from '../schema/configSchema'
 import { nearestName } from './nearestName'
 import { lengthError, structureError, tooDeep, type YamlError } from './yamlLimits'
-
-type Path = readonly (string | number)[]
 
 /** The validated configuration file. */
 export interface ReadConfig {
@@ -128,7 +127,7 @@ function sectionOf(path: Path): string {
   return String(path.findLast((part) => typeof part === 'string') ?? '')
 }
 
-function formatLocation(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {
+export function formatLocation(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {
   const dotted = path.reduce<string>(
     (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
     '',

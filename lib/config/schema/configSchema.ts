@@ -20,6 +20,15 @@ const alerts = z.strictObject({
     z.array(alertRuleInput).max(500),
     'Rules in addition to the built-in ones. They are read-only in the UI.',
   ),
+  ruleFiles: optionalKey(
+    z.array(text).max(50),
+    'Paths of [Prometheus rule files or PrometheusRule manifests](../guides/promql.md). They are reloaded when they change.',
+  ),
+  /** Groups are validated when they are converted. */
+  groups: optionalKey(
+    z.array(z.record(z.string(), z.unknown())).max(100),
+    'Rule groups, as in a Prometheus rule file.',
+  ),
   /** Channels are validated later, after their secrets have been read from files and variables. */
   channels: optionalKey(
     z.array(z.record(z.string(), z.unknown())).max(100),

@@ -1,18 +1,16 @@
 import { z } from 'zod'
 import { regexError } from '../../core/parse/linearRegex'
 import { alertStates, changeGroupNames, comparisons } from '../api/constants'
+import { ruleDuration, withShortDurationNames } from './ruleDuration'
 
 /**
  * The expression language of alert rules, as a JSON tree. As in Prometheus, a node returns labelled values for one
  * point in time. Nodes read metrics, recorded changes or states (computed values, see `alertStates`).
  */
 
-const duration = z
-  .number()
-  .int()
-  .min(1_000)
-  .max(31 * 86_400_000)
-  .describe('Time window in milliseconds, from 1 second to 31 days.')
+const duration = ruleDuration(1_000).describe(
+  'Time window, from 1 second to 31 days: milliseconds, or text such as 10m.',
+)
 const metricName = z.string().regex(/^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$/, 'a metric name')
 const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
 
@@ -146,7 +144,7 @@ export type AlertExpression =
   | { op: 'changes'; where: ChangeSelector; by: z.infer<typeof changeGroup>[]; windowMs: number }
   | { op: 'state'; state: AlertStateName; windowMs?: number | undefined }
 
-export const alertExpression: z.ZodType<AlertExpression> = z.lazy(() => expressionNode)
+export const alertExpression: z.ZodType<AlertExpression> = z.lazy(() => withShortDurationNames(expressionNode))
 
 const binary = { left: alertExpression, right: alertExpression, on: labelList.optional() }
 const expressionNode = z.discriminatedUnion('op', [
@@ -190,8 +188,10 @@ const expressionNode = z.discriminatedUnion('op', [
   z.object({ op: z.literal('state'), state: alertState, windowMs: duration.optional() }),
 ])
 
-/** The forms that the rule editor offers: a metric, a change count, a state or a free-form expression. */
-export const alertMeasure = z.discriminatedUnion('kind', [
+export const promqlText = z.string().min(1).max(10_000)
+
+/** The forms that the rule editor offers: a metric, a change count, a state, a JSON expression or PromQL. */
+const measureForms = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('metric'),
     metric: metricName.describe('Name of a collected metric.'),
@@ -221,5 +221,7 @@ export const alertMeasure = z.discriminatedUnion('kind', [
     kind: z.literal('expression'),
     expression: alertExpression.describe('An expression tree that combines metrics, changes and states.'),
   }),
+  z.object({ kind: z.literal('promql'), expr: promqlText.describe('A PromQL expression.') }),
 ])
+export const alertMeasure = withShortDurationNames(measureForms)
 export type AlertMeasure = z.infer<typeof alertMeasure>

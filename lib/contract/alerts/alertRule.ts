@@ -3,22 +3,22 @@ import { clusterName, instantParam, time } from '../api/common'
 import { severities } from '../api/constants'
 import { point } from '../clusters/series'
 import { alertMeasure, comparison } from './alertExpression'
+import { ruleDuration, withShortDurationNames } from './ruleDuration'
 
 /** Schemas for alert rules. The alert engine, backtests and the Prometheus export all read the same rule definition. */
 
 export const severity = z.enum(severities)
 export type Severity = z.infer<typeof severity>
 
-const forMs = z
-  .number()
-  .int()
-  .min(0)
-  .max(31 * 86_400_000)
-
 export const ruleThreshold = z.object({
   severity: severity.describe('Severity of the alert.'),
   value: z.number().describe('Threshold, in the unit of the measure.'),
-  forMs: forMs.default(0).describe('How long the comparison must be true before the alert fires, in milliseconds.'),
+  forMs: ruleDuration(0)
+    .default(0)
+    .describe('How long the comparison must be true before the alert fires: milliseconds, or text such as 10m.'),
+  keepFiringForMs: ruleDuration(0)
+    .optional()
+    .describe('How long the alert keeps firing after the comparison has become false.'),
 })
 
 const text = z.string().max(4_000)
@@ -36,9 +36,13 @@ export const alertRuleInput = z.strictObject({
   name: ruleName.describe('Unique rule name, in any language.'),
   enabled: z.boolean().default(true).describe('Whether the rule is evaluated.'),
   measure: alertMeasure.describe('What the rule measures.'),
-  comparison: comparison.describe('How the measured value is compared with the thresholds.'),
+  comparison: z
+    .enum([...comparison.options, 'any'])
+    .describe(
+      'How the measured value is compared with the thresholds. "any" fires for every series, whatever its value.',
+    ),
   thresholds: z
-    .array(ruleThreshold)
+    .array(withShortDurationNames(ruleThreshold))
     .min(1)
     .max(3)
     .describe('One threshold per severity. A higher severity needs a more extreme value.'),
@@ -148,6 +152,9 @@ export const backtestResponse = z.object({
     .optional()
     .describe('At most 2,000 points per series. Downsampling keeps the value closest to firing.'),
   atThresholds: z.array(z.object({ value: z.number(), firings: z.number().int(), openMs: z.number() })),
+  metricsWithoutData: z
+    .array(z.string())
+    .describe('The metrics of a PromQL measure that have no samples in the range.'),
   tookMs: z.number(),
 })
 export type Firing = z.infer<typeof firing>
@@ -155,7 +162,11 @@ export type BacktestResponse = z.infer<typeof backtestResponse>
 
 const names = z.array(z.string())
 export const ruleCodeInput = z.strictObject({
-  yaml: z.string().min(1).max(1_000_000).describe('Rules in the format of alerts.rules in the configuration file.'),
+  yaml: z
+    .string()
+    .min(1)
+    .max(1_000_000)
+    .describe('A Prometheus rule file, PrometheusRule objects, or alerts.rules as in the configuration file.'),
   check: z.boolean().default(false).describe('Dry run: reports the changes without applying them.'),
   replace: z.boolean().default(false).describe('Also deletes rules created in the UI or API that are not in the YAML.'),
 })

@@ -23,6 +23,7 @@ import {
   type Lookback,
   lookbackSpan,
   lookbacks,
+  missingMetricsNote,
 } from './prepareBacktest'
 import { formatThreshold } from './thresholdValue'
 
@@ -62,6 +63,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
         <div>
           <b>{summary?.sentence ?? 'Preview'}</b>
           <span className="dim">{summary?.note ?? ''}</span>
+          <span className="dim">{missingMetricsNote(result)}</span>
           {query.isError && result !== undefined && <StaleNote>before the last edit: {query.error.message}</StaleNote>}
         </div>
         <Segmented
@@ -81,7 +83,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
             heightPx={300}
             bands={bands}
             stale={isStale && result !== undefined}
-            thresholds={rule.thresholds.map(({ severity, value }, index) => ({
+            thresholds={(rule.comparison === 'any' ? [] : rule.thresholds).map(({ severity, value }, index) => ({
               value,
               label: formatThreshold(value, unit),
               severity: severity === 'critical' ? 'critical' : 'warn',

@@ -15,6 +15,7 @@ const kinds = [
   { value: 'state', label: 'Cluster state' },
   { value: 'metric', label: 'Metric' },
   { value: 'changes', label: 'Key changes' },
+  { value: 'promql', label: 'PromQL' },
   { value: 'expression', label: 'Expression' },
 ] as const
 
@@ -44,6 +45,17 @@ export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster
         {measure.kind === 'state' && <StateFields measure={measure} change={change} />}
         {measure.kind === 'changes' && <ChangeFields measure={measure} set={set} />}
       </div>
+      {measure.kind === 'promql' && (
+        <div className="rule-expression">
+          <textarea
+            aria-label="PromQL expression"
+            rows={Math.min(18, measure.expr.split('\n').length + 2)}
+            spellCheck={false}
+            value={measure.expr}
+            onChange={({ target }) => set({ kind: 'promql', expr: target.value })}
+          />
+        </div>
+      )}
       {measure.kind === 'expression' && <ExpressionField measure={measure} set={set} />}
     </>
   )

@@ -10,11 +10,21 @@ import { freeSeverity, suggestedThreshold } from './draft'
 import { type FieldProps, InlineText } from './fields'
 import { formatThreshold, parseThreshold } from './thresholdValue'
 
-const comparisonLabels = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
+const comparisonLabels = {
+  '>': 'above',
+  '>=': 'at least',
+  '<': 'below',
+  '<=': 'at most',
+  '==': 'exactly',
+  '!=': 'not',
+  any: 'any value',
+}
 
 /** Edits the thresholds, one line per severity: "is above 500 ms for 10 min then fire as warning". */
 export function ThresholdFields({ draft, change, errorOf, unit, readOnly }: FieldProps & { unit: string }) {
   const { thresholds } = draft
+  const isAny = draft.comparison === 'any'
+  const offered = draft.measure.kind === 'promql' || isAny ? (['any', ...comparisons] as const) : comparisons
   const free = freeSeverity(draft)
   const set = (index: number, part: Partial<(typeof thresholds)[number]>) =>
     change({ thresholds: thresholds.map((one, at) => (at === index ? { ...one, ...part } : one)) })
@@ -24,18 +34,20 @@ export function ThresholdFields({ draft, change, errorOf, unit, readOnly }: Fiel
       <Select
         label="Comparison"
         value={draft.comparison}
-        options={comparisons.map((value) => ({ value, label: comparisonLabels[value] }))}
+        options={offered.map((value) => ({ value, label: comparisonLabels[value] }))}
         onChange={(next) => change({ comparison: next })}
       />
-      <NumberInput
-        key={unit}
-        label="Threshold"
-        value={threshold.value}
-        textOf={(value) => formatThreshold(value, unit)}
-        parse={(text) => parseThreshold(text, unit)}
-        invalid={errorOf(`thresholds.${index}.value`) !== null}
-        onChange={(value) => set(index, { value })}
-      />
+      {!isAny && (
+        <NumberInput
+          key={unit}
+          label="Threshold"
+          value={threshold.value}
+          textOf={(value) => formatThreshold(value, unit)}
+          parse={(text) => parseThreshold(text, unit)}
+          invalid={errorOf(`thresholds.${index}.value`) !== null}
+          onChange={(value) => set(index, { value })}
+        />
+      )}
       for
       <NumberInput
         label="Pending period"
@@ -52,6 +64,19 @@ export function ThresholdFields({ draft, change, errorOf, unit, readOnly }: Fiel
         options={severities.map((value) => ({ value, label: value }))}
         onChange={(next) => set(index, { severity: next })}
       />
+      {(draft.measure.kind === 'promql' || threshold.keepFiringForMs !== undefined) && (
+        <>
+          and keep firing for
+          <NumberInput
+            label="Keep firing period"
+            value={threshold.keepFiringForMs ?? 0}
+            textOf={formatPendingPeriod}
+            parse={parsePendingPeriod}
+            invalid={errorOf(`thresholds.${index}.keepFiringForMs`) !== null}
+            onChange={(keepFiringForMs) => set(index, { keepFiringForMs })}
+          />
+        </>
+      )}
       {index > 0 && !readOnly && (
         <IconButton
           icon="x"

@@ -1,5 +1,5 @@
 import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
-import { churnStates, metricCondition, stateCondition, templates } from './templates'
+import { churnStates, metricCondition, promqlCondition, stateCondition, templates } from './templates'
 
 export const newRule: AlertRuleInput = {
   name: '',
@@ -13,8 +13,10 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-/** Builds a new rule from the URL: from a chart's query if `metric` is set, or else from the template in `for`. */
+/** Builds a new rule from the URL: from a chart's query if `metric` or `expr` is set, or else from the template in `for`. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
+  const expr = search.get('expr')
+  if (expr !== null) return { ...newRule, ...promqlCondition(expr), comparison: '>' }
   const metric = search.get('metric')
   if (metric !== null) {
     const condition = metricCondition(metric, search.get('agg'), search.get('match'))

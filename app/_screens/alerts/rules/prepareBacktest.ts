@@ -44,7 +44,7 @@ export function backtestRequest(rule: AlertRuleInput, cluster: string, span: Spa
     to: String(span.toMs),
     intervalMs: fineIntervals.find(([spanMs]) => length <= spanMs)?.[1] ?? DEFAULT_INTERVAL_MS,
     series: true,
-    thresholds: otherThresholds(rule),
+    thresholds: rule.comparison === 'any' ? [] : otherThresholds(rule),
   }
 }
 
@@ -70,6 +70,13 @@ export function backtestSummary(result: BacktestResponse, lookback: Lookback): {
         ? `${plural(result.evaluations, 'evaluation')}, one every ${formatDuration(result.intervalMs)}${drawn}`
         : `Firing for ${formatDuration(result.openMs)} in total, longest ${formatDuration(result.longestMs)}${drawn}`,
   }
+}
+
+/** Names the metrics of a PromQL expression that have no samples, because an empty result would hide that. */
+export function missingMetricsNote(result: BacktestResponse | undefined): string {
+  const names = (result?.metricsWithoutData ?? []).map((name) => name.replace(/^(.*):total$/, 'the total of $1'))
+  if (names.length === 0) return ''
+  return `There are no samples of ${names.join(', ')} in this range. Totals and rarely used metrics are only collected while a rule reads them.`
 }
 
 /** Returns a note if the data starts well after the start of the range, because no alert could fire without data. */

@@ -59,6 +59,8 @@ export function measureText(measure: AlertMeasure, expression: string): string {
       const windowed = measure.agg === 'last' ? undefined : measure.windowMs
       return `${withWindow(`${measure.metric} ${measure.agg}`, windowed)}, ${across}`
     }
+    case 'promql':
+      return shortExpression(measure.expr)
     case 'expression':
       return measure.expression.op === 'state'
         ? withWindow(alertStateLabels[measure.expression.state], measure.expression.windowMs)
@@ -89,7 +91,7 @@ function selectorText(where: Extract<AlertMeasure, { kind: 'changes' }>['where']
 
 /** Formats a template for display in a list: "‹member›: WAL fsync p99 is ‹value›". */
 export function templatePreview(template: string): string {
-  return template.replace(/\{\{\s*(?:labels\.)?(\w+)\s*\}\}/g, '‹$1›')
+  return template.replace(/\{\{\s*\$?(?:labels\.)?(\w+)\s*(?:\|[^{}]*)?\}\}/g, '‹$1›')
 }
 
 /** "> 500 ms for 10 min (warning), > 1 s for 10 min (critical)" */
@@ -97,7 +99,8 @@ export function thresholdsText(rule: Pick<AlertRule, 'comparison' | 'thresholds'
   return rule.thresholds
     .map(({ severity, value, forMs }) => {
       const pending = forMs === 0 ? '' : ` for ${formatDuration(forMs)}`
-      return `${rule.comparison} ${formatMetric(value, rule.unit)}${pending} (${severity})`
+      const reached = rule.comparison === 'any' ? 'any result' : `${rule.comparison} ${formatMetric(value, rule.unit)}`
+      return `${reached}${pending} (${severity})`
     })
     .join(', ')
 }

@@ -6,7 +6,7 @@ export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresho
 const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
 
-function condition(measure: AlertMeasure, comparison: Comparison, value: number, forMs = 0): Condition {
+function condition(measure: AlertMeasure, comparison: Condition['comparison'], value: number, forMs = 0): Condition {
   return { measure, comparison, thresholds: [{ severity: 'warning', value, forMs }] }
 }
 
@@ -62,6 +62,9 @@ export function stateCondition(state: AlertStateName): Condition {
   return condition({ kind: 'state', state, ...window }, comparison, value, forMs)
 }
 
+/** Fires for every series that the expression returns, as a Prometheus rule does. */
+export const promqlCondition = (expr: string): Condition => condition({ kind: 'promql', expr }, 'any', 0)
+
 export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> = {
   state: stateCondition('leader-changes'),
   metric: condition(
@@ -87,6 +90,7 @@ export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> =
     '>',
     0,
   ),
+  promql: promqlCondition('increase(etcd_server_leader_changes_seen_total[1h]) > 3'),
   expression: condition(
     { kind: 'expression', expression: { op: 'latest', metric: 'up', where: [] } },
     '<',

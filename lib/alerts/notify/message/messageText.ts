@@ -87,7 +87,9 @@ function subjectOf(alerts: readonly NotifiedAlert[]): string {
 }
 
 function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
-  const measured = `${valueText(alert.value, alert.unit)}, threshold ${alert.comparison} ${valueText(alert.threshold, alert.unit)}`
+  const limit =
+    alert.comparison === 'any' ? '' : `, threshold ${alert.comparison} ${valueText(alert.threshold, alert.unit)}`
+  const measured = valueText(alert.value, alert.unit) + limit
   const { acknowledged, firing, startsMs, endsMs } = alert
   const period =
     firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`

@@ -1,0 +1,73 @@
+'use client'
+
+import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
+import { stepForSpan } from '@/app/_charts/prepareSeries'
+import { useBacktest } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { queryState } from '@/app/_ui/States'
+import { missingMetricsNote } from '../alerts/rules/prepareBacktest'
+import type { NamedMember } from '../members/memberNames'
+import { labelledSeries } from './prepareMetrics'
+
+const MIN_STEP_MS = 10_000
+/** A backtest returns at most this many series. */
+const MAX_SERIES = 100
+
+interface PromqlChartProps {
+  readonly cluster: string
+  readonly members: readonly NamedMember[]
+  readonly expr: string
+}
+
+/** Charts a PromQL expression, as the backtest of a rule that never fires. */
+export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
+  const { span } = useRange()
+  const intervalMs = Math.min(86_400_000, Math.max(MIN_STEP_MS, stepForSpan(span.toMs - span.fromMs)))
+  const aligned = (ms: number) => String(ms - (ms % intervalMs))
+  const query = useBacktest({
+    rule: {
+      name: 'Explore',
+      measure: { kind: 'promql', expr },
+      comparison: '>',
+      thresholds: [{ severity: 'info', value: Number.MAX_VALUE }],
+    },
+    ...{ cluster, from: aligned(span.fromMs), to: aligned(span.toMs), intervalMs, series: true },
+  })
+  const { data } = query
+  const series = useMemo(() => {
+    // The page already names the cluster, and the member's name replaces its address.
+    const named = (data?.series ?? []).map(({ labels: { job: _job, instance, ...labels }, points }) => ({
+      labels: instance === undefined || 'member' in labels ? labels : { ...labels, instance },
+      points,
+    }))
+    return labelledSeries({ series: named }, members, 0)
+  }, [data, members])
+  if (query.isError) {
+    return (
+      <p className="form-error" role="alert">
+        {query.error.message.replace('measure.expr: at', 'At')}
+      </p>
+    )
+  }
+  const note =
+    series.length === MAX_SERIES ? `Only the first ${MAX_SERIES} series are shown.` : missingMetricsNote(data)
+  return (
+    <>
+      {note !== '' && <p className="metric-normal">{note}</p>}
+      <Chart
+        label={expr}
+        kind="line"
+        unit={data?.unit ?? ''}
+        series={series}
+        heightPx={220}
+        state={queryState(query, {
+          plot: true,
+          failed: 'The expression could not be evaluated',
+          isEmpty: series.length === 0,
+          empty: { title: 'No data in this range' },
+        })}
+      />
+    </>
+  )
+}

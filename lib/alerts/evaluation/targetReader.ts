@@ -1,0 +1,36 @@
+import { snapshotOf } from '../../query/common/recordedSnapshot'
+import type { ClusterRef, StoreReader } from '../../store'
+import type { KnownMember } from '../rules/instances'
+import { ScrapeTarget } from './scrapeTarget'
+
+const refreshMs = 10_000
+
+/** Keeps a cluster's `ScrapeTarget` up to date. It is replaced only when it changes, because results are cached by it. */
+export class TargetReader {
+  current: ScrapeTarget
+  readonly #reader: Pick<StoreReader, 'cluster'>
+  readonly #name: string
+  readonly #isLive: boolean
+  #members: readonly KnownMember[] = []
+  #text = ''
+  #readMs: number | null = null
+
+  constructor(reader: Pick<StoreReader, 'cluster'>, { name }: ClusterRef, isLive: boolean) {
+    this.current = new ScrapeTarget({ name })
+    this.#reader = reader
+    this.#name = name
+    this.#isLive = isLive
+  }
+
+  async refresh(nowMs: number): Promise<void> {
+    if (this.#readMs !== null && (!this.#isLive || Math.abs(nowMs - this.#readMs) < refreshMs)) return
+    const row = await this.#reader.cluster(this.#name)
+    const { members = [], labels = {} } = (row && snapshotOf(row, nowMs)?.document) ?? {}
+    // A snapshot without members says nothing about their addresses. Alerts keep their `instance` label meanwhile.
+    if (members.length > 0) this.#members = members.map(({ id, name, clientUrls }) => ({ id, name, clientUrls }))
+    if (members.length > 0 || !this.#isLive) this.#readMs = nowMs
+    const text = JSON.stringify([labels, this.#members])
+    if (text !== this.#text) this.current = new ScrapeTarget({ name: this.#name, labels }, this.#members)
+    this.#text = text
+  }
+}
