@@ -8,15 +8,20 @@ export const leaderChangeLabels = {
   unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
 } as const
 
+/** Names the new term. Only a change that was imported from Prometheus has none. */
+export const termText = ({ term }: Pick<LeaderChange, 'term'>) => (term === '0' ? 'from Prometheus' : `term ${term}`)
+
 export function leaderlessText({ classification, leaderlessMs }: LeaderChange): string {
   if (classification === 'planned') return 'no outage observed'
   return classification === 'unknown' ? 'type unknown' : `no leader for up to ${formatDuration(leaderlessMs)}`
 }
 
-/** Counts leader changes by classification, such as ["1 unplanned", "2 planned"]. */
-export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification'>[]): string[] {
-  return ['unplanned', 'unknown', 'planned'].flatMap((name) => {
-    const count = changes.filter(({ classification }) => classification === name).length
+/** Counts leader changes by classification, such as ["1 unplanned", "2 planned"]. Imported ones have none. */
+export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification' | 'imported'>[]): string[] {
+  return ['unplanned', 'unknown', 'planned', 'from Prometheus'].flatMap((name) => {
+    const count = changes.filter(
+      ({ classification, imported }) => (imported ? 'from Prometheus' : classification) === name,
+    ).length
     return count === 0 ? [] : [`${count} ${name}`]
   })
 }

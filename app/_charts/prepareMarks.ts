@@ -1,6 +1,7 @@
 import type { LeaderChange, Operation } from '@/lib/contract'
+import { leaderChangeId } from '@/lib/contract/plain'
 import { formatClock } from '../_client/format'
-import { leaderChangeLabels, leaderlessText } from './leaderChangeLabels'
+import { leaderChangeLabels, leaderlessText, termText } from './leaderChangeLabels'
 import type { XScale } from './xScale'
 
 /** The kinds of markers on a time axis. Each is drawn as a letter and can open a side panel. */
@@ -110,7 +111,7 @@ export function operationMarks(operations: readonly Operation[]): readonly Chart
   })
 }
 
-/** Returns the Raft term of a leader change's marker, or null for any other marker. */
+/** Returns the `leaderChangeId` of a leader change's marker, or null for any other marker. */
 export const termOfMark = ({ id }: Pick<ChartMark, 'id'>): string | null => /^leader-(\d+)$/.exec(id)?.[1] ?? null
 
 export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMark[] {
@@ -119,10 +120,10 @@ export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMar
     const from = change.fromName ?? 'unknown'
     const { title, mark } = leaderChangeLabels[change.classification]
     return {
-      id: `leader-${change.term}`,
+      id: `leader-${leaderChangeId(change)}`,
       ms,
       kind: mark,
-      label: `${title}, ${formatClock(ms)}: ${from} to ${change.toName}, term ${change.term}, ${leaderlessText(change)}`,
+      label: `${title}, ${formatClock(ms)}: ${from} to ${change.toName}, ${termText(change)}, ${leaderlessText(change)}`,
     }
   })
 }

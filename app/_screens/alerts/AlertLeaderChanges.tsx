@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
-import { leaderChangeHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId } from '@/lib/contract/plain'
 import { causeTitle } from '../members/leaderChanges/Causes'
 
 const SHOWN = 8
@@ -47,7 +47,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
               <div>
                 <div className="alert-head">
                   <b>
-                    <a className="link" href={leaderChangeHref(alert.cluster, change.term)}>
+                    <a className="link" href={leaderChangeHref(alert.cluster, leaderChangeId(change))}>
                       {change.fromName ?? 'unknown'} → {change.toName}:{' '}
                       {causeTitle(change.causes[0]?.kind ?? 'unknown')}
                     </a>

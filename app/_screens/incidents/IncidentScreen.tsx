@@ -1,7 +1,7 @@
 'use client'
 
 import { useState } from 'react'
-import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock, formatTimestampWithSeconds } from '@/app/_client/format'
 import { useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
@@ -11,7 +11,7 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
-import { leaderChangeHref, screenHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { incidentChartSpan, incidentDuration } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
@@ -54,11 +54,11 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         <Panel title="Leader changes">
           <ul className="text-sm">
             {incident.leaderChanges.map(({ term, at, fromName, toName, classification }) => (
-              <li key={term}>
-                <a className="link underline" href={leaderChangeHref(cluster, term)}>
+              <li key={at}>
+                <a className="link underline" href={leaderChangeHref(cluster, leaderChangeId({ term, at }))}>
                   {formatClock(Date.parse(at))}
                 </a>{' '}
-                {leaderChangeLabels[classification].title}: {fromName ?? 'unknown'} to {toName}, term {term}
+                {leaderChangeLabels[classification].title}: {fromName ?? 'unknown'} to {toName}, {termText({ term })}
               </li>
             ))}
           </ul>

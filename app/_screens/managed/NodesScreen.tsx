@@ -1,5 +1,6 @@
 'use client'
 
+import dynamic from 'next/dynamic'
 import { useSteadyCluster } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
@@ -12,8 +13,20 @@ import { nodesStatus, useNodes } from './nodes'
 
 const MAX_ROWS = 200
 
+const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders')).PrometheusLeaders, { ssr: false })
+
 /** Takes the place of Members if the source is the API server, which does not expose etcd's members. */
 export function NodesScreen({ cluster }: { cluster: string }) {
+  const prometheus = useSteadyCluster(cluster)?.prometheus
+  return (
+    <div className="stack">
+      <Nodes cluster={cluster} />
+      {prometheus !== undefined && <PrometheusLeaders cluster={cluster} members={prometheus.members} />}
+    </div>
+  )
+}
+
+function Nodes({ cluster }: { cluster: string }) {
   const query = useNodes(cluster, MAX_ROWS)
   const isLive = useSteadyCluster(cluster)?.state === 'live'
   const shared = useSharedSearch()

@@ -10,6 +10,7 @@ import { Deferred } from '@/app/_ui/Deferred'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
+import { PrometheusNote } from '../PrometheusNote'
 import { LeaderPanel } from './LeaderPanel'
 import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
@@ -44,6 +45,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   return (
     <div className="stack members">
       <MembersHeadline name={name} members={ordered} changes={changes.data} />
+      <PrometheusNote cluster={name} always />
       {hasMembers ? (
         <WithSide
           wide

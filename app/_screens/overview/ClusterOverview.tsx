@@ -10,6 +10,7 @@ import { LoadingState } from '@/app/_ui/States'
 import { overviewSummary } from '@/lib/format/overviewSummary'
 import { useApplications } from '../applications/useApplications'
 import { AuditLogNote, MissingMetricsNote } from '../managed/ManagedNotes'
+import { PrometheusNote } from '../PrometheusNote'
 import { RecordingNotes } from '../RecordingNotes'
 import { KeyFigures } from './KeyFigures'
 import { OverviewCharts } from './OverviewCharts'
@@ -38,13 +39,16 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       {cluster.demo && <DemoBanner cluster={name} />}
       <Headline reservesLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <RecordingNotes cluster={cluster} />
+      <PrometheusNote cluster={name} />
       {isManaged && <MissingMetricsNote cluster={cluster} />}
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
       <ProblemsPanel cluster={name} query={problems} />
       <OverviewCharts
         cluster={name}
         hasStorage={isManaged && cluster.dbSizeBytes !== null}
-        hasMembers={cluster.source === 'etcd' && (cluster.state !== 'archived' || cluster.quorum.voters > 0)}
+        hasMembers={
+          isManaged ? cluster.prometheus !== undefined : cluster.state !== 'archived' || cluster.quorum.voters > 0
+        }
       />
       <Deferred>
         <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />

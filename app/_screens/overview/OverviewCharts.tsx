@@ -49,7 +49,7 @@ export const OverviewCharts = memo(function OverviewCharts({
         <Tracks>
           {mayReadMembers && <Revisions cluster={cluster} />}
           {mayReadMembers && hasStorage && <StorageLatency cluster={cluster} />}
-          {mayReadMembers && !isManaged && (
+          {mayReadMembers && (hasMembers || !isManaged) && (
             <div className="overview-lanes">
               {hasMembers ? (
                 <Leaders cluster={cluster} />

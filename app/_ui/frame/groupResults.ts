@@ -1,9 +1,9 @@
-import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectNameParts } from '@/app/_screens/history/objectNames'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
-import { leaderChangeHref, objectHref, workloadHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
 /** A search result in the command palette. */
@@ -85,11 +85,11 @@ export function groupResults(
       ),
       group('Leader changes', ({ cluster, search }) =>
         (search?.incidents ?? []).map(({ term, at, fromName, toName, classification }) => ({
-          id: `incident ${cluster} ${term}`,
+          id: `incident ${cluster} ${leaderChangeId({ term, at })}`,
           icon: 'members',
           label: `${leaderChangeLabels[classification].title}, ${fromName ?? 'unknown'} to ${toName}`,
-          note: note(cluster, [`term ${term}`, `${formatSpan(nowMs - Date.parse(at))} ago`]),
-          href: leaderChangeHref(cluster, term),
+          note: note(cluster, [termText({ term }), `${formatSpan(nowMs - Date.parse(at))} ago`]),
+          href: leaderChangeHref(cluster, leaderChangeId({ term, at })),
         })),
       ),
       group('Workloads', ({ cluster, workloads }) =>

@@ -117,7 +117,7 @@ function events({ leaderChanges, operations, mask }: ReportData): Html | null {
   const rows = [
     ...leaderChanges.map(({ at, fromName, toName, term, classification }) => ({
       at,
-      text: `The leader changed from ${fromName ?? 'an unknown member'} to ${toName} in term ${term} (${classification}).`,
+      text: `The leader changed from ${fromName ?? 'an unknown member'} to ${toName} ${term === '0' ? '(from Prometheus)' : `in term ${term} (${classification})`}.`,
     })),
     ...operations.items.map(({ from, summary }) => ({ at: from, text: summary })),
   ].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))

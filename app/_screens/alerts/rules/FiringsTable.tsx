@@ -2,7 +2,7 @@ import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { exactTimestamp, formatDuration, formatMetric, formatTimestamp } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import { leaderChangeHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId } from '@/lib/contract/plain'
 import { severityTone } from '@/lib/format/severity'
 import type { FiringRow } from './prepareBacktest'
 
@@ -46,7 +46,7 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
               <td className="end num">{row.peak === null ? 'no data' : formatMetric(row.peak, unit)}</td>
               <td>
                 {row.leaderChange !== null && (
-                  <a className="link" href={leaderChangeHref(cluster, row.leaderChange.term)}>
+                  <a className="link" href={leaderChangeHref(cluster, leaderChangeId(row.leaderChange))}>
                     <MarkTag kind={leaderChangeLabels[row.leaderChange.classification].mark} />{' '}
                     {row.leaderChange.planned ? 'planned leader change' : 'leader change'}
                   </a>

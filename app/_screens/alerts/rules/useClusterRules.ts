@@ -1,16 +1,21 @@
 import { useMemo } from 'react'
-import { useAlertRules } from '@/app/_client/queries'
+import { useAlertRules, useSteadyCluster } from '@/app/_client/queries'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { needsKubernetes } from './templates'
 
 /** The groups of built-in rules that never have data with each source. */
-const unusedGroups = { etcd: ['API server storage'], apiserver: ['Members and quorum', 'Leadership', 'Certificates'] }
+const unusedGroups = {
+  etcd: ['API server storage'],
+  apiserver: ['Members and quorum', 'Leadership', 'Certificates'],
+  prometheus: ['Certificates'],
+}
 
 /** Returns a cluster's rules, without the built-in ones for data that this cluster cannot have. */
 export function useClusterRules(cluster: string) {
   const query = useAlertRules(cluster)
   const hasKubernetes = useHasKubernetes(cluster)
-  const unused = unusedGroups[useIsManaged(cluster) ? 'apiserver' : 'etcd']
+  const hasPrometheus = useSteadyCluster(cluster)?.prometheus !== undefined
+  const unused = unusedGroups[useIsManaged(cluster) ? (hasPrometheus ? 'prometheus' : 'apiserver') : 'etcd']
   const rules = useMemo(
     () =>
       query.data

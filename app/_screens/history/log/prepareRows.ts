@@ -1,5 +1,6 @@
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, LeaderChange } from '@/lib/contract'
+import { leaderChangeId } from '@/lib/contract/plain'
 import { rowIdOf } from '../changeId'
 import type { LoggedChange } from './mergePages'
 
@@ -54,7 +55,7 @@ function spanningRows(leaders: readonly LeaderChange[], gaps: readonly ChartGap[
   const all: TimedRow[] = [
     ...leaders.map((leader) => ({
       ms: Date.parse(leader.at),
-      row: { kind: 'leader' as const, id: `leader-${leader.term}`, leader },
+      row: { kind: 'leader' as const, id: `leader-${leaderChangeId(leader)}`, leader },
     })),
     ...gaps.map((gap) => ({
       ms: gap.toMs - 0.5,

@@ -1,5 +1,6 @@
+import { Time } from '@/app/_ui/Figures'
 import type { LeaderChange } from '@/lib/contract'
-import { LeaderlessTime, LeaderMove } from './LeaderChangesList'
+import { electionsText, LeaderlessTime, LeaderMove } from './LeaderChangesList'
 
 const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
 
@@ -23,10 +24,17 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
         </div>
         <div>
           <dt>Elections</dt>
-          <dd>{change.elections}</dd>
+          <dd>{electionsText(change)}</dd>
         </div>
       </dl>
-      {change.classification === 'unknown' && (
+      {change.imported && (
+        <p className="incident-none">
+          This change was derived from the samples in Prometheus. It happened between{' '}
+          <Time value={change.imported.earliestAt} as="clock" /> and <Time value={change.at} as="clock" />. The samples
+          do not show whether it was planned.
+        </p>
+      )}
+      {change.classification === 'unknown' && !change.imported && (
         <p className="incident-none">There is not enough evidence to distinguish a planned handover from a failure.</p>
       )}
     </>
@@ -35,6 +43,7 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
 
 /** The term can advance by more than one if several elections happened between two polls. */
 function formatTermChange(change: LeaderChange): string {
+  if (change.imported) return 'term unknown'
   const from = BigInt(change.term) - BigInt(Math.max(1, change.elections))
   return `term ${from} to ${change.term}`
 }

@@ -12,6 +12,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
+import { leaderChangeId } from '@/lib/contract/plain'
 import { causeTitle } from './Causes'
 
 export interface LeaderChangesListProps {
@@ -41,10 +42,10 @@ export function LeaderChangesList({ query, selectedTerm, onSelect }: LeaderChang
           label="Leader changes"
           rows={rows}
           columns={columns}
-          rowKey={(change) => change.term}
+          rowKey={leaderChangeId}
           defaultSort={{ column: 'at', descending: true }}
           selectedKey={selectedTerm}
-          onOpen={(change) => onSelect(change.term)}
+          onOpen={(change) => onSelect(leaderChangeId(change))}
           maxHeightPx={420}
         />
       )}
@@ -65,12 +66,12 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     {
       id: 'kind',
       head: 'Kind',
-      width: 'minmax(108px, 0.8fr)',
+      width: 'minmax(128px, 0.8fr)',
       sort: (change) => change.classification,
       cell: (change) => (
         <span className="change-kind">
           <MarkTag kind={leaderChangeLabels[change.classification].mark} />
-          {change.classification}
+          {change.imported ? 'Prometheus' : change.classification}
         </span>
       ),
     },
@@ -89,7 +90,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       align: 'end',
       width: 'minmax(70px, 0.6fr)',
       sort: (change) => BigInt(change.term),
-      cell: (change) => change.term,
+      cell: (change) => (change.imported ? <span className="dim">Unknown</span> : change.term),
     },
     {
       id: 'leaderless',
@@ -105,7 +106,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       align: 'end',
       width: 'minmax(82px, 0.6fr)',
       sort: (change) => change.elections,
-      cell: (change) => change.elections,
+      cell: electionsText,
     },
     {
       id: 'revision',
@@ -118,6 +119,9 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     },
   ]
 }
+
+/** Samples can miss elections, so the number of an imported change is a lower bound. */
+export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
 
 const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0]?.kind ?? 'unknown')
 

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { leaderChangesQuery, useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import type { LeaderChange } from '@/lib/contract'
+import { leaderChangeId } from '@/lib/contract/plain'
 
 export interface SelectedChange {
   readonly term: string | null
@@ -16,16 +17,17 @@ export interface SelectedChange {
 /** Leader changes are rare, so all history is queried if a link points outside the current time range. */
 const ALL_HISTORY = { from: '-3650d', to: 'now' } as const
 
-/** Finds the leader change to the given term anywhere in history. */
+/** Finds the leader change with this `leaderChangeId` anywhere in history. */
 export function useSelectedChange(cluster: string, term: string | null): SelectedChange {
   const { outerParams } = useRange()
   const rangeQuery = useLeaderChanges(cluster, outerParams)
-  const inRange = rangeQuery.data?.find((change) => change.term === term) ?? null
+  const inRange = rangeQuery.data?.find((change) => leaderChangeId(change) === term) ?? null
   const historyQuery = useQuery({
     ...leaderChangesQuery(cluster, ALL_HISTORY),
     enabled: term !== null && rangeQuery.data !== undefined && inRange === null,
   })
-  const change = inRange ?? (term === null ? null : (historyQuery.data?.find((one) => one.term === term) ?? null))
+  const change =
+    inRange ?? (term === null ? null : (historyQuery.data?.find((one) => leaderChangeId(one) === term) ?? null))
   return {
     term,
     change,

@@ -38,7 +38,7 @@ export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps)
           </Button>
         </section>
       )}
-      {result.endpoints.map(({ endpoint, steps }) => (
+      {[...result.endpoints, ...(result.prometheus ? [result.prometheus] : [])].map(({ endpoint, steps }) => (
         <section key={endpoint} aria-label={endpoint}>
           <h3 className="mono">{endpoint}</h3>
           <ol>
