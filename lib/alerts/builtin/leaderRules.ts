@@ -33,7 +33,8 @@ export const leaderRules: readonly BuiltInRule[] = [
     '>=',
     [['warning', 4, 5 * minute]],
     {
-      summary: '{{ cluster }}: {{ value }} leader changes in the last {{ window }} (threshold {{ threshold }})',
+      summary:
+        '{{ cluster }}: {{ value }} leader changes in the last {{ window }} (threshold {{ threshold }}{{ labels.excluded }})',
       description: 'Frequent elections interrupt writes.',
       meaning:
         'The leader has changed many times in a short period. etcdscope excludes planned changes. The rule exported to Prometheus counts all changes.',
@@ -53,11 +54,10 @@ export const leaderRules: readonly BuiltInRule[] = [
       ['critical', 6, 30 * second],
     ],
     {
-      summary:
-        '{{ cluster }}: {{ value }} unplanned leader changes in the last {{ window }} (threshold {{ threshold }})',
+      summary: '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }})',
       description: 'Planned handovers and rolling restarts are not counted.',
       meaning:
-        'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count.',
+        'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type.',
       impact:
         'Writes pause during each election. Clients see timeouts, and Kubernetes controllers can lose their leases.',
       diagnosis: [
@@ -71,8 +71,8 @@ export const leaderRules: readonly BuiltInRule[] = [
     },
   ),
   rule('etcdUnplannedLeaderChange', stateMeasure('unplanned-leader-changes', 5 * minute), '>=', [['info', 1, 0]], {
-    summary: '{{ cluster }}: unplanned leader change from {{ labels.from }} to {{ labels.to }}',
-    description: 'The leader changed without a planned handover.',
+    summary: '{{ cluster }}: {{ labels.latest }} from {{ labels.from }} to {{ labels.to }}',
+    description: 'No planned handover was observed.',
     meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
     impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
     diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],

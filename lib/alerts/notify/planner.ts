@@ -199,7 +199,7 @@ export class Planner {
       if (group === null) removedGroups.push({ channelId: channel.id, groupKey })
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
       if (message === null) continue
-      const groupLabels = groupLabelsOf(message.alerts, channel)
+      const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
       const alerts = await Promise.all(message.alerts.map(withContext))
       const notification: Notification = { ...message, alerts, groupKey, groupLabels }
       notifications.push({
@@ -263,8 +263,22 @@ function groupKeyOf(
   return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 }
 
-function groupLabelsOf(alerts: Notification['alerts'], { groupBy }: DecryptedChannel): Record<string, string> {
+/** Lists the label names in a group key, which contains the rule's key and pairs of name and value. A hash has none. */
+function labelNamesIn(groupKey: string): string[] {
+  try {
+    const [inner, ...parts] = JSON.parse(groupKey)
+    return [...labelNamesIn(inner), ...parts.filter(Array.isArray).map(([name]: string[]) => name)]
+  } catch {
+    return []
+  }
+}
+
+function groupLabelsOf(
+  alerts: Notification['alerts'],
+  groupKey: string,
+  { groupBy }: DecryptedChannel,
+): Record<string, string> {
   const common = commonLabels(alerts.map((alert) => alert.labels))
-  const names = ['alertname', 'cluster', ...groupBy]
+  const names = ['alertname', 'cluster', ...groupBy, ...labelNamesIn(groupKey)]
   return Object.fromEntries(Object.entries(common).filter(([name]) => names.includes(name)))
 }

@@ -128,7 +128,8 @@ export function causeHref(
   cluster: string,
   alert: Pick<Alert, 'labels'>,
 ): { readonly href: string; readonly label: string } | null {
-  const { kind, namespace, name, prefix, resource, member, application } = alert.labels
+  const { kind, namespace, name, prefix, resource, member, application, incident } = alert.labels
+  if (incident !== undefined) return { href: incidentHref(cluster, incident), label: 'Incident' }
   if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), label: 'Leaders' }
   if (alert.labels.object_kind !== undefined) return { href: screenHref(cluster, 'overview'), label: 'Problems' }
   if (kind !== undefined && name !== undefined) {

@@ -64,7 +64,7 @@ export function createNotifyOperator({ change }: LoggedChanges): NotifyOperator 
         changed(db, announce, await db.channel.deleteMany({ where: { id } })),
       ),
     recordChannelTest: (channelId, { atMs, error }) =>
-      change(channelSubject(channelId, 'a test message was sent'), async (db, announce) => {
+      change(channelSubject(channelId, error === null ? 'test succeeded' : 'test failed'), async (db, announce) => {
         const sent = { failures: 0, lastSentMs: atMs, nextTryMs: null }
         const failed = { lastErrorMs: atMs, lastError: error }
         await db.channelHealth.upsert({

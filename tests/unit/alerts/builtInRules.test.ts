@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { problemRules } from '@/lib/alerts/builtin/problemRules'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
+import { unplannedLeaderChanges } from '@/lib/alerts/evaluation/states/leaderStates'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { alertRuleInput } from '@/lib/contract'
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
@@ -702,6 +703,23 @@ describe('built-in rules', () => {
   test('etcdQuotaFullSoon uses only the growth since the last defragmentation', async () => {
     const size = (m: number) => (m < faultMinute ? 7 * gib : gib + ((m - faultMinute) * gib) / 20)
     expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 48', 'warning 68'])
+  })
+
+  test('a leader change of unknown type counts, but is not called unplanned', async () => {
+    const record = new FakeHistory().leaderChange(30, { transition: 'crash' })
+    record.leaderChange(31, { transition: 'inconclusive' }).leaderChange(32, { transition: 'transfer', planned: true })
+    const [nowMs, windowMs] = [atMinute(40), 900_000]
+    const measure = await unplannedLeaderChanges.read(record.reader(), cluster, {
+      fromMs: nowMs,
+      toMs: nowMs,
+      windowMs,
+    })
+    const details = {
+      changes: '2 leader changes (1 unplanned, 1 unknown)',
+      latest: 'leader change (type unknown)',
+      excluded: ', 1 more not counted',
+    }
+    expect(measure({ nowMs, series: () => [] })).toMatchObject([{ value: 2, details }])
   })
 
   test('a crash-looping leader counts as churn, although a restart explains each change', async () => {

@@ -24,8 +24,16 @@ export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
       and notify
       {matching.length === 0 && <b>no channel</b>}
       {matching.map(({ id, name, health }) => (
-        <Button key={id} tone={health.state === 'failing' ? 'danger' : 'plain'} onClick={() => onOpenChannel(id)}>
-          {health.state === 'failing' ? `${name} (failing)` : name}
+        <Button
+          key={id}
+          className="max-w-full"
+          tone={health.state === 'failing' ? 'danger' : 'plain'}
+          onClick={() => onOpenChannel(id)}
+        >
+          <bdi className="truncate" title={name}>
+            {name}
+          </bdi>
+          {health.state === 'failing' && ' (failing)'}
         </Button>
       ))}
       {mayAdd && (

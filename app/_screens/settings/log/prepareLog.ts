@@ -20,7 +20,8 @@ function textOf(value: unknown): string | null {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-export function verbOf({ before, after }: Pick<OperatorLogEntry, 'before' | 'after'>): string {
+export function verbOf({ kind, note, before, after }: OperatorLogEntry): string {
+  if (kind === 'channel' && /^(a )?test /.test(note ?? '')) return 'tested'
   return before === null ? 'created' : after === null ? 'deleted' : 'changed'
 }
 

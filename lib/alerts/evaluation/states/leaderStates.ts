@@ -1,3 +1,5 @@
+import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
+import { formatCount, plural } from '@/lib/format/units'
 import type { LeaderChangeInput } from '@/lib/store'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
@@ -44,18 +46,39 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
         const inferred = inferLeaderChanges(view).filter(
           ({ atMs }) => within(atMs) && !recorded.some((one) => one.atMs === atMs),
         )
-        const found = [...recorded, ...inferred].filter((change) => counts(change, view))
-        return [{ labels: {}, value: found.length, ...detailsOf(found) }]
+        const all = [...recorded, ...inferred]
+        const found = all.filter((change) => counts(change, view))
+        return [{ labels: {}, value: found.length, ...detailsOf(found, all.length) }]
       }
     },
   }
 }
 
-function detailsOf(found: readonly LeaderChangeInput[]): Pick<Measured, 'details'> {
+/** A change of unknown type counts, but the texts call it unknown, as Members does. */
+function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Measured, 'details'> {
   const newest = found.at(-1)
   if (newest === undefined) return {}
   const { term, fromName, toName } = newest
-  return { details: { ...(term > 0n ? { term: String(term) } : {}), from: fromName ?? 'unknown', to: toName } }
+  const types = (['unplanned', 'unknown', 'planned'] as const).flatMap((type) => {
+    const count = found.filter((change) => classificationOf(change) === type).length
+    return count === 0 ? [] : [`${formatCount(count)} ${type}`]
+  })
+  const changes = found.every((change) => classificationOf(change) === 'unplanned')
+    ? plural(found.length, 'unplanned leader change')
+    : `${plural(found.length, 'leader change')} (${types.join(', ')})`
+  return {
+    details: {
+      ...(term > 0n ? { term: String(term) } : {}),
+      from: fromName ?? 'unknown',
+      to: toName,
+      changes,
+      latest:
+        classificationOf(newest) === 'unknown'
+          ? 'leader change (type unknown)'
+          : `${classificationOf(newest)} leader change`,
+      ...(total > found.length && { excluded: `, ${formatCount(total - found.length)} more not counted` }),
+    },
+  }
 }
 
 export function isExplained(change: LeaderChangeInput, view: StateView): boolean {

@@ -55,7 +55,7 @@ it('logs every change with its user, old state and new state, but no secrets', a
     'made silence night',
     'gone silence night',
     'made channel office',
-    'changed channel office a test message was sent',
+    'changed channel office test succeeded',
     'gone channel office',
     'made retention prod',
     'made user bob a new password',

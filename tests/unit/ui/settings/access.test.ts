@@ -65,6 +65,7 @@ describe('operator log entry', () => {
       note: 'a new password',
     })
     expect(verbOf(changed)).toBe('changed')
+    expect(verbOf({ ...changed, kind: 'channel', note: 'test failed' })).toBe('tested')
     expect(changedFields(changed)).toEqual([{ field: 'role', from: 'viewer', to: 'admin' }])
     expect(summarizeEntry(changed)).toBe('role viewer → admin; a new password')
   })
