@@ -17,8 +17,8 @@ const suite = (name: string, options: TestUserConfig) => ({
   },
 })
 
-/** These suites are bound by CPU. A worker keeps its modules, because loading them takes longer than most files run. */
-const inProcess = { maxWorkers: '100%', isolate: false, sequence: { groupOrder: 1 } }
+/** These suites are bound by CPU. */
+const inProcess = { maxWorkers: '100%', sequence: { groupOrder: 1 } }
 /** These suites often wait for other processes, so they use one worker more than two cores. */
 const withProcesses = { maxWorkers: 3, sequence: { groupOrder: 2 } }
 
@@ -33,11 +33,13 @@ class PostgresqlFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     tags: requirementTags(),
+    // A worker keeps its modules, because loading them takes longer than many files run.
+    isolate: false,
     sequence: { sequencer: PostgresqlFirst },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // tsx is not used, because it redefines the name of every closure, which costs a fifth of the CPU time.
-    execArgv: ['--import', '@oxc-node/core/register'],
+    execArgv: ['--import', new URL('tests/support/typeScriptLoader.mjs', import.meta.url).href],
     // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
     testTimeout: 300_000,
     hookTimeout: 300_000,
@@ -46,7 +48,7 @@ export default defineConfig({
       suite('unit', inProcess),
       suite('simulation', inProcess),
       suite('postgresql', withProcesses),
-      suite('integration', { ...withProcesses, isolate: false }),
+      suite('integration', withProcesses),
       suite('e2e', withProcesses),
       suite('acceptance', isLongRun ? { fileParallelism: false } : withProcesses),
     ],

@@ -1,0 +1,4 @@
+import { isMainThread } from 'node:worker_threads'
+
+// A worker thread inherits `--import`. The product's threads run the built bundle, so the loader would only slow them down.
+if (isMainThread) await import('@oxc-node/core/register')
