@@ -3,7 +3,7 @@ import { systemClock } from '../../lib/core/clock'
 import { openWriter } from '../../lib/store'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 
-/** Makes `freshDatabase` return PostgreSQL databases in this test file. */
+/** Makes `emptyDatabase` return PostgreSQL databases in this test file. */
 export function usePostgresql(): void {
   beforeAll(async () => {
     const given = process.env.POSTGRESQL_UNDER_TEST

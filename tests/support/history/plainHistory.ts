@@ -9,6 +9,7 @@ import { createChangeWriter } from '@/lib/collector/ingest/changeWriter'
 import { recordSession } from '@/lib/collector/recording/recorder'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
+import { emptyDatabase } from './emptyDatabase'
 
 export interface PlainEvent {
   readonly revision: number
@@ -49,7 +50,7 @@ export async function recordPlain(events: readonly PlainEvent[], options: Record
   const { profiles, redact, backfilledAtMs, prefixes = ['/registry'] } = options
   const nowMs = options.nowMs ?? backfilledAtMs ?? Date.parse(events.at(-1).at) + 1000
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-plain-'))
-  const databaseUrl = options.databaseUrl ?? `file:${path.join(folder, 'etcdscope.db')}`
+  const databaseUrl = options.databaseUrl ?? (await emptyDatabase(folder))
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const cluster = await writer.ensureCluster('plain', 'etcd', false)
   const ownership = await writer.acquire(cluster, 'test', 60_000, Date.now())

@@ -13,6 +13,7 @@ import { systemClock } from '../../../lib/core/clock'
 import { FailureLog } from '../../../lib/core/failureLog'
 import { openAuditStore, openReader, openWriter } from '../../../lib/store'
 import { createDeriver } from '../../../lib/workloads/deriver'
+import { emptyDatabase } from './emptyDatabase'
 import { readRecording, type SituationRecording } from './situationRecording'
 
 /** Replays a recording of tests/acceptance/situations through the collector into a temporary database. */
@@ -33,7 +34,7 @@ const liveStatus = {
 /** The cluster is named `prod`. Its workloads are derived, and its changes are attributed. */
 export async function openSituations(source: SituationSource, recording = readRecording()) {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-situations-'))
-  const databaseUrl = `file:${join(folder, 'etcdscope.db')}`
+  const databaseUrl = await emptyDatabase(folder)
   const { snapshot } = recording.sources[source === 'apiserver' ? source : 'etcd']
   let nowMs = snapshot?.atMs ?? recording.endMs
   const clock = { ...systemClock, nowMs: () => nowMs }

@@ -14,7 +14,7 @@ import {
   type StoreWriter,
 } from '../../../lib/store'
 import { createDeriver } from '../../../lib/workloads/deriver'
-import { createDatabase } from '../postgresql/postgresServer'
+import { emptyDatabase } from './emptyDatabase'
 import { type RecordedEvent, readRecordedHistory, readRecordedTimeline } from './recordedHistory'
 
 /** A temporary database to which a test appends Kubernetes changes, and from which it derives workloads. */
@@ -31,11 +31,7 @@ export interface WorkloadDatabase {
 
 export async function openWorkloadDatabase(): Promise<WorkloadDatabase> {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-workloads-'))
-  const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
-  const databaseUrl =
-    server === undefined
-      ? `file:${join(folder, 'record.db')}`
-      : await createDatabase(server, process.env.ETCDSCOPE_TEST_TEMPLATE)
+  const databaseUrl = await emptyDatabase(folder)
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   const cluster = await writer.ensureCluster('prod', 'etcd', false)

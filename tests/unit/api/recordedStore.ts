@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@/lib/core/clock'
 import { type ChangeInput, openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
-import { createDatabase } from '../../support/postgresql/postgresServer'
+import { emptyDatabase } from '../../support/history/emptyDatabase'
 
 /** Opens a new database: PostgreSQL after `usePostgresql`, and a SQLite file otherwise. */
 export async function openTemporaryStore(): Promise<{
@@ -13,8 +13,7 @@ export async function openTemporaryStore(): Promise<{
   close: () => Promise<void>
 }> {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-api-'))
-  const { ETCDSCOPE_TEST_POSTGRESQL: server, ETCDSCOPE_TEST_TEMPLATE: template } = process.env
-  const databaseUrl = server ? await createDatabase(server, template) : `file:${join(folder, 'record.db')}`
+  const databaseUrl = await emptyDatabase(folder)
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   return {

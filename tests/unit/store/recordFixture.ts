@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest'
 import { type Clock, systemClock } from '@/lib/core/clock'
 import type { ChangeInput, ClusterRef, Ownership, StoreReader, StoreWriter } from '@/lib/store'
 import { openReader, openWriter } from '@/lib/store'
-import { createDatabase } from '../../support/postgresql/postgresServer'
+import { emptyDatabase } from '../../support/history/emptyDatabase'
 
 /** A temporary database with one leased cluster. It is deleted when the test ends. */
 export interface TestRecord {
@@ -25,13 +25,8 @@ export function temporaryFolder(): string {
   return folder
 }
 
-/** An empty database for this run's engine: a SQLite file, or a database on the tests' PostgreSQL server. */
-export async function freshDatabase(): Promise<string> {
-  const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
-  return server === undefined
-    ? `file:${join(temporaryFolder(), 'record.db')}`
-    : createDatabase(server, process.env.ETCDSCOPE_TEST_TEMPLATE)
-}
+/** An empty database that is deleted when the test ends. */
+export const freshDatabase = (): Promise<string> => emptyDatabase(temporaryFolder())
 
 export async function testRecord(clock: Clock = systemClock): Promise<TestRecord> {
   const databaseUrl = await freshDatabase()

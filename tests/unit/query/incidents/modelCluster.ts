@@ -4,6 +4,7 @@ import path from 'node:path'
 import { systemClock } from '@/lib/core/clock'
 import { type Signal, signals } from '@/lib/query/incidents/timeline/signals'
 import { openReader, openWriter, type SampleInput, type StoreReader } from '@/lib/store'
+import { emptyDatabase } from '../../../support/history/emptyDatabase'
 
 /** Builds the metrics of a three-member cluster for faults that have no recording. m0 leads. Times are in seconds. */
 
@@ -73,7 +74,7 @@ function scrapeOf(model: Model, seconds: number, spanMs: number): SampleInput[] 
 
 export async function openIncidentDatabase() {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-incidents-'))
-  const options = { databaseUrl: `file:${path.join(folder, 'etcdscope.db')}`, clock: systemClock }
+  const options = { databaseUrl: await emptyDatabase(folder), clock: systemClock }
   const writer = await openWriter(options)
   const reader: StoreReader = await openReader(options)
   let count = 0

@@ -119,7 +119,9 @@ describe('keys that exceed the size of an index entry', () => {
 
   it('copies them to a SQLite file and back', async () => {
     const { cluster, databaseUrl } = await recorded()
-    const [file, copy] = [`file:${temporaryFolder()}/copy.db`, await freshDatabase()]
+    const newFile = () => `file:${temporaryFolder()}/copy.db`
+    // A SQLite destination must not exist yet.
+    const [file, copy] = [newFile(), databaseUrl.startsWith('file:') ? newFile() : await freshDatabase()]
     await copyDatabase({ databaseUrl, to: file })
     await copyDatabase({ databaseUrl: file, to: copy })
     const reader = await openReader({ databaseUrl: copy })
