@@ -17,7 +17,7 @@ import { openReader } from '@/lib/store'
 import { packagesOf } from '../../scripts/lockedPackages.mjs'
 import { buildImage, runImage } from '../support/deploy/containerImage'
 import { startEtcd } from '../support/etcd/etcdServer'
-import { isLongRun } from '../support/longRun'
+import { isLongRun, report } from '../support/longRun'
 import { freePorts } from '../support/network/freePorts'
 import { processTable } from '../support/processes/processTable'
 import { liveCluster, type StartedProgram, type StartOptions, startProgram } from '../support/product/startedProgram'
@@ -54,7 +54,7 @@ async function start(
 ): Promise<StartedProgram> {
   const program = await startProgram(command, { newcomer, ...options })
   started.push(program)
-  process.stderr.write(`${command.join(' ')}: the first page after ${Math.round(program.readyMs)} ms\n`)
+  report(`${command.join(' ')}: the first page after ${Math.round(program.readyMs)} ms`)
   return program
 }
 

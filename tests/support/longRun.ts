@@ -3,3 +3,10 @@ export const isLongRun = process.env.ETCDSCOPE_TEST_LONG === '1'
 
 /** Selects the value for `npm test` or for `npm run test:acceptance`. */
 export const byRun = <T>(short: T, long: T): T => (isLongRun ? long : short)
+
+/** Prints progress or a report in the long run. `npm test` prints only failures. */
+export function report(text: string): void {
+  if (isLongRun)
+    process.stdout.write(`${text}
+`)
+}

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { byRun } from '../../support/longRun'
+import { byRun, report } from '../../support/longRun'
 import { type Observer, startObserver } from './observer'
 import { hexId, type Node, TestCluster } from './testCluster'
 import { startWriter, type Writer } from './writer'
@@ -62,7 +62,7 @@ export class Driver {
     await operation.run(this)
     await this.settle()
     this.log.push({ operation, fromMs, toMs: Date.now() })
-    process.stdout.write(`${new Date(fromMs).toISOString()} ${this.#current} (${Date.now() - fromMs} ms)\n`)
+    report(`${new Date(fromMs).toISOString()} ${this.#current} (${Date.now() - fromMs} ms)`)
   }
 
   /** Waits until the product shows the current term and members, all healthy, as an operator would. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Change, LeaderChange } from '@/lib/contract'
-import { byRun } from '../../support/longRun'
+import { byRun, report } from '../../support/longRun'
 import { type Driver, timeLimit } from './driver'
 import { type Page, quorumRule } from './observer'
 import { loseQuorum } from './operations'
@@ -41,7 +41,7 @@ export async function score(driver: Driver) {
   const falsePages = pages.filter((page) => !isJustified(page, driver, elections)).map(pageText)
   const failures = { ...driver.failures, falsePages, lostRevisions }
   const accuracy = 1 - wrong.length / pairs.length
-  const report = [
+  const lines = [
     `${driver.log.length} operations in ${Math.round((Date.now() - driver.startedMs) / 1000)} s, ${driver.writer.acknowledged.length} acknowledged writes`,
     `${driver.log.filter(({ operation }) => operation === loseQuorum).length} quorum losses`,
     `${driver.detectionsMs.length} held outages, all detected within ${Math.max(0, ...driver.detectionsMs)} ms`,
@@ -51,7 +51,7 @@ export async function score(driver: Driver) {
     `${pairs.length - wrong.length} of ${pairs.length} leader changes correct (${(accuracy * 100).toFixed(1)} %)`,
     ...wrong.map((one) => `wrong: ${JSON.stringify(one)}`),
   ]
-  process.stdout.write(`${report.join('\n')}\n`)
+  report(lines.join('\n'))
   return {
     accuracy,
     wrong,

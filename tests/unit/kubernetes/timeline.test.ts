@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'
 import { readRecordedHistory, readRecordedTimeline } from '../../support/history/recordedHistory'
+import { report } from '../../support/longRun'
 
 /** The recording comes with a log of each action and its manager. Each description must agree with that log. */
 
@@ -38,7 +39,7 @@ describe('descriptions of the recorded history', () => {
     )
     const right = writes.filter(({ entry, change }) => change.manager === entry.fieldManager)
     const wrong = writes.filter(({ entry, change }) => change.manager !== null && change.manager !== entry.fieldManager)
-    console.log(
+    report(
       `manager: ${right.length} of ${writes.length} right, ${wrong.length} wrong, the rest not identified by managedFields`,
     )
     expect(right.length / writes.length).toBeGreaterThanOrEqual(0.97)
