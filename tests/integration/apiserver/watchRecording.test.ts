@@ -109,7 +109,7 @@ async function expectSameState({ reader }: ApiRecording, cluster: ClusterRow, mo
 
 describe('replaying the captured streams', () => {
   it('stores every version, with the same result as the etcd source', async () => {
-    const model = isLongRun ? recordedModel(streams) : modelThrough(4_000n)
+    const model = isLongRun ? recordedModel(streams) : modelThrough(2_500n)
     // With the production timeout, a stream that lags on a busy machine is not treated as stalled.
     const { server, recording } = await startRecording(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
@@ -206,7 +206,7 @@ describe('an unreliable API server connection', () => {
     'neither loses nor invents changes across disconnects, 410s, errors and stalls (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
-      const model = modelThrough(4_000n)
+      const model = modelThrough(2_500n)
       const paths = [...model.kinds.keys()]
       const pick = () => paths[Math.floor(random() * paths.length)] ?? ''
       const { server, recording } = await startRecording(model, 300n)

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { residentMiB } from '../../bench/measure'
 import { type Fleet, startFleet } from '../../support/collector/fleet'
 import { recordedCluster } from '../../support/history/readHistory'
+import { byRun, isLongRun } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** Tests collectors of one cluster on PostgreSQL with a slow server, clock skew and a pause inside a transaction. */
@@ -19,6 +20,7 @@ beforeAll(async () => {
   fleet = await startFleet(['one'])
   sql = postgres(fleet.databaseUrl, { max: 2, onnotice: () => undefined })
   client = new Etcd3({ hosts: [...(fleet.clusters.get('one')?.endpoints ?? [])] })
+  await until('the first collector to own the cluster', async () => (await token()) !== undefined)
   await fleet.waitForHeads()
 })
 afterAll(async () => {
@@ -29,20 +31,23 @@ afterAll(async () => {
 
 const token = async () => (await sql`SELECT token FROM lease`)[0]?.token
 
-it('applies backpressure to etcd instead of buffering when the database is slow', async () => {
-  const [{ pid = 0 } = {}] = fleet.collectors
-  await sql.unsafe(`CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
+// Writing 400 MiB is slow. In the short run, inbox.test.ts and watchFailover.test.ts check the limits of the buffers.
+if (isLongRun) {
+  it('applies backpressure to etcd instead of buffering when the database is slow', async () => {
+    const [{ pid = 0 } = {}] = fleet.collectors
+    await sql.unsafe(`CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
     CREATE TRIGGER slowly AFTER INSERT ON change EXECUTE FUNCTION slowly()`)
-  const [beforeMiB, writtenMiB] = [residentMiB(pid), 400]
-  let peakMiB = 0
-  for (let i = 0; i < writtenMiB; i++) {
-    await client.put('large').value(Buffer.alloc(1024 ** 2, i))
-    peakMiB = Math.max(peakMiB, residentMiB(pid))
-  }
-  await sql`DROP TRIGGER slowly ON change`
-  expect(peakMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
-  await fleet.waitForHeads()
-})
+    const [beforeMiB, writtenMiB] = [residentMiB(pid), 400]
+    let peakMiB = 0
+    for (let i = 0; i < writtenMiB; i++) {
+      await client.put('large').value(Buffer.alloc(1024 ** 2, i))
+      peakMiB = Math.max(peakMiB, residentMiB(pid))
+    }
+    await sql`DROP TRIGGER slowly ON change`
+    expect(peakMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
+    await fleet.waitForHeads()
+  })
+}
 
 it("keeps the current owner when another collector's clock is an hour ahead", async () => {
   const before = await token()
@@ -76,6 +81,6 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   expect(await token()).toBe(taken)
   const cluster = await recordedCluster(fleet.reader, 'one')
   expect(cluster.gaps).toEqual([])
-  expect((await sql`SELECT count(*)::INT AS changes FROM change`)[0]).toEqual({ changes: 402 })
+  expect((await sql`SELECT count(*)::INT AS changes FROM change`)[0]).toEqual({ changes: byRun(2, 402) })
   expect((await fleet.reader.verify(cluster)).firstBad).toBeNull()
 })

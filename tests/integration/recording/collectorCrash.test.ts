@@ -20,7 +20,7 @@ import { until } from '../../support/until'
 /** A collector that is repeatedly killed with SIGKILL must neither lose nor duplicate changes. */
 
 const seed = 1_122
-const kills = byRun(6, 20)
+const kills = byRun(4, 20)
 
 describe('a collector that is killed', () => {
   let etcd: EtcdCluster

@@ -196,7 +196,7 @@ describe('excluded keys', () => {
 
 describe('a ServiceAccount limited to namespaces', { tags: ['kubernetes'] }, () => {
   it('records those namespaces', async ({ onTestFinished }) => {
-    const plane = await startControlPlane()
+    const plane = await startControlPlane({ withControllers: false })
     onTestFinished(() => plane.stop())
     const harness = await createCollectorHarness({ endpoints: [] })
     onTestFinished(() => harness.dispose())

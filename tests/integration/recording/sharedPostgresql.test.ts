@@ -19,6 +19,7 @@ import { startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { recordedCluster, recordedEvents } from '../../support/history/readHistory'
+import { byRun } from '../../support/longRun'
 import { startSwitchedProxy } from '../../support/network/switchedProxy'
 import { createDatabase, startPostgres } from '../../support/postgresql/postgresServer'
 import { until } from '../../support/until'
@@ -184,7 +185,8 @@ describe('collectors that share one PostgreSQL database', () => {
 describe('failover to a standby that lacks the latest transactions', () => {
   it.each([
     ['a proxy that points to the primary', false],
-    ['a URL with both hosts', true],
+    // In the short run, tests/postgresql/simulation.test.ts covers a URL with both hosts.
+    ...byRun([], [['a URL with both hosts', true]]),
   ])('records the lost revisions again, using %s', async (_, hasBothHosts) => {
     const server = await startPostgres()
     onTestFinished(() => server.dispose())

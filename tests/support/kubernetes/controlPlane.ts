@@ -32,20 +32,21 @@ export interface KubectlResult {
 const token = 'token-of-the-test-administrator'
 
 export interface ControlPlaneOptions {
+  /** An etcd snapshot to restore. */
   readonly snapshot?: string
+  /** Each name becomes an administrator with the token `token-of-NAME`. */
   readonly users?: readonly string[]
   /** Additional flags for the first start of the API server. */
   readonly apiserverFlags?: readonly string[]
+  /** Whether to run the controller manager. It runs by default, unless there is a `snapshot`, whose objects it would change. */
+  readonly withControllers?: boolean
   /** Also runs the scheduler, and gives each component and controller its own user, as kubeadm does. */
   readonly withScheduler?: boolean
 }
 
 const components = ['system:kube-controller-manager', 'system:kube-scheduler']
 
-/**
- * Starts a control plane. If the etcd snapshot `snapshot` is given, it is restored and the controllers stay off,
- * because they would change its objects. Each name in `users` becomes an administrator with the token `token-of-NAME`.
- */
+/** Starts a control plane. */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const binaries = {
     apiserver: program('kube-apiserver'),
@@ -161,8 +162,8 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   }
   try {
     await startApiserver(options.apiserverFlags ?? [])
-    if (options.snapshot !== undefined) return plane
-    const { withScheduler = false } = options
+    const { withControllers = options.snapshot === undefined, withScheduler = false } = options
+    if (!withControllers) return plane
     const kubeconfigFor = async (name: string) => {
       await writeFile(file(`${name}.kubeconfig`), kubeconfigOf(address, certificates.caFile, `token-of-system:${name}`))
       return file(`${name}.kubeconfig`)
