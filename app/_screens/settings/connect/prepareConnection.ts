@@ -2,12 +2,15 @@ import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 
 /** Summarizes a connection test. `works` is true if at least one endpoint passed. */
 
-export function summarizeConnectionTest({ endpoints }: ConnectionResponse): {
+export function summarizeConnectionTest({ endpoints, prometheus }: ConnectionResponse): {
   readonly works: boolean
   readonly sentence: string
 } {
   const failed = endpoints.filter(({ steps }) => steps.some(({ outcome }) => outcome === 'failed'))
   const works = failed.length < endpoints.length
+  if (failed.length === 0 && prometheus?.steps.some(({ outcome }) => outcome === 'failed')) {
+    return { works, sentence: 'This cluster can be recorded, but Prometheus does not pass the test.' }
+  }
   if (failed.length === 0) return { works, sentence: 'All checks passed. This cluster can be recorded.' }
   if (!works) return { works, sentence: 'This cluster cannot be recorded yet. Fix the step that failed.' }
   const members = failed.length === 1 ? 'one endpoint does' : `${failed.length} endpoints do`
