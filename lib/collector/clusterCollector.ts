@@ -17,6 +17,7 @@ import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
+import type { NamedMetrics } from './members/metrics/namedMetrics'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
 import type { PrometheusSource, StartPrometheus } from './prometheusSource'
 import { scopedSource } from './recording/scopedSource'
@@ -44,6 +45,7 @@ export interface CollectorContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly shares: Shares
+  readonly namedMetrics: () => NamedMetrics
   readonly startPrometheus?: StartPrometheus | undefined
   /** The cluster's failure log. It outlives restarts of the collection. */
   readonly failureLog: FailureLog
@@ -106,6 +108,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     api ??
     startMembers({
       ...{ settings, cluster, writer, clock, log, failureLog, membership },
+      namedMetrics: context.namedMetrics,
       onView: () => {
         if (snapshot.hasChanged()) periodicWrites.now()
       },

@@ -13,6 +13,7 @@ import { deriveUnwatched } from './deriveUnwatched'
 import { createIngest, type Ingest } from './ingest/ingest'
 import { clusterListOf, createLifecycle } from './lifecycle'
 import { superviseLogs } from './logs/superviseLogs'
+import { followNamedMetrics } from './members/metrics/namedMetrics'
 import type { StartPrometheus } from './prometheusSource'
 import { recordingFailed } from './recording/superviseRecording'
 import { superviseRetention } from './retention'
@@ -63,7 +64,8 @@ export function startCollector(options: CollectorOptions): Collector {
   const abort = new AbortController()
   const { signal } = abort
   const owner = ownerName()
-  const shared = { writer, ingest, owner, clock, log, signal, startPrometheus: options.startPrometheus }
+  const namedMetrics = followNamedMetrics(writer, clock)
+  const shared = { namedMetrics, writer, ingest, owner, clock, log, signal, startPrometheus: options.startPrometheus }
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
   /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */

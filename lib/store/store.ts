@@ -214,6 +214,8 @@ export interface StoreWriter
     samples: readonly SampleInput[],
     shouldNotify?: boolean,
   ): Promise<void>
+  /** The stored alert rules, not validated. They name additional metrics to collect. */
+  ruleDocuments(): Promise<unknown[]>
   /** The document of the last snapshot, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
   writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>

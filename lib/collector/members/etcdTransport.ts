@@ -14,6 +14,7 @@ import {
 import { connectionEnd } from '../../etcd/connection/connectionEnd'
 import type { MemberHeader, MemberSource, MemberStatus, MemberTransport, ScrapedFamily } from './memberTransport'
 import { clockOffset } from './metrics/derivedSeries'
+import { noNamedMetrics } from './metrics/namedMetrics'
 import { sparseFamilies, wantedFamilies } from './metrics/wantedMetrics'
 import { vitalFamilies } from './polling/vitals'
 
@@ -29,17 +30,23 @@ const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UN
 /** The metric families to parse: those that are stored, and those that show a member's current role (`Vitals`). */
 const scrapedFamilies: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
 
-export function etcdTransport(settings: ClusterSettings, clock: Clock): MemberTransport {
+export function etcdTransport(
+  settings: ClusterSettings,
+  clock: Clock,
+  namedMetrics = () => noNamedMetrics,
+): MemberTransport {
   return {
     connect: (endpoint) => new EtcdMemberSource(endpoint, settings, clock),
     connectionEnd: (endpoint, signal) => connectionEnd(endpoint, settings.tls, signal),
     version: (baseUrl, signal) => readServerVersion(baseUrl, settings.tls, signal),
     async scrape(baseUrl, signal) {
+      const named = namedMetrics().families
+      const wanted = named.size === 0 ? scrapedFamilies : new Set([...scrapedFamilies, ...named.keys()])
       const sentMs = clock.nowMs()
       const offset: ScrapedFamily[] = []
       const families = await scrapeMetrics(baseUrl, settings.tls, {
         ...{ signal, clock, deadlineMs: scrapeDeadlineMs },
-        ...{ wanted: scrapedFamilies, sparse: sparseFamilies },
+        ...{ wanted, sparse: sparseFamilies },
         onDate: (dateMs) => offset.push(clockOffset(dateMs, sentMs, clock.nowMs())),
       })
       return [...families, ...offset]

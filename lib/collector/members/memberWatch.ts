@@ -23,6 +23,7 @@ import type { MemberTransport } from './memberTransport'
 import { clusterSamples } from './metrics/clusterSamples'
 import { createHealthChangeDetector } from './metrics/healthChangeDetector'
 import { MetricsScraper } from './metrics/metricsScraper'
+import { type NamedMetrics, noNamedMetrics } from './metrics/namedMetrics'
 import { quorumSamples } from './metrics/quorumSamples'
 import { stallSample, statusSamples } from './metrics/statusSamples'
 import { degradationOf } from './polling/degradation'
@@ -61,6 +62,7 @@ export interface MemberWatchOptions {
   /** The cluster's failure log. Defaults to a new one. */
   readonly failureLog?: FailureLog
   readonly membership?: Membership
+  readonly namedMetrics?: () => NamedMetrics
   readonly onView: (view: MembersView) => void
   /** Called when samples are stored, so that other pending writes can share the commit. */
   readonly onWrite?: () => void
@@ -94,7 +96,7 @@ export interface MemberWatch {
 const maxPendingSamples = 120
 
 export function startMembers(options: MemberWatchOptions): MemberWatch {
-  const { settings, cluster, writer, clock, onView, membership } = options
+  const { settings, cluster, writer, clock, onView, membership, namedMetrics = () => noNamedMetrics } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
   const failureLog = options.failureLog ?? new FailureLog(log)
   const stallDetector = new StallDetector(clock)
@@ -106,7 +108,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     stallCount: () => stallDetector.stallCount(),
     stalledMs: () => stallDetector.stalledMs(),
   }
-  const transport = options.transport ?? etcdTransport(settings, clock)
+  const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics)
   const routes = new MemberRoutes(settings.endpoints, transport)
   const pausedAfterMs = Math.max(pausedAfterMinMs, settings.statusIntervalMs * pausedAfterIntervals)
   const recorder = new MemberRecorder(cluster, writer, pausedAfterMs, failureLog)
@@ -302,7 +304,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   async function scrapeOnce(result: PollResult): Promise<void> {
     await failureLog.run('failed to scrape metrics', async () => {
       const members = result.observed.members.filter((m) => m.name !== '' && !m.isForeign)
-      const scraped = await scraper.scrapeAll(members, signal)
+      const scraped = await scraper.scrapeAll(members, signal, namedMetrics())
       store([...samplesOf(latest ?? result), ...readProbes.takeSamples(members), ...scraped])
     })
   }

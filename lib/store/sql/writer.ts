@@ -296,6 +296,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     writeSamples: (cluster, atMs, scraped, shouldNotify) =>
       writeStatus(() => samples.write(cluster.id, atMs, scraped, shouldNotify), cluster),
     ...createMetricImporter({ statements, samples, upkeep: maintenance, counters, write }),
+    ruleDocuments: async () => statements.select(json('document')).from('alert_rule ORDER BY id').all(),
     snapshotDocument: async (cluster) =>
       statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,
     writeSnapshot: (cluster, snapshot) => writeStatus(() => writeSnapshot(cluster, snapshot), cluster),

@@ -79,7 +79,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
   ],
   status: [
     'cursor', 'observeMembers', 'recordLeaderChange', 'newestLeader', 'writeSamples', 'writeSnapshot',
-    'snapshotDocument',
+    'snapshotDocument', 'ruleDocuments',
   ],
   cluster: [
     'acquire', 'release', 'nameEpoch', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',

@@ -1,7 +1,9 @@
+import { totalSuffix } from '../../../promql/exposedMetrics'
 import { type MemberAlarm, scrapedAlarms } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
 import { derivedSeries } from './derivedSeries'
+import { noNamedMetrics } from './namedMetrics'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
 import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
 
@@ -41,6 +43,7 @@ export function memberScrape(
   member: ScrapedMember,
   names: ReadonlyMap<string, string>,
   atMs: number,
+  named = noNamedMetrics,
 ): MemberScrape {
   const series = new Map<string, ScrapedSeries>()
   for (const derived of derivedSeries(families)) {
@@ -49,13 +52,21 @@ export function memberScrape(
   }
   let overLimit = 0
   for (const family of families) {
-    const wanted = wantedMetric(family.name)
+    const wanted = wantedMetric(family.name) ?? named.families.get(family.name)
     if (wanted === undefined) continue
     for (const point of family.series) {
       const kept = keep(family.name, wanted, point, member, names)
       if (kept === null) continue
-      if (series.size >= seriesPerMemberLimit) overLimit++
-      else series.set(seriesKey(kept.metric, kept.labels), kept)
+      const total = {
+        metric: kept.metric + totalSuffix,
+        kind: 'gauge' as const,
+        labels: kept.labels,
+        value: kept.value,
+      }
+      for (const one of named.totals.has(kept.metric) ? [kept, total] : [kept]) {
+        if (series.size >= seriesPerMemberLimit) overLimit++
+        else series.set(seriesKey(one.metric, one.labels), one)
+      }
     }
   }
   const quota = singleValue(families, 'etcd_server_quota_backend_bytes')
@@ -92,6 +103,8 @@ function keep(
   if (wanted.sparse === true && point.value === 0) return null
   if (wanted.streamsOnly === true && point.labels.grpc_type === 'unary') return null
   if (wanted.kind === 'histogram' && point.histogram === undefined) return null
+  // This summary's count is parsed as one more series.
+  if (metric === 'go_gc_duration_seconds' && point.labels.quantile === undefined) return null
   return {
     metric,
     kind: wanted.kind,
@@ -99,6 +112,7 @@ function keep(
     value: point.value,
     ...(wanted.kind === 'histogram' && point.histogram !== undefined ? { histogram: point.histogram } : {}),
     ...(wanted.zeroIsUnset === true ? { zeroIsUnset: true } : {}),
+    ...(wantedMetric(metric) === undefined ? { isOnDemand: true } : {}),
   }
 }
 

@@ -7,6 +7,7 @@ import type { MemberTransport, ScrapedFamily } from '../memberTransport'
 import { restartWindowMs } from '../polling/degradation'
 import { samplesBetween } from './counterRates'
 import { type MemberScrape, memberScrape, type ScrapedMember, scrapedMemberId } from './memberScrape'
+import { noNamedMetrics } from './namedMetrics'
 import type { Scrape } from './scrape'
 
 /** Scrapes all members concurrently, and computes samples from each member's previous and current scrape. */
@@ -98,7 +99,11 @@ export class MetricsScraper {
     this.#retainOnly([])
   }
 
-  async scrapeAll(members: readonly ScrapeTarget[], signal: AbortSignal): Promise<SampleInput[]> {
+  async scrapeAll(
+    members: readonly ScrapeTarget[],
+    signal: AbortSignal,
+    named = noNamedMetrics,
+  ): Promise<SampleInput[]> {
     const names = new Map(members.map((m) => [m.id, m.name]))
     const targets =
       this.#metricsUrls.length > 0
@@ -116,7 +121,7 @@ export class MetricsScraper {
           return []
         }
         this.#logged.delete(`${url}/metrics`)
-        return this.#samplesOf(memberScrape(families, source, names, atMs), source)
+        return this.#samplesOf(memberScrape(families, source, names, atMs, named), source)
       }),
     )
     this.#retainOnly(members)

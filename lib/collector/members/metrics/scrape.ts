@@ -23,6 +23,8 @@ export interface ScrapedSeries {
   readonly histogram?: ScrapedHistogram
   /** The series is an index that is 0 until it is first set after a start. No increase is computed from 0. */
   readonly zeroIsUnset?: boolean
+  /** The metric is only collected while a rule names it. */
+  readonly isOnDemand?: boolean
 }
 
 export interface Scrape {

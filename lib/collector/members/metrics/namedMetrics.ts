@@ -1,0 +1,49 @@
+import type { Clock } from '../../../core/clock'
+import { metricKind, totalSuffix } from '../../../promql/exposedMetrics'
+import { metricsNamedBy } from '../../../promql/namedMetrics'
+import type { StoreWriter } from '../../../store'
+import { type WantedMetric, wantedMetric } from './wantedMetrics'
+
+/** The metrics that are collected only because an alert rule reads them. */
+export interface NamedMetrics {
+  /** The families to parse, and how each is stored. */
+  readonly families: ReadonlyMap<string, WantedMetric>
+  /** The counters whose totals are stored. */
+  readonly totals: ReadonlySet<string>
+}
+
+export const noNamedMetrics: NamedMetrics = { families: new Map(), totals: new Set() }
+
+export function namedMetricsOf(rules: readonly unknown[]): NamedMetrics {
+  const families = new Map<string, WantedMetric>()
+  const totals = new Set<string>()
+  for (const name of metricsNamedBy(rules)) {
+    const family = name.replace(totalSuffix, '')
+    const kind = metricKind(family)
+    if (family !== name) totals.add(family)
+    if (kind !== undefined && wantedMetric(family) === undefined) families.set(family, { kind })
+  }
+  return { families, totals }
+}
+
+const refreshMs = 10_000
+
+/** Returns a getter that never waits for the database. It reloads the rules in the background when they are due. */
+export function followNamedMetrics(writer: Pick<StoreWriter, 'ruleDocuments'>, clock: Clock): () => NamedMetrics {
+  let named = noNamedMetrics
+  let documents = ''
+  let readMs = Number.NEGATIVE_INFINITY
+  async function reload(): Promise<void> {
+    const rules = await writer.ruleDocuments()
+    const text = JSON.stringify(rules)
+    if (text !== documents) [named, documents] = [namedMetricsOf(rules), text]
+  }
+  return () => {
+    if (Math.abs(clock.nowMs() - readMs) >= refreshMs) {
+      readMs = clock.nowMs()
+      // A database failure is reported by the writes of the same scrape. The previous list stays in effect.
+      reload().catch(() => undefined)
+    }
+    return named
+  }
+}
