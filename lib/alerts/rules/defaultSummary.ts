@@ -8,7 +8,12 @@ import { valueText } from './template'
 export function defaultSummary(
   { name, measure, comparison }: AlertRuleInput,
   cluster: string,
-  { value, threshold, labels }: Pick<AlertState, 'value' | 'threshold' | 'labels'>,
+  {
+    value,
+    threshold,
+    labels,
+    details,
+  }: Pick<AlertState, 'value' | 'threshold' | 'labels'> & Partial<Pick<AlertState, 'details'>>,
   unit: string,
 ): string {
   const series = Object.entries(labels)
@@ -24,8 +29,12 @@ export function defaultSummary(
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
   const event = countedEvent(measure)
+  // The details say how many of the leader changes have an unknown type.
+  const changes = event === 'unplanned leader change' ? details?.changes : undefined
   const finding =
-    event === null ? `${name}: ${valueText(value, unit)}` : `${plural(value, event)} in the last ${windowText(measure)}`
+    event === null
+      ? `${name}: ${valueText(value, unit)}`
+      : `${changes ?? plural(value, event)} in the last ${windowText(measure)}`
   // The rule's name is included, because nothing else identifies the keys that were counted.
   const subject = measure.kind === 'changes' ? `${name}: ` : ''
   const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`

@@ -7,6 +7,9 @@ import { formatMetric, formatRoundedDuration } from '../../format/units'
  */
 const placeholder = /\{\{\s*\$?([A-Za-z_][A-Za-z0-9_]*)(?:\.([A-Za-z_][A-Za-z0-9_]*))?\s*\}\}/g
 
+/** `{{ value }} member(s)` becomes "1 member" or "2 members". */
+const countedNoun = /(\{\{\s*value\s*\}\} [A-Za-z]+)\(s\)/g
+
 /** The output is truncated, because many placeholders for one long value could otherwise produce any size. */
 const maxOutputLength = 32_000
 
@@ -18,7 +21,8 @@ export interface TemplateValues {
 
 /** Substitutes the placeholders. An unknown one is left unchanged, so that the mistake is visible. */
 export function fillTemplate(text: string, { plain, labels }: TemplateValues): string {
-  const filled = text.replace(placeholder, (match, name: string, part: string | undefined) => {
+  const inflected = text.replace(countedNoun, plain.value === '1' ? '$1' : '$1s')
+  const filled = inflected.replace(placeholder, (match, name: string, part: string | undefined) => {
     if (part === undefined) return own(plain, name) ?? match
     return name === 'labels' ? (own(labels, part) ?? '') : match
   })

@@ -62,7 +62,8 @@ const columns: readonly Column<Alert>[] = [
   { head: 'SUMMARY', text: ({ summary }) => summary, minWidth: 20 },
 ]
 
-function formatState({ state, silencedBy, acknowledged }: Alert): string {
+function formatState({ state, silencedBy, supersededBy, acknowledged }: Alert): string {
   if (silencedBy !== null && state !== 'resolved') return 'silenced'
+  if (supersededBy !== null && state === 'firing') return 'superseded'
   return acknowledged !== null && state === 'firing' ? 'acknowledged' : state
 }

@@ -11,6 +11,7 @@ import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
+import { firstItems } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import type { Source } from '../source/source'
@@ -42,10 +43,12 @@ interface ClusterStatus {
 }
 
 export async function readClusterStatus(source: Source, cluster: Cluster): Promise<ClusterStatus> {
+  const alertsIn = (state: 'firing' | 'pending') =>
+    firstItems((page) => source.request('alerts', { ...page, cluster: cluster.name, state }), Number.POSITIVE_INFINITY)
   const [members, alerts, pending, recent] = [
     await source.request('members', { cluster: cluster.name }).catch(emptyIfDenied),
-    await source.request('alerts', { cluster: cluster.name, state: 'firing' }),
-    await source.request('alerts', { cluster: cluster.name, state: 'pending' }),
+    await alertsIn('firing'),
+    await alertsIn('pending'),
     await source.request('incidents', { cluster: cluster.name, from: '-1m', to: 'now' }).catch(emptyIfUnsupported),
   ]
   const firing = unsuppressed(alerts.items)

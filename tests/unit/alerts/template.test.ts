@@ -18,6 +18,13 @@ describe('a template', () => {
     expect(fillTemplate(text, values)).toBe(filled)
   })
 
+  it.each([
+    ['1', '1 member down'],
+    ['2', '2 members down'],
+  ])('makes a noun agree with the value %s', (value, filled) => {
+    expect(fillTemplate('{{ value }} member(s) down', { plain: { value }, labels: {} })).toBe(filled)
+  })
+
   it('truncates its output', () => {
     const long = fillTemplate('{{ labels.a }}'.repeat(1_000), { plain: {}, labels: { a: 'x'.repeat(1_000) } })
     expect(long.length).toBeLessThan(33_000)
