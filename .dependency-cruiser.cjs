@@ -58,7 +58,20 @@ const may = {
   ],
   alerts: ['core', 'config', 'contract', 'kubernetes', 'applications', 'store', 'access', 'query', 'live', 'format'],
   simulation: ['core', 'etcd'],
-  demo: ['core', 'config', 'etcd', 'kubernetes', 'simulation'],
+  demo: [
+    'core',
+    'config',
+    'contract',
+    'etcd',
+    'kubernetes',
+    'applications',
+    'store',
+    'audit',
+    'logs',
+    'collector',
+    'alerts',
+    'simulation',
+  ],
 }
 const layers = Object.entries(may).map(([layer, allowed]) => ({
   name: `${layer}-imports-only-downward`,

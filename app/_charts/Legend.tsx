@@ -1,11 +1,11 @@
 'use client'
 
-import { useMemo } from 'react'
+import { createContext, useContext, useMemo } from 'react'
 import { formatMetric } from '../_client/format'
 import { useUrlList } from '../_client/useUrlState'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
-import { type ChartSeries, readingOf } from './prepareSeries'
+import { type ChartSeries, newestValue, readingOf } from './prepareSeries'
 
 /** Limits a chart to the series in the `only` URL parameter. If none is in this chart, all its series are shown. */
 export function useIsolation<Series extends { readonly id: string }>(series: readonly Series[]) {
@@ -43,9 +43,16 @@ export function Swatch({
   )
 }
 
-/** The value under the cursor, or the newest value if there is no cursor. */
+/** The time of an event whose values legends show instead of the newest ones. */
+export const ReadingTime = createContext<number | null>(null)
+
+/** The value under the cursor. Without a cursor, it is the last value up to the `ReadingTime`, or the newest value. */
 export function useReading(series: ChartSeries): number | null {
-  return readingOf(series, useCursor(), useChartScope().gaps)
+  const cursorMs = useCursor()
+  const eventMs = useContext(ReadingTime)
+  const { gaps } = useChartScope()
+  if (cursorMs !== null || eventMs === null) return readingOf(series, cursorMs, gaps)
+  return newestValue({ ...series, points: series.points.filter(([atMs]) => atMs <= eventMs) })
 }
 
 interface LegendProps {
@@ -83,5 +90,7 @@ export function Legend({ series, unit, box, title }: LegendProps) {
 
 export function Reading({ series, unit }: { series: ChartSeries; unit: string }) {
   const value = useReading(series)
-  return value === null ? <b className="dim">no data</b> : <b>{formatMetric(value, unit)}</b>
+  if (value !== null) return <b>{formatMetric(value, unit)}</b>
+  // A series that is drawn has data, although not at this time.
+  return <b className="dim">{newestValue(series) === null ? 'no data' : '–'}</b>
 }

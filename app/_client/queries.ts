@@ -31,16 +31,19 @@ type QueryToggle = { readonly enabled?: boolean | undefined }
 
 const clustersQuery = queryOptions({
   queryKey: ['state', '*', 'clusters'],
-  queryFn: async ({ signal }) => (await request('clusters', {}, signal)).items,
+  queryFn: ({ signal }) => request('clusters', {}, signal),
+  refetchInterval: ({ state }) => (state.data?.demoStarting ? 300 : false),
   meta: { topics: ['leader', 'changes'], everyMs: SCRAPE_INTERVAL_MS },
 })
-export const useClusters = () => useQuery(clustersQuery)
+const itemsOf = ({ items }: { items: Cluster[] }) => items
+export const useClusters = () => useQuery({ ...clustersQuery, select: itemsOf })
+export const useIsDemoStarting = () => useQuery({ ...clustersQuery, select: (list) => list.demoStarting }).data
 
 /** Selects part of the cluster list, so that the caller re-renders only when that part changes. */
 export const useClustersSelector = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
-  useQuery({ ...clustersQuery, select: pick }).data
+  useQuery({ ...clustersQuery, select: ({ items }) => pick(items) }).data
 
-const onlyName = (clusters: readonly Cluster[]) => (clusters.length === 1 ? (clusters[0]?.name ?? null) : null)
+const onlyName = ({ items }: { items: Cluster[] }) => (items.length === 1 ? (items[0]?.name ?? null) : null)
 
 /** The name of the only cluster. Null if there are several or the list failed, and undefined while it loads. */
 export function useOnlyCluster(): string | null | undefined {

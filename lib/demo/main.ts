@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { demoMessage } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
 import { systemClock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
@@ -5,8 +7,8 @@ import { logLine as log, openLog } from '../core/log'
 import { runningDemo, startDemo } from './startDemo'
 
 /**
- * The demo process, bundled to `dist/demo.js`. It reads ETCDSCOPE_DEMO_DIR and the optional ETCDSCOPE_DEMO_SEED, and
- * reports its endpoints over IPC. It stops its members and exits when its parent exits.
+ * The demo process, bundled to `dist/demo.js`. It reads ETCDSCOPE_DEMO_DIR and the optional ETCDSCOPE_DEMO_SEED, receives a
+ * `demoMessage` and reports its endpoints over IPC. It stops its members and exits when its parent exits.
  */
 const abort = new AbortController()
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
@@ -26,12 +28,15 @@ async function main(): Promise<void> {
   const folder = process.env.ETCDSCOPE_DEMO_DIR
   if (folder === undefined)
     throw new ScopeError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR is not set. Set it to the demo data directory.')
-  await waitForOtherDemo(folder)
+  const [message] = process.connected ? await once(process, 'message', { signal: abort.signal }) : [{}]
+  const hasTakenOver = await waitForOtherDemo(folder)
   if (abort.signal.aborted) return
   const requestedSeed = Number(process.env.ETCDSCOPE_DEMO_SEED ?? '')
   const seed =
     Number.isInteger(requestedSeed) && requestedSeed > 0 ? requestedSeed : Math.floor(Math.random() * 1_000_000) + 1
-  const demo = await startDemo({ folder, seed, signal: abort.signal, log, env: process.env })
+  // A collector is already recording a cluster that is taken over.
+  const history = hasTakenOver ? undefined : demoMessage.parse(message).history
+  const demo = await startDemo({ folder, seed, history, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
   log(`  demo      ${etcd} of three members with a sample shop workload (seed ${seed})`)
   report({ type: 'ready', endpoints: demo.endpoints })
@@ -42,12 +47,12 @@ async function main(): Promise<void> {
   await demo.stop()
 }
 
-/** If another demo is running in this folder, uses its cluster and waits to take it over. */
-async function waitForOtherDemo(folder: string): Promise<void> {
+/** If another demo is running in this folder, uses its cluster and waits to take it over. True if it waited. */
+async function waitForOtherDemo(folder: string): Promise<boolean> {
   let hasReported = false
   for (;;) {
     const other = await runningDemo(folder)
-    if (other === null || abort.signal.aborted) return
+    if (other === null || abort.signal.aborted) return hasReported
     if (!hasReported) {
       log(`  demo      already running in process ${other.pid}; using that cluster`)
       report({ type: 'ready', endpoints: other.endpoints })
@@ -61,7 +66,7 @@ main().then(
   () => process.exit(0),
   (error: unknown) => {
     if (!abort.signal.aborted) report({ type: 'failed', message: errorMessage(error), permanent: isPermanent(error) })
-    if (!(error instanceof ScopeError)) console.error(error)
+    if (!(error instanceof ScopeError) && !abort.signal.aborted) console.error(error)
     setImmediate(() => process.exit(1))
   },
 )

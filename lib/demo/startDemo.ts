@@ -1,24 +1,21 @@
+import { once } from 'node:events'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { auditLogIn } from '../config/clusters/demoCluster'
 import { type Clock, systemClock } from '../core/clock'
 import { areFree } from '../core/system/freePorts'
-import { adoptObjects } from './adoptObjects'
 import { type AuditLog, openAuditLog } from './audit/auditLog'
-import { createReaders } from './audit/readers'
-import { requestForWrite } from './audit/requestForWrite'
-import { EventRecorder } from './controllers/eventRecorder'
-import { Timers } from './controllers/timers'
-import type { World } from './controllers/world'
 import { clusterFilePath, endpointsOf, readClusterFile } from './etcd/clusterFile'
 import type { LocalCluster } from './etcd/localCluster'
 import { commandLineOf, isAlive } from './etcd/processes'
 import { startLocalCluster } from './etcd/startLocalCluster'
 import { createEtcdWriter } from './etcdWriter'
-import { ObjectStore } from './kube/objectStore'
-import { keepLease } from './leases'
+import type { HistoryTarget } from './history/recordHistory'
 import { createRandom } from './random'
-import { createApplicationKeys } from './story/applicationKeys'
+import { readObjects } from './readObjects'
 import { type ClusterSchedule, laptopSchedule, runClusterEpisodes } from './story/clusterEpisodes'
-import { createDirector } from './story/director'
+import { setupScript } from './story/script'
+import { createWorkload } from './workload'
 
 export interface Demo {
   readonly isSimulated: boolean
@@ -35,6 +32,8 @@ export interface DemoOptions {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock?: Clock
   readonly schedule?: ClusterSchedule
+  /** If set, the demo starts over with a new cluster, and generates its history into this database. */
+  readonly history?: HistoryTarget | undefined
 }
 
 /** The workload pauses above this many queued writes, which accumulate while the cluster has no leader. */
@@ -54,10 +53,10 @@ export async function runningDemo(folder: string): Promise<{ pid: number; endpoi
   return isOwner ? { pid: owner.pid, endpoints: endpointsOf(content) } : null
 }
 
-/** Starts the cluster and its workload. Resolves when the cluster responds, while seeding continues. */
+/** Starts the cluster and its workload. Resolves when the cluster responds and its history is recorded. */
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { clock = systemClock } = options
-  const cluster = await startLocalCluster({ ...options, clock })
+  const cluster = await startWithHistory({ ...options, clock })
   const shutdown = new AbortController()
   const signal = AbortSignal.any([options.signal, shutdown.signal])
   const audit = openAuditLog(auditLogIn(options.folder), () => clock.nowMs())
@@ -77,41 +76,45 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
   return { isSimulated: cluster.isSimulated, endpoints: cluster.endpoints, stop }
 }
 
+async function startWithHistory(options: DemoOptions & { readonly clock: Clock }): Promise<LocalCluster> {
+  const { history, signal } = options
+  // This file marks a cluster that is only partly filled with its history, and therefore cannot be resumed.
+  const unfinished = join(options.folder, 'unfinished')
+  const starting = startLocalCluster({ ...options, startsOver: history !== undefined || existsSync(unfinished) })
+  if (history === undefined) return starting
+  const marked = starting.then(() => writeFileSync(unfinished, '')).then(() => starting)
+  // The import is lazy, because a resumed demo needs neither the collector nor the database.
+  const recorded = import('./history/recordHistory').then(({ recordHistory }) =>
+    recordHistory(history, marked, options),
+  )
+  try {
+    await Promise.race([Promise.all([marked, recorded]), once(signal, 'abort')])
+    signal.throwIfAborted()
+  } catch (error) {
+    await (await starting).stop()
+    throw error
+  }
+  rmSync(unfinished)
+  return starting
+}
+
 async function runWorkload(
   cluster: LocalCluster,
   audit: AuditLog,
   options: Required<Pick<DemoOptions, 'clock' | 'log' | 'signal' | 'seed'>> & Pick<DemoOptions, 'schedule'>,
 ): Promise<void> {
   const { clock, log, signal, schedule = laptopSchedule } = options
-  const random = createRandom(options.seed)
-  const nowMs = () => clock.nowMs()
+  // The generated history has used the seed itself, and repeating its sequence would repeat names and UIDs.
+  const seed = options.seed + 1
   const writer = createEtcdWriter({ endpoints: cluster.endpoints, clock, signal, log })
-  const objects = new ObjectStore({
-    queue: writer,
-    random,
-    nowMs,
-    // Typical audit policies exclude Lease renewals.
-    onWritten(write, written) {
-      if (write.kind !== 'Lease') audit.add(requestForWrite(write, written))
-    },
-  })
-  const readers = createReaders(audit, objects, nowMs)
-  const timers = new Timers(nowMs)
-  const leases = keepLease({ calls: writer, ttlSeconds: 600, renewMs: 60_000, clock, signal })
-  const events = new EventRecorder({ objects, queue: writer, random, leases, nowMs })
-  const world: World = { objects, random, timers, events, queue: writer, nowMs }
-  const clusterEpisodes = runClusterEpisodes({ cluster, schedule, random, clock, signal, log })
+  const clusterEpisodes = runClusterEpisodes({ cluster, schedule, random: createRandom(seed), clock, signal, log })
   try {
-    const director = createDirector(world)
-    const adopted = cluster.resumed ? await adoptObjects(cluster.endpoints, objects) : 0
-    const application = createApplicationKeys({ writer, random, timers, nowMs })
-    if (adopted === 0) await director.seedCluster((ms) => clock.sleep(ms, signal))
+    const existing = await readObjects(cluster.endpoints)
+    const script = existing.length === 0 ? setupScript(stepMs) : []
+    const workload = createWorkload({ writer, audit, script, seed, clock, signal })
+    for (const object of existing) workload.world.objects.adopt(object)
     while (!signal.aborted) {
-      if (writer.backlog < maxBacklog) {
-        director.step()
-        application.step()
-        readers.step()
-      }
+      if (writer.backlog < maxBacklog) workload.step()
       await clock.sleep(stepMs, signal)
     }
   } catch (error) {

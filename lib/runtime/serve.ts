@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { createAccess } from '../access/access'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
-import { demoCluster, demoClusterName } from '../config/clusters/demoCluster'
+import { type DemoMessage, demoCluster, demoClusterName } from '../config/clusters/demoCluster'
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
@@ -20,6 +20,7 @@ import { withAddressMasking } from './addressMasking'
 import type { Configuration } from './configuration'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
 import { setDefaultRetention } from './defaultRetention'
+import { demoMessageFor, untilDemoIsRecorded } from './demoStart'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { reencryptSecrets } from './reencryptSecrets'
@@ -47,9 +48,10 @@ export interface Service {
   reload(): void
 }
 
-/** The demo's endpoints are known only after it has started. */
 interface Demo {
+  /** Null until the demo has started and generated its history. */
   endpoints: string[] | null
+  readonly message: DemoMessage
 }
 
 /** Starts the components of the configured role in dependency order. */
@@ -57,7 +59,6 @@ export async function serve(options: ServeOptions): Promise<Service> {
   const { configuration, clock, log } = options
   const { settings } = configuration
   const closers: (() => Promise<void>)[] = []
-  const demo: Demo = { endpoints: null }
   let stopped: Promise<void> | null = null
   const stop = () => {
     stopped ??= (async () => {
@@ -80,9 +81,15 @@ export async function serve(options: ServeOptions): Promise<Service> {
     configuration.onReload(async (next, before) => {
       if (before.clusters.length === 0 && next.clusters.length > 0) await setDefaultRetention(next, stores, clock, log)
     })
+    const demo: Demo = { endpoints: null, message: await demoMessageFor(settings, stores.reader, clock) }
     if (settings.role !== 'web') {
       const checks = { configuration, reader: stores.reader, clock, log }
-      closers.push(startAlerts(options, stores), ...startCollection(options, demo))
+      // In the demo, the engine starts after the generated history, whose alerts it continues.
+      let stopAlerts = settings.demo ? null : startAlerts(options, stores)
+      const onDemoReady = () => {
+        stopAlerts ??= startAlerts(options, stores)
+      }
+      closers.push(async () => stopAlerts?.(), ...startCollection(options, demo, onDemoReady))
       closers.push(logRedactionWarnings(checks), watchStorage(checks))
     }
     if (settings.role !== 'collector') closers.push(...(await startWeb(options, demo, stores)))
@@ -133,7 +140,7 @@ function startAlerts(options: ServeOptions, stores: ServerStores): () => Promise
 }
 
 /** Starts the collector. In demo mode, it starts the demo first and waits for its endpoints. */
-function startCollection(options: ServeOptions, running: Demo): (() => Promise<void>)[] {
+function startCollection(options: ServeOptions, running: Demo, onDemoReady: () => void): (() => Promise<void>)[] {
   const { configuration, clock, log } = options
   const { settings } = configuration
   let collector: SupervisedChild | null = null
@@ -162,12 +169,15 @@ function startCollection(options: ServeOptions, running: Demo): (() => Promise<v
   const demo = superviseChild({
     name: 'demo',
     start: () => startProcess(join(options.projectDir, 'dist/demo.js'), demoEnv),
+    // A demo that is restarted after a crash resumes, because the collector is already recording it.
+    message: (): DemoMessage => (running.endpoints === null ? running.message : {}),
     onReport: (report) => {
       handleReport('demo', report, options)
       if (report.type === 'ready' && report.endpoints !== undefined) {
         // A restarted demo may have different ports, which requires a restart of the collector.
         const haveEndpointsChanged = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
         running.endpoints = report.endpoints
+        onDemoReady()
         if (haveEndpointsChanged)
           void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))
         else if (collector === null) startCollector([demoCluster(report.endpoints)])
@@ -187,6 +197,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const [fingerprintKey, keys] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
   const isFile = settings.databaseUrl.startsWith('file:')
   const databaseUrl = isFile ? settings.databaseUrl : displayDatabaseUrl(settings.databaseUrl)
+  let isDemoStarting = settings.demo && settings.role !== 'web'
   // Query caches are keyed by reader. Creating a reader on reload discards results that predate a new redaction rule.
   const reloadable = ({ clusters, alerts }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),
@@ -196,6 +207,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
       databaseUrl,
       clusters: settings.demo ? [{ name: demoClusterName, endpoints: [] }] : clusters,
       groups: settings.access.groups,
+      isDemoStarting,
     },
   })
   const watched = () => (demo.endpoints === null ? configuration.settings.clusters : [demoCluster(demo.endpoints)])
@@ -221,6 +233,18 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     names,
   })
   configuration.onReload((next) => updateServerContext(reloadable(next)))
+  const stopped = new AbortController()
+  if (isDemoStarting) {
+    void untilDemoIsRecorded(() => demo.endpoints !== null, reader, clock, stopped.signal).then(() => {
+      isDemoStarting = false
+      // The new reader discards results that were computed from a part of the history.
+      if (!stopped.signal.aborted) updateServerContext(reloadable(configuration.settings))
+    })
+  }
+  const stopServing = async () => {
+    stopped.abort()
+    withdraw()
+  }
   try {
     const web = await startWebServer({
       ...settings,
@@ -241,9 +265,9 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
-    return [async () => withdraw(), web.stop]
+    return [stopServing, web.stop]
   } catch (error) {
-    withdraw()
+    await stopServing()
     throw error
   }
 }

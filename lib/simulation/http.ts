@@ -28,10 +28,11 @@ function responseFor(path: string, node: Node, startedMs: number) {
   return { status: 404, type: 'text/plain; charset=utf-8', body: '404 page not found\n' }
 }
 
-function metricsText({ cluster, member, watchers, version, disk, quotaBytes }: Node, startedMs: number): string {
+function metricsText(node: Node, startedMs: number): string {
+  const { cluster, member, watchers, version, disk, quotaBytes } = node
   const { keyspace } = member.state
   const alive = [...keyspace.range(new Uint8Array(1), new Uint8Array(1))].length
-  const lines: string[] = []
+  const lines = node.moreMetrics?.(member, cluster, startedMs) ?? []
   const family = (name: string, type: 'gauge' | 'counter', values: readonly (readonly [string, number | bigint])[]) => {
     lines.push(`# TYPE ${name} ${type}`, ...values.map(([labels, value]) => `${name}${labels} ${value}`))
   }

@@ -7,6 +7,7 @@ import type { Keyspace } from './keyspace'
 import type { Member } from './member'
 import { MemberDisk } from './memberDisk'
 import { bind, type MemberServer, serve } from './memberServer'
+import type { Node } from './services/node'
 import { Watchers } from './watchers'
 
 /**
@@ -17,7 +18,7 @@ import { Watchers } from './watchers'
 export type { Election } from './cluster'
 export { etcdError } from './etcdError'
 export { type Faults, grpcProxyFaults, noFaults } from './faults'
-export type { Commit, Keyspace } from './keyspace'
+export { type Commit, Keyspace, textOfKey } from './keyspace'
 export type { Member } from './member'
 export { readSavedState } from './memberDisk'
 
@@ -39,6 +40,7 @@ export interface SimulationOptions extends Omit<ClusterOptions, 'members'> {
   readonly fragmentBytes?: number
   /** The faults to inject for each member. Defaults to none. */
   readonly faultsOf?: (name: string) => Faults
+  readonly moreMetrics?: Node['moreMetrics']
 }
 
 export interface SimulatedEtcd {
@@ -83,7 +85,7 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
     const member = cluster.members[i]
     if (member === undefined) return
     const watchers = new Watchers(member, clock, ended.signal)
-    const limits = { fragmentBytes, quotaBytes }
+    const limits = { fragmentBytes, quotaBytes, moreMetrics: options.moreMetrics }
     const faults = faultsOf(member.config.name)
     const node = { cluster, member, watchers, auth, faults, version, disk: disks.get(member) ?? null, ...limits }
     servers.set(member, serve(listener, node, random))

@@ -3,6 +3,7 @@
 import { memo, useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
+import { ReadingTime } from '@/app/_charts/Legend'
 import { type ChartMark, termOfMark } from '@/app/_charts/prepareMarks'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
@@ -59,6 +60,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   return (
     <Panel
       title="Leader"
+      note={selected === null ? undefined : 'Values at the selected change'}
       actions={
         <>
           <MarkLegend />
@@ -74,23 +76,25 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       <div className="mb-2">
         <LaneLegend />
       </div>
-      <Tracks>
-        <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
-          {fallback ?? (
-            <Lanes
-              label="Role of each member over time"
-              states={shown}
-              order={order}
-              markTitle="Term"
-              markCaption={(mark) => (termOfMark(mark) === null ? '' : `term ${termOfMark(mark)}`)}
-              onOpenMark={open}
-              selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${selected.term}`}
-            />
-          )}
-          {selected !== null && <MetricTracks cluster={cluster} members={members} bands={bands} />}
-        </ChartScope>
-        {selected !== null && <ActivityTrack cluster={cluster} bands={bands} />}
-      </Tracks>
+      <ReadingTime value={selected && Date.parse(selected.at)}>
+        <Tracks>
+          <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
+            {fallback ?? (
+              <Lanes
+                label="Role of each member over time"
+                states={shown}
+                order={order}
+                markTitle="Term"
+                markCaption={(mark) => (termOfMark(mark) === null ? '' : `term ${termOfMark(mark)}`)}
+                onOpenMark={open}
+                selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${selected.term}`}
+              />
+            )}
+            {selected !== null && <MetricTracks cluster={cluster} members={members} bands={bands} />}
+          </ChartScope>
+          {selected !== null && <ActivityTrack cluster={cluster} bands={bands} />}
+        </Tracks>
+      </ReadingTime>
     </Panel>
   )
 })

@@ -10,7 +10,7 @@ import { leaderMarks, operationMarks } from '@/app/_charts/prepareMarks'
 import { useHasIncidents, useOperations } from '@/app/_client/incidentQueries'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { followLinks } from '@/app/_client/navigation'
-import { useClustersSelector, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
+import { useClustersSelector, useIsDemoStarting, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
@@ -25,7 +25,7 @@ import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSec
 import { OfflineBanner } from './OfflineBanner'
 import { Rail } from './Rail'
 import { SectionTabs } from './SectionTabs'
-import { Tour } from './Tour'
+import { DemoStarting, Tour } from './Tour'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
@@ -116,6 +116,7 @@ function Content({ found, section }: { found: FoundScreen; section: NavSection |
   const { isSettled } = useRange()
   const zone = useTimeZone()
   const isKnown = useClustersSelector((clusters) => clusters.some(({ name }) => name === cluster))
+  if (useIsDemoStarting()) return <DemoStarting />
   if (cluster !== null && isKnown === false) {
     return (
       <UnknownState title={`No cluster is named ${cluster}`}>Choose a cluster at the top of the sidebar.</UnknownState>

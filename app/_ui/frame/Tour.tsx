@@ -4,6 +4,7 @@ import dynamic from 'next/dynamic'
 import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
+import { EmptyState } from '../States'
 
 const TourStop = dynamic(async () => (await import('./TourStop')).TourStop, { ssr: false })
 
@@ -15,12 +16,20 @@ export function Tour({ cluster }: { cluster: string | null }) {
   )
 }
 
+export function DemoStarting() {
+  return (
+    <section className="panel" role="status">
+      <EmptyState title="Starting the demo…">It generates an hour of history, which takes a few seconds.</EmptyState>
+    </section>
+  )
+}
+
 /** The banner that identifies a demo cluster. */
 export function DemoBanner({ cluster }: { cluster: string }) {
   return (
     <aside className="demo-banner" aria-label="Demo">
       <span>
-        <b>{cluster}</b> is a demo cluster with generated data and failures.
+        <b>{cluster}</b> is a demo. Its history, including the hour before it started, is generated.
       </span>
       {useDenialReason('checkConnection') === null && (
         <a href={screenHref(cluster, 'settings/connect')}>Connect your own cluster</a>

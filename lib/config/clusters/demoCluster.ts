@@ -1,8 +1,20 @@
 import { join } from 'node:path'
+import { z } from 'zod'
 import type { ClusterSettings } from '../settings'
 import { clusterDefaults } from './clusterDefaults'
 
 export const demoClusterName = 'demo'
+
+/** The length of the history that the demo generates at its start. */
+export const demoHistoryMs = 70 * 60_000
+
+/** Sent to the demo process. With `history`, it starts over and generates its history into that database. */
+export const demoMessage = z.object({
+  history: z
+    .object({ databaseUrl: z.string(), fingerprintKey: z.custom<Uint8Array>((key) => key instanceof Uint8Array) })
+    .optional(),
+})
+export type DemoMessage = z.infer<typeof demoMessage>
 
 /** The path of the demo's audit log, given the demo's directory. */
 export const auditLogIn = (folder: string): string => join(folder, 'audit.log')

@@ -227,7 +227,17 @@ export const endpoints = {
     response: null,
     produces: 'text/event-stream',
   },
-  clusters: jsonEndpoint(routes.clusters, 'List clusters', none, pageOf(cluster)),
+  clusters: jsonEndpoint(
+    routes.clusters,
+    'List clusters',
+    none,
+    pageOf(cluster).extend({
+      demoStarting: z
+        .literal(true)
+        .optional()
+        .describe('Set while the demo generates its history. The demo is listed afterwards.'),
+    }),
+  ),
   overview: jsonEndpoint(
     routes.overview,
     'Summarize leader changes, workloads and write rates across clusters',

@@ -44,7 +44,7 @@ export function openAuditLog(file: string, nowMs: () => number): AuditLog {
   }
 }
 
-function eventOf(request: DemoRequest, endMs: number): object {
+export function eventOf(request: DemoRequest, endMs: number) {
   const { by, verb, resource, group, subresource, namespace, name, code, revision, reason } = request
   return {
     kind: 'Event',

@@ -20,11 +20,11 @@ interface PeriodicRequest {
 const pods = { resource: 'pods', group: '' }
 const periodicRequests: readonly PeriodicRequest[] = [
   {
-    everyMs: 3_000,
+    everyMs: 15_000,
     build: () => ({ ...pods, by: exporter, verb: 'list', uri: '/api/v1/pods', code: 200, tookMs: 18 }),
   },
   {
-    everyMs: 50_000,
+    everyMs: 400_000,
     build: () => ({
       by: builder,
       verb: 'create',
@@ -37,7 +37,7 @@ const periodicRequests: readonly PeriodicRequest[] = [
     }),
   },
   {
-    everyMs: 80_000,
+    everyMs: 700_000,
     build(objects) {
       const secret = objects.list('Secret')[0]?.metadata
       const named = { namespace: secret?.namespace, name: secret?.name }
@@ -45,7 +45,7 @@ const periodicRequests: readonly PeriodicRequest[] = [
     },
   },
   {
-    everyMs: 140_000,
+    everyMs: 1_500_000,
     build(objects) {
       const pod = objects.list('Pod')[0]?.metadata
       const uri = `/api/v1/namespaces/${pod?.namespace}/pods/${pod?.name}/exec?command=sh&stdin=true&tty=true`
@@ -63,7 +63,7 @@ export function createReaders(log: AuditLog, objects: ObjectStore, nowMs: () => 
       for (const [index, { everyMs, build: ask }] of periodicRequests.entries()) {
         if (nowMs() < (dueMs[index] ?? 0)) continue
         dueMs[index] = nowMs() + everyMs
-        log.add(ask(objects))
+        if (objects.list('Secret').length > 0) log.add(ask(objects))
       }
     },
   }

@@ -5,7 +5,6 @@ import { endpoints } from './endpoints'
 import { jobs } from './jobs'
 import { kubelet } from './kubelet'
 import { nodes } from './nodes'
-import { onChange } from './onChange'
 import { replicaSets } from './replicaSets'
 import { scheduler } from './scheduler'
 import { statefulSets } from './statefulSets'
@@ -13,14 +12,14 @@ import type { Controller } from './world'
 
 /** The controllers run in the order in which a change propagates, from desired state to running pods. */
 export const allControllers: readonly Controller[] = [
-  onChange(['Deployment', 'ReplicaSet'], deployments),
-  onChange(['StatefulSet', 'Pod'], statefulSets),
-  onChange(['DaemonSet', 'Pod', 'Node'], daemonSets),
-  onChange(['CronJob', 'Job', 'Pod'], jobs),
-  onChange(['ReplicaSet', 'Pod'], replicaSets),
+  deployments,
+  statefulSets,
+  daemonSets,
+  jobs,
+  replicaSets,
   scheduler,
   kubelet,
-  onChange(['Service', 'Pod'], endpoints),
+  endpoints,
   autoscalers,
   nodes,
 ]

@@ -3,12 +3,12 @@ import { setCondition } from './conditions'
 import { type Controller, managers, type World } from './world'
 
 /** The period of the simulated load that the autoscaler follows. */
-const waveMs = 240_000
+const waveMs = 3_600_000
 const target = 60
 
 export const autoscalers: Controller = (world) => {
   for (const autoscaler of world.objects.list('HorizontalPodAutoscaler')) {
-    if (world.timers.due(`${autoscaler.metadata.uid}/sync`, 15_000)) sync(world, autoscaler)
+    if (world.timers.due(`${autoscaler.metadata.uid}/sync`, 90_000)) sync(world, autoscaler)
   }
 }
 

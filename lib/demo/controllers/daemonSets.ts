@@ -7,7 +7,7 @@ const generationLabel = 'pod-template-generation'
 
 /** Runs one pod on every node, and replaces outdated pods one at a time. */
 export const daemonSets: Controller = (world) => {
-  for (const set of world.objects.list('DaemonSet')) {
+  for (const set of world.objects.takeChanged('DaemonSet')) {
     const pods = world.objects.ownedBy('Pod', set)
     addMissing(world, set, pods)
     replaceOne(world, set, pods)

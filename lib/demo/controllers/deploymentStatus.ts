@@ -72,8 +72,7 @@ function progress(
   }
   if (state.hasProgressed) world.timers.forget(deadline)
   else if (present?.reason === 'ProgressDeadlineExceeded' && present.message?.startsWith(quoted)) return { ...present }
-  // Startup shortens all timers. Dividing by `pace` undoes that, so that rollouts do not time out on a busy machine.
-  if (world.timers.due(deadline, (deployment.spec.progressDeadlineSeconds * 1000) / world.timers.pace)) {
+  if (world.timers.due(deadline, deployment.spec.progressDeadlineSeconds * 1000)) {
     const message = `${quoted} has timed out progressing.`
     return { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', message }
   }

@@ -8,7 +8,10 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision'
 
 /** Rolls out each Deployment. Every template has a ReplicaSet, and the new one scales up as the old ones scale down. */
 export const deployments: Controller = (world) => {
-  for (const listed of world.objects.list('Deployment')) {
+  const changed = world.objects.takeChanged('Deployment')
+  // An unfinished rollout is also checked without a change, because its deadline can pass.
+  const isRolling = ({ status }: Deployment) => status.conditions?.some(({ reason }) => reason === 'ReplicaSetUpdated')
+  for (const listed of world.objects.list('Deployment').filter((one) => changed.includes(one) || isRolling(one))) {
     const newest = newReplicaSet(world, listed)
     const deployment = world.objects.get('Deployment', listed.metadata.namespace, listed.metadata.name) ?? listed
     roll(world, deployment, newest)

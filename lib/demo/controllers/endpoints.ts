@@ -6,7 +6,7 @@ import { type Controller, managers, type World } from './world'
 
 /** Updates the Endpoints and EndpointSlice of each Service to match the readiness of its pods. */
 export const endpoints: Controller = (world) => {
-  for (const service of world.objects.list('Service')) {
+  for (const service of world.objects.takeChanged('Service')) {
     const { selector } = service.spec
     if (selector === undefined) continue
     const pods = world.objects

@@ -7,8 +7,9 @@ import { type Controller, managers, type World } from './world'
 
 /** Creates each CronJob's Jobs and their pods, and deletes finished Jobs beyond the history limit. */
 export const jobs: Controller = (world) => {
-  for (const cron of world.objects.list('CronJob')) schedule(world, cron)
-  for (const job of world.objects.list('Job')) advance(world, job)
+  const isTick = world.timers.due('cron', 15_000)
+  for (const cron of isTick ? world.objects.list('CronJob') : []) schedule(world, cron)
+  for (const job of world.objects.takeChanged('Job')) advance(world, job)
 }
 
 const minuteMs = 60_000
@@ -16,8 +17,8 @@ const minuteMs = 60_000
 function schedule(world: World, cron: CronJob): void {
   const { objects } = world
   const minute = Math.floor(world.nowMs() / minuteMs)
-  // The demo uses only the schedules `*/2 * * * *` and `* * * * *`.
-  const every = cron.spec.schedule.startsWith('*/2') ? 2 : 1
+  // The demo uses only the schedules `*/N * * * *` and `* * * * *`.
+  const every = Number.parseInt(cron.spec.schedule.slice(2), 10) || 1
   const name = `${cron.metadata.name}-${minute}`
   const last = cron.status.lastScheduleTime
   const scheduled = objects.time(minute * minuteMs)

@@ -64,7 +64,9 @@ function advance(world: World, pod: Pod): void {
   if (waiting?.reason === 'ContainerCreating') {
     if (!timers.due(`${uid}/create`, 900 + random.integer(0, 1800))) return
     if (behaviour === 'missing') failPull(world, pod, 'ErrImagePull')
-    else start(world, pod)
+    else startIfConfigured(world, pod)
+  } else if (waiting?.reason === 'CreateContainerConfigError') {
+    if (timers.due(`${uid}/configure`, 60_000)) startIfConfigured(world, pod)
   } else if (waiting?.reason === 'ErrImagePull') {
     if (timers.due(`${uid}/pull`, 4000)) failPull(world, pod, 'ImagePullBackOff')
   } else if (waiting?.reason === 'ImagePullBackOff') {
@@ -82,6 +84,22 @@ function advance(world: World, pod: Pod): void {
   } else if (running !== undefined && !isReady(pod)) {
     if (timers.due(`${uid}/ready`, 1000 + random.integer(0, 2000))) setStatus(world, pod, true, (own) => void own)
   }
+}
+
+function startIfConfigured(world: World, pod: Pod): void {
+  const { namespace } = pod.metadata
+  const missing = pod.spec.containers[0]?.env
+    ?.map(({ valueFrom }) => valueFrom.configMapKeyRef)
+    .find(({ name, key }) => world.objects.get('ConfigMap', namespace, name)?.data[key] === undefined)
+  if (missing === undefined) {
+    start(world, pod)
+    return
+  }
+  const message = `couldn't find key ${missing.key} in ConfigMap ${namespace}/${missing.name}`
+  setStatus(world, pod, false, (status) => {
+    status.state = { waiting: { reason: 'CreateContainerConfigError', message } }
+  })
+  world.events.record(pod, 'kubelet', 'Warning', 'Failed', `Error: ${message}`)
 }
 
 function start(world: World, pod: Pod): void {

@@ -4,29 +4,31 @@ import { type Controller, managers, type World } from './world'
 
 const leaseNamespace = 'kube-node-lease'
 
-/** Renews node Leases every 10 s, node status every minute, and the control plane's leader Leases. */
+/** Renews Leases and node status. Leases last longer than in Kubernetes, so that the history is quick to generate. */
 export const nodes: Controller = (world) => {
   for (const node of world.objects.list('Node')) {
     const { uid, name } = node.metadata
-    if (world.objects.get('Lease', leaseNamespace, name) === null) createLease(world, leaseNamespace, name, name, 40)
-    if (world.timers.due(`${uid}/lease`, 10_000)) renewLease(world, leaseNamespace, name, 'kubelet')
-    if (world.timers.due(`${uid}/heartbeat`, 60_000)) heartbeat(world, node)
+    if (world.objects.get('Lease', leaseNamespace, name) === null) createLease(world, leaseNamespace, name, name, 120)
+    if (world.timers.due(`${uid}/lease`, 25_000 + world.random.integer(0, 10_000)))
+      renewLease(world, leaseNamespace, name, 'kubelet')
+    if (world.timers.due(`${uid}/heartbeat`, 300_000)) heartbeat(world, node)
   }
   for (const component of ['kube-controller-manager', 'kube-scheduler']) {
     if (world.objects.get('Lease', 'kube-system', component) === null) {
-      createLease(world, 'kube-system', component, `control-plane-1_${world.random.uuid()}`, 15)
+      createLease(world, 'kube-system', component, `control-plane-1_${world.random.uuid()}`, 60)
     }
-    if (world.timers.due(`lease/${component}`, 2000)) renewLease(world, 'kube-system', component, component)
+    if (world.timers.due(`lease/${component}`, 10_000 + world.random.integer(0, 4_000)))
+      renewLease(world, 'kube-system', component, component)
     failOver(world, component)
   }
 }
 
-/** Periodically moves leadership to another replica. The first failover is early so that users see one. */
+/** Periodically moves leadership to another replica. */
 function failOver(world: World, component: string): void {
   const lease = world.objects.get('Lease', 'kube-system', component)
   if (lease === null) return
   const { leaseTransitions = 0, holderIdentity } = lease.spec
-  if (!world.timers.due(`failover/${component}`, leaseTransitions === 0 ? 40_000 : 600_000)) return
+  if (!world.timers.due(`failover/${component}`, world.random.integer(25, 45) * 60_000)) return
   const machine = holderIdentity.startsWith('control-plane-1') ? 'control-plane-2' : 'control-plane-1'
   world.objects.update<'Lease'>(lease, { manager: component }, (draft) => {
     draft.spec.holderIdentity = `${machine}_${world.random.uuid()}`

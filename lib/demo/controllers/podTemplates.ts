@@ -7,11 +7,14 @@ export function podTemplate(options: {
   image: string
   port?: number
   configMap?: string
+  /** A key of the ConfigMap that the container needs as an environment variable. */
+  configKey?: string | undefined
   secret?: string
   args?: string[]
   restartPolicy?: 'Always' | 'OnFailure'
   serviceAccount?: string
 }): PodTemplate {
+  const { configKey, configMap } = options
   const name = options.labels.app ?? 'main'
   const container: Container = {
     name,
@@ -29,6 +32,8 @@ export function podTemplate(options: {
             failureThreshold: 3,
           },
         }),
+    ...(configKey &&
+      configMap && { env: [{ name: configKey, valueFrom: { configMapKeyRef: { name: configMap, key: configKey } } }] }),
     ...(options.secret === undefined ? {} : { envFrom: [{ secretRef: { name: options.secret } }] }),
     resources: { requests: { cpu: '100m', memory: '128Mi' }, limits: { cpu: '500m', memory: '256Mi' } },
     ...(options.configMap === undefined

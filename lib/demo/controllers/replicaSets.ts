@@ -5,7 +5,7 @@ import { type Controller, managers, type World } from './world'
 
 /** Keeps the number of pods equal to each ReplicaSet's replica count. */
 export const replicaSets: Controller = (world) => {
-  for (const set of world.objects.list('ReplicaSet')) {
+  for (const set of world.objects.takeChanged('ReplicaSet')) {
     const pods = world.objects.ownedBy('Pod', set).filter(isActive)
     if (pods.length < set.spec.replicas) addPods(world, set, set.spec.replicas - pods.length)
     else if (pods.length > set.spec.replicas) removePods(world, set, pods, pods.length - set.spec.replicas)

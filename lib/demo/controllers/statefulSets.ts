@@ -11,7 +11,7 @@ const revisionHistoryLimit = 10
 
 /** Changes one pod at a time. Pods are created from ordinal 0 up, and replaced from the highest ordinal down. */
 export const statefulSets: Controller = (world) => {
-  for (const set of world.objects.list('StatefulSet')) {
+  for (const set of world.objects.takeChanged('StatefulSet')) {
     const update = updateRevision(world, set)
     const pods = podsByOrdinal(world, set)
     if (pods.every((pod) => pod === undefined || isReady(pod))) step(world, set, update, pods)

@@ -1,11 +1,7 @@
-/**
- * Named timers. The first `due` call starts a timer, and the first call after its delay returns true and clears it. A
- * `pace` below 1 shortens all delays, which speeds up the demo's startup.
- */
+/** Named timers. The first `due` call starts a timer, and the first call after its delay returns true and clears it. */
 export class Timers {
   readonly #dueMs = new Map<string, number>()
   readonly #nowMs: () => number
-  pace = 1
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -14,7 +10,7 @@ export class Timers {
   due(name: string, delayMs: number): boolean {
     const dueMs = this.#dueMs.get(name)
     if (dueMs === undefined) {
-      this.#dueMs.set(name, this.#nowMs() + delayMs * this.pace)
+      this.#dueMs.set(name, this.#nowMs() + delayMs)
       return false
     }
     if (this.#nowMs() < dueMs) return false

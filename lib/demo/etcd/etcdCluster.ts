@@ -8,6 +8,7 @@ import { type ClusterFile, clusterFilePath, endpointsOf, readClusterFile, writeC
 import { type LocalCluster, type LocalClusterOptions, memberNames } from './localCluster'
 import { type MemberProcess, startMember } from './memberProcess'
 import { commandLineOf } from './processes'
+import { replay } from './replay'
 
 interface Options extends LocalClusterOptions {
   /** The path of the etcd binary. */
@@ -22,13 +23,13 @@ const killAfterMs = 1500
 export async function startEtcdCluster(options: Options): Promise<LocalCluster> {
   const { folder, log } = options
   const earlier = readClusterFile(clusterFilePath(folder))
-  if (earlier !== null) {
-    await stopLeftOvers(earlier, options)
+  if (earlier !== null) await stopLeftOvers(earlier, options)
+  if (earlier !== null && !options.startsOver) {
     if (
       earlier.simulated === null &&
       (await areFree(earlier.members.flatMap((member) => [member.clientPort, member.peerPort])))
     ) {
-      const cluster = await boot(options, earlier, true)
+      const cluster = await boot(options, earlier)
       if (cluster !== null) return cluster
     }
     log('Cannot reuse the demo cluster from the last run. Creating a new one.')
@@ -41,13 +42,13 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
     peerPort: ports[2 * i + 1] ?? 0,
     pid: null,
   }))
-  const cluster = await boot(options, { version: 1, seed: options.seed, simulated: null, owner: null, members }, false)
+  const cluster = await boot(options, { version: 1, seed: options.seed, simulated: null, owner: null, members })
   if (cluster !== null) return cluster
   throw new ScopeError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
 }
 
 /** If the cluster does not respond in time, stops its processes and returns null. */
-async function boot(options: Options, plan: ClusterFile, resumed: boolean): Promise<LocalCluster | null> {
+async function boot(options: Options, plan: ClusterFile): Promise<LocalCluster | null> {
   const { etcd, folder, clock, signal, log } = options
   const running = new Map<number, MemberProcess>()
   const shutdown = new AbortController()
@@ -93,7 +94,7 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
     endpoints: endpointsOf(plan),
     names: plan.members.map((member) => member.name),
     seed: plan.seed,
-    resumed,
+    load: (keyspace, commits) => replay(endpointsOf(plan), keyspace, commits),
     async restartMember(index, how, downtimeMs) {
       const child = running.get(index)
       if (child === undefined) return

@@ -1,4 +1,5 @@
 import type { Clock } from '../../core/clock'
+import type { Commit, Keyspace } from '../../simulation'
 
 /** The demo's three members. Scenarios use real and simulated members in the same way. */
 export interface LocalCluster {
@@ -6,8 +7,8 @@ export interface LocalCluster {
   readonly endpoints: readonly string[]
   readonly names: readonly string[]
   readonly seed: number
-  /** True if the data of an earlier run was reused. */
-  readonly resumed: boolean
+  /** Fills an empty cluster, so that its next revision follows the keyspace's. `commits` is the complete history. */
+  load(keyspace: Keyspace, commits: readonly Commit[]): Promise<void>
   /** Stops one member and restarts it after `downtimeMs`. */
   restartMember(index: number, how: 'stopped' | 'killed', downtimeMs: number): Promise<void>
   stop(): Promise<void>
@@ -16,6 +17,8 @@ export interface LocalCluster {
 export interface LocalClusterOptions {
   /** The cluster's directory. Its contents may be deleted. */
   readonly folder: string
+  /** If true, the data of an earlier run is deleted. */
+  readonly startsOver: boolean
   readonly seed: number
   readonly clock: Clock
   readonly log: (line: string) => void

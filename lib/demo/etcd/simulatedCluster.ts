@@ -7,6 +7,7 @@ import { areFree, freePorts } from '../../core/system/freePorts'
 import { readSavedState, startSimulatedEtcd } from '../../simulation'
 import { clusterFilePath, readClusterFile, writeClusterFile } from './clusterFile'
 import { type LocalCluster, type LocalClusterOptions, memberNames, quotaBytes, retentionMinutes } from './localCluster'
+import { modelledMetricsText } from './metricModel'
 import { commandLineOf } from './processes'
 
 /**
@@ -15,7 +16,7 @@ import { commandLineOf } from './processes'
  */
 export async function startSimulatedCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { folder, clock, log } = options
-  const earlier = readClusterFile(clusterFilePath(folder))
+  const earlier = options.startsOver ? null : readClusterFile(clusterFilePath(folder))
   const savedState = earlier?.simulated ? await readSavedState(memberNames.map((name) => join(folder, name))) : null
   if (savedState === null) {
     if (earlier !== null) log('Cannot reuse the demo cluster from the last run. Creating a new one.')
@@ -39,6 +40,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${errorMessage(error)}`),
     keptMs: retentionMinutes * 60_000,
     quotaBytes,
+    moreMetrics: modelledMetricsText(clock),
   })
   const shutdown = new AbortController()
   const write = (owner: { pid: number; commandLine: string } | null) => {
@@ -51,7 +53,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     endpoints: etcd.endpoints,
     names: memberNames,
     seed,
-    resumed: savedState !== null,
+    load: async (keyspace) => etcd.restore(keyspace, token),
     async restartMember(index, how, downtimeMs) {
       const member = etcd.cluster.members[index]
       if (member === undefined) return

@@ -24,6 +24,23 @@ export function encodeObject(object: { apiVersion: string; kind: string }): Buff
 
 type Fields = Record<string, unknown>
 
+const layouts = new Map<string, ReturnType<typeof resolveFields>>()
+
+/** Resolving the types takes longer than encoding, so it is done once for each message. */
+function layoutOf(message: string) {
+  const layout = layouts.get(message) ?? resolveFields(message)
+  layouts.set(message, layout)
+  return layout
+}
+
+const resolveFields = (message: string) =>
+  Object.entries(fieldsOf(message) ?? {}).map(([name, field]) => ({
+    name,
+    field,
+    rule: ruleOf(message, name),
+    type: scalarTypes.has(field.type) ? field.type : (resolveType(message, field.type) ?? field.type),
+  }))
+
 function writeMessage(writer: protobuf.Writer, message: string, value: unknown): void {
   const customEncoder = customEncoders[message]
   if (customEncoder !== undefined) {
@@ -31,9 +48,7 @@ function writeMessage(writer: protobuf.Writer, message: string, value: unknown):
     return
   }
   if (!isFields(value)) throw new TypeError(`${message} needs an object`)
-  for (const [name, field] of Object.entries(fieldsOf(message) ?? {})) {
-    const rule = ruleOf(message, name)
-    const type = scalarTypes.has(field.type) ? field.type : (resolveType(message, field.type) ?? field.type)
+  for (const { name, field, rule, type } of layoutOf(message)) {
     if (rule.inline === true) {
       if (hasFieldOf(type, value)) writeOne(writer, field.id, type, value)
       continue
@@ -48,8 +63,8 @@ function writeMessage(writer: protobuf.Writer, message: string, value: unknown):
 
 /** An inlined message is written only if the parent has one of its fields. */
 function hasFieldOf(message: string, value: Fields): boolean {
-  return Object.keys(fieldsOf(message) ?? {}).some((name) => {
-    const shown = value[ruleOf(message, name).json ?? name]
+  return layoutOf(message).some(({ name, rule }) => {
+    const shown = value[rule.json ?? name]
     return shown !== undefined && shown !== null
   })
 }

@@ -7,6 +7,9 @@ export interface Actor {
   readonly subresource?: 'status' | 'scale'
 }
 
+/** A written object never changes, so its leaves can be reused when it is replaced. */
+const leavesAtWrite = new WeakMap<KubeObject, Map<string, string>>()
+
 /**
  * Computes managedFields after a write. Changed fields move to the actor, and removed fields lose their owner.
  * Timestamps have one-second precision, as in the API server.
@@ -17,21 +20,24 @@ export function managedFieldsAfterWrite(
   actor: Actor,
   time: string,
 ): ManagedFields[] {
-  const old = before === null ? new Map<string, string>() : leavesOf(before)
+  const old = before === null ? new Map<string, string>() : (leavesAtWrite.get(before) ?? leavesOf(before))
   const now = leavesOf(after)
+  leavesAtWrite.set(after, now)
   const changed = new Set([...now].filter(([path, value]) => old.get(path) !== value).map(([path]) => path))
   const operation = actor.operation ?? 'Update'
   const entries: ManagedFields[] = []
   let actorPaths: Set<string> = changed
   for (const entry of before?.metadata.managedFields ?? []) {
-    const paths = pathsOf(entry.fieldsV1).filter((path) => now.has(path))
+    const owned = pathsOf(entry.fieldsV1)
+    const paths = owned.filter((path) => now.has(path))
     if (entry.manager === actor.manager && entry.operation === operation && entry.subresource === actor.subresource) {
       actorPaths = new Set([...paths, ...changed])
       if (changed.size === 0) entries.push(entry)
       continue
     }
     const kept = paths.filter((path) => !changed.has(path))
-    if (kept.length > 0) entries.push({ ...entry, fieldsV1: treeOf(kept) })
+    if (kept.length === owned.length) entries.push(entry)
+    else if (kept.length > 0) entries.push({ ...entry, fieldsV1: treeOf(kept) })
   }
   if (changed.size === 0) return entries
   const entry: ManagedFields = {
@@ -56,7 +62,7 @@ function leavesOf(object: KubeObject): Map<string, string> {
   for (const [name, value] of Object.entries(object)) {
     if (notOwned.has(name)) continue
     const part = name === 'metadata' ? pickOwned(value) : value
-    if (part !== undefined) addLeaves(leaves, [`f:${name}`], part)
+    if (part !== undefined) addLeaves(leaves, `f:${name}`, part)
   }
   return leaves
 }
@@ -67,23 +73,23 @@ function pickOwned(metadata: unknown): unknown {
   return owned.length === 0 ? undefined : Object.fromEntries(owned)
 }
 
-function addLeaves(leaves: Map<string, string>, path: string[], value: unknown): void {
+function addLeaves(leaves: Map<string, string>, path: string, value: unknown): void {
   if (Array.isArray(value)) {
     const keys = value.map(itemKey)
-    if (value.length === 0 || keys.includes(null)) leaves.set(path.join(separator), JSON.stringify(value))
+    if (value.length === 0 || keys.includes(null)) leaves.set(path, JSON.stringify(value))
     else {
       value.forEach((item, index) => {
-        const itemPath = [...path, `k:${keys[index]}`]
-        leaves.set([...itemPath, '.'].join(separator), '')
+        const itemPath = `${path}${separator}k:${keys[index]}`
+        leaves.set(`${itemPath}${separator}.`, '')
         addLeaves(leaves, itemPath, item)
       })
     }
   } else if (typeof value === 'object' && value !== null) {
     const entries = Object.entries(value)
-    if (entries.length === 0) leaves.set(path.join(separator), '{}')
-    for (const [name, item] of entries) if (item !== undefined) addLeaves(leaves, [...path, `f:${name}`], item)
+    if (entries.length === 0) leaves.set(path, '{}')
+    for (const [name, item] of entries) if (item !== undefined) addLeaves(leaves, `${path}${separator}f:${name}`, item)
   } else {
-    leaves.set(path.join(separator), JSON.stringify(value))
+    leaves.set(path, JSON.stringify(value))
   }
 }
 
@@ -102,11 +108,11 @@ function itemKey(item: unknown): string | null {
   return null
 }
 
-function pathsOf(tree: Record<string, unknown>, prefix = ''): string[] {
+function pathsOf(tree: object, prefix = ''): string[] {
   return Object.entries(tree).flatMap(([segment, below]) => {
     const path = prefix === '' ? segment : `${prefix}${separator}${segment}`
     if (typeof below !== 'object' || below === null || Object.keys(below).length === 0) return [path]
-    return pathsOf({ ...below }, path)
+    return pathsOf(below, path)
   })
 }
 

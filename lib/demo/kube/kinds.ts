@@ -9,6 +9,8 @@ interface KindFacts {
   readonly generation: boolean
 }
 
+const rbac = 'rbac.authorization.k8s.io/v1'
+
 /** The storage layout of each kind that the demo uses. */
 export const kinds: Readonly<Record<Kind, KindFacts>> = {
   Namespace: { apiVersion: 'v1', path: 'namespaces', namespaced: false, generation: false },
@@ -34,6 +36,10 @@ export const kinds: Readonly<Record<Kind, KindFacts>> = {
   ConfigMap: { apiVersion: 'v1', path: 'configmaps', namespaced: true, generation: false },
   Secret: { apiVersion: 'v1', path: 'secrets', namespaced: true, generation: false },
   ServiceAccount: { apiVersion: 'v1', path: 'serviceaccounts', namespaced: true, generation: false },
+  Role: { apiVersion: rbac, path: 'roles', namespaced: true, generation: false },
+  ClusterRole: { apiVersion: rbac, path: 'clusterroles', namespaced: false, generation: false },
+  RoleBinding: { apiVersion: rbac, path: 'rolebindings', namespaced: true, generation: false },
+  ClusterRoleBinding: { apiVersion: rbac, path: 'clusterrolebindings', namespaced: false, generation: false },
 }
 
 export function isKind(kind: unknown): kind is Kind {

@@ -30,7 +30,8 @@ export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | '
  */
 export class ObjectStore {
   readonly #byKind = new Map<Kind, Map<string, KubeObject>>()
-  readonly #versions = new Map<Kind, number>()
+  /** For each kind, the applications that have changed since `takeChanged` was last called for it. */
+  readonly #changed = new Map<Kind, Set<string>>()
   readonly #queue: WriteQueue
   readonly #random: Random
   readonly #nowMs: () => number
@@ -48,13 +49,11 @@ export class ObjectStore {
     this.#onWritten = options.onWritten ?? (() => {})
   }
 
-  get size(): number {
-    return [...this.#byKind.values()].reduce((sum, objects) => sum + objects.size, 0)
-  }
-
-  /** Increases whenever an object of these kinds changes, so that a controller can skip an unnecessary run. */
-  versionOf(kinds: readonly Kind[]): number {
-    return kinds.reduce((sum, kind) => sum + (this.#versions.get(kind) ?? 0), 0)
+  /** Returns the objects whose application has changed since the last call, like the work queue of a controller. */
+  takeChanged<K extends Kind>(kind: K): KindTable[K][] {
+    const changed = this.#changed.get(kind)
+    this.#changed.set(kind, new Set())
+    return changed?.size === 0 ? [] : this.list(kind).filter((object) => changed?.has(applicationOf(object)) ?? true)
   }
 
   /** Formats a time as the API server does: RFC 3339 without fractional seconds. */
@@ -102,10 +101,11 @@ export class ObjectStore {
   update<K extends Kind>(object: KindTable[K], actor: Actor, change: (draft: KindTable[K]) => void): KindTable[K] {
     const before = this.#objectsOf(narrowKind(object)).get(keyOfObject(object))
     if (before === undefined) return object
-    const text = JSON.stringify(before)
+    // The managed fields are half of an object, and `#write` computes them again.
+    const text = JSON.stringify({ ...before, metadata: { ...before.metadata, managedFields: undefined } })
     const after: KindTable[K] = JSON.parse(text)
     change(after)
-    if (JSON.stringify(after) === text) return after
+    if (JSON.stringify(after) === text) return narrow<K>(before)
     if (kinds[narrowKind(after)].generation && partText(after, 'spec') !== partText(before, 'spec')) {
       after.metadata.generation = (before.metadata.generation ?? 1) + 1
     }
@@ -139,7 +139,7 @@ export class ObjectStore {
     const key = keyOfObject(object)
     const kind = narrowKind(object)
     if (!this.#objectsOf(kind).delete(key)) return
-    this.#versions.set(kind, this.versionOf([kind]) + 1)
+    this.#noteChange(object)
     this.#queue.remove(key, (written) => this.#onWritten({ verb: 'delete', object, kind, actor }, written))
   }
 
@@ -159,7 +159,11 @@ export class ObjectStore {
   #keep(object: KubeObject): void {
     const kind = narrowKind(object)
     this.#objectsOf(kind).set(keyOfObject(object), object)
-    this.#versions.set(kind, this.versionOf([kind]) + 1)
+    this.#noteChange(object)
+  }
+
+  #noteChange(object: KubeObject): void {
+    for (const changed of this.#changed.values()) changed.add(applicationOf(object))
   }
 
   #objectsOf(kind: Kind): Map<string, KubeObject> {
@@ -175,6 +179,8 @@ export function ownerReference(owner: KubeObject): OwnerReference {
   const { apiVersion, kind, metadata } = owner
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true, blockOwnerDeletion: true }
 }
+
+const applicationOf = ({ metadata }: KubeObject) => metadata.labels?.app ?? metadata.name
 
 function partText(object: KubeObject, part: string): string {
   return JSON.stringify(Object.entries(object).find(([name]) => name === part)?.[1] ?? null)

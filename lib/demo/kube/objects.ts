@@ -56,7 +56,7 @@ export interface Container {
   name: string
   image: string
   ports?: { name?: string; containerPort: number; protocol: string }[]
-  env?: { name: string; value: string }[]
+  env?: { name: string; valueFrom: { configMapKeyRef: { name: string; key: string } } }[]
   envFrom?: { configMapRef?: { name: string }; secretRef?: { name: string } }[]
   args?: string[]
   resources?: { requests: Record<string, string>; limits: Record<string, string> }
@@ -272,6 +272,15 @@ export interface Lease extends KubeObject {
   }
 }
 
+interface Role extends KubeObject {
+  rules: { apiGroups: string[]; resources: string[]; verbs: string[] }[]
+}
+
+interface Binding extends KubeObject {
+  subjects: { kind: string; name: string }[]
+  roleRef: { apiGroup: string; kind: string; name: string }
+}
+
 export interface ConfigMap extends KubeObject {
   data: Record<string, string>
 }
@@ -301,6 +310,10 @@ export interface KindTable {
   ConfigMap: ConfigMap
   Secret: Secret
   ServiceAccount: KubeObject
+  Role: Role
+  ClusterRole: Role
+  RoleBinding: Binding
+  ClusterRoleBinding: Binding
 }
 
 export type Kind = keyof KindTable

@@ -1,10 +1,11 @@
 import type { Timers } from '../controllers/timers'
-import type { EtcdWriter } from '../etcdWriter'
+import type { WriteQueue } from '../kube/objectStore'
+import type { LeaseCalls } from '../leases'
 import type { Random } from '../random'
 
 /**
  * Simulates applications that use etcd directly: configuration, flags, locks, sessions, counters and reports. The
- * reports grow the database for 90 minutes, and then the oldest are overwritten.
+ * reports grow the database for some hours, and then the oldest are overwritten.
  */
 export interface ApplicationKeys {
   step(): void
@@ -15,7 +16,7 @@ const flags = ['new-checkout', 'dark-mode', 'fast-search', 'loyalty-points']
 const lockNames = ['invoice-run', 'reindex', 'price-import']
 
 export function createApplicationKeys(options: {
-  writer: EtcdWriter
+  writer: WriteQueue & LeaseCalls
   random: Random
   timers: Timers
   nowMs: () => number
@@ -37,58 +38,53 @@ export function createApplicationKeys(options: {
     )
   }
 
-  for (const name of services) putConfig(name)
-  for (const name of flags) putFlag(name)
-  writer.put('/app/motd', 'Welcome to the demo shop.\nEverything here is made up.\n')
-  writer.put('/app/counters/orders', String(orders))
-  for (let number = 0; number < 5; number++) writer.put(`/reports/000${number}`, reportOf(orders))
-
   return {
     step() {
-      if (timers.due('app/order', 15_000)) {
+      if (timers.due('app/order', 120_000)) {
         orders += random.integer(1, 4)
         writer.put('/app/counters/orders', String(orders))
       }
-      if (timers.due('app/report', 10_000)) {
-        const number = Math.floor(nowMs() / 10_000) % maxReports
+      if (timers.due('app/report', reportEveryMs)) {
+        const number = Math.floor(nowMs() / reportEveryMs) % maxReports
         writer.put(`/reports/${String(number).padStart(4, '0')}`, reportOf(orders))
       }
-      if (timers.due('app/config', 11_000)) {
+      if (timers.due('app/config', 230_000)) {
         const name = random.pick(services)
         editConfig(configs.get(name), random)
         putConfig(name)
       }
-      if (timers.due('app/flag', 17_000)) {
+      if (timers.due('app/flag', 310_000)) {
         const name = random.pick(flags)
         flagState.set(name, !flagState.get(name))
         putFlag(name)
       }
       // Simulates a hot loop that saves the same settings repeatedly, so that it shows up among the top writers.
-      if (timers.due('app/hot-loop', 2_500)) putConfig('search')
-      if (timers.due('app/session', 12_000)) {
+      if (timers.due('app/hot-loop', 12_000)) putConfig('search')
+      if (timers.due('app/session', 420_000)) {
         const id = random.uuid()
         const session = { user: `shopper-${random.integer(1, 400)}`, since: new Date(nowMs()).toISOString() }
-        putLeased(`/app/sessions/${id}`, JSON.stringify(session), 20)
+        putLeased(`/app/sessions/${id}`, JSON.stringify(session), 600)
       }
-      if (timers.due('app/lock', 12_000)) {
+      if (timers.due('app/lock', 540_000)) {
         const name = random.pick(lockNames)
         const holder = `worker-${random.integer(1, 4)}`
-        putLeased(`/locks/${name}`, JSON.stringify({ holder, token: random.suffix(8) }), 10)
+        putLeased(`/locks/${name}`, JSON.stringify({ holder, token: random.suffix(8) }), 120)
       }
-      if (timers.due('app/motd', 90_000)) {
+      if (timers.due('app/motd', 900_000)) {
         writer.put('/app/motd', `Welcome to the demo shop.\nToday's code: ${random.suffix(6)}\n`)
       }
       // A bloom filter provides a value that is neither text nor JSON.
-      if (timers.due('app/bloom', 40_000)) {
+      if (timers.due('app/bloom', 600_000)) {
         writer.put('/app/cache/seen.bloom', Buffer.from(Array.from({ length: 256 }, () => random.integer(0, 255))))
       }
     },
   }
 }
 
-/** At 80 KiB each, the reports use two thirds of the demo's quota. */
-const maxReports = 540
+/** At 60 KiB each, the reports use a quarter of the demo's quota. */
+const maxReports = 270
 const reportLines = 1_650
+const reportEveryMs = 150_000
 
 function reportOf(orders: number): string {
   const lines = Array.from({ length: reportLines }, (_, i) => `order ${orders + i}, shipped from warehouse ${i % 7}`)

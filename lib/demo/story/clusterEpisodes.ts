@@ -1,13 +1,11 @@
-import { Etcd3 } from 'etcd3'
 import type { Clock } from '../../core/clock'
 import { errorMessage } from '../../core/errors'
+import { findLeader, moveLeader } from '../etcd/leadership'
 import type { LocalCluster } from '../etcd/localCluster'
 import type { Random } from '../random'
 
 /** The schedule of leader changes and member outages. */
 export interface ClusterSchedule {
-  /** The delay before the leader is first killed, short enough for a new user to see it. If absent, it is skipped. */
-  readonly firstLeaderLossMs?: number
   readonly firstLeaderMoveMs: number
   readonly firstMemberStopMs: number
   /** The approximate interval between later episodes. */
@@ -16,10 +14,9 @@ export interface ClusterSchedule {
 }
 
 export const laptopSchedule: ClusterSchedule = {
-  firstLeaderLossMs: 25_000,
-  firstLeaderMoveMs: 70_000,
-  firstMemberStopMs: 120_000,
-  everyMs: 180_000,
+  firstLeaderMoveMs: 600_000,
+  firstMemberStopMs: 1_200_000,
+  everyMs: 900_000,
   awayMs: 12_000,
 }
 
@@ -35,12 +32,7 @@ export async function runClusterEpisodes(options: {
   log: (line: string) => void
 }): Promise<void> {
   const { schedule, random, clock, signal, log } = options
-  const lossMs = schedule.firstLeaderLossMs ?? 0
-  if (lossMs > 0) {
-    await clock.sleep(lossMs, signal)
-    await attempt('kill-leader')
-  }
-  await clock.sleep(schedule.firstLeaderMoveMs - lossMs, signal)
+  await clock.sleep(schedule.firstLeaderMoveMs, signal)
   await attempt('move')
   await clock.sleep(schedule.firstMemberStopMs - schedule.firstLeaderMoveMs, signal)
   await attempt('stop-follower')
@@ -84,29 +76,4 @@ async function play(options: Parameters<typeof runClusterEpisodes>[0], episode: 
   const how = episode === 'kill-leader' ? 'killed' : 'stopped'
   log(`demo: ${nameOf(target)} is ${how} for ${schedule.awayMs / 1000} s`)
   await cluster.restartMember(target, how, schedule.awayMs)
-}
-
-/** Returns the index of the leader and every member's ID. Rejects if there is no leader. */
-async function findLeader(endpoints: readonly string[]): Promise<{ index: number; memberIds: string[] }> {
-  const statuses = await Promise.all(
-    endpoints.map((endpoint) => withClient(endpoint, (client) => client.maintenance.status())),
-  )
-  const memberIds = statuses.map((status) => status.header.member_id)
-  const index = statuses.findIndex((status) => status.leader === status.header.member_id)
-  if (index < 0) throw new Error('no member reports itself as the leader')
-  return { index, memberIds }
-}
-
-/** Only the leader accepts this request. */
-function moveLeader(endpoints: readonly string[], leader: number, targetID: string): Promise<unknown> {
-  return withClient(endpoints[leader] ?? '', (client) => client.maintenance.moveLeader({ targetID }))
-}
-
-async function withClient<T>(endpoint: string, use: (client: Etcd3) => Promise<T>): Promise<T> {
-  const client = new Etcd3({ hosts: endpoint, defaultCallOptions: () => ({ deadline: Date.now() + 8000 }) })
-  try {
-    return await use(client)
-  } finally {
-    client.close()
-  }
 }

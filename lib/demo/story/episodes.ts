@@ -1,12 +1,12 @@
 import { badTags } from '../controllers/imageBehaviour'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
-import type { Deployment } from '../kube/objects'
+import type { Deployment, KubeObject } from '../kube/objects'
 import { argo, fakeSecretValue } from './initialWorld'
+import { nextVersion } from './nextVersion'
 
 /** An action that a user or tool performs on the cluster. Some episodes schedule a follow-up action. */
 export interface Episode {
-  readonly name: string
   /** The delay before the first run. Later runs are about `everyMs` apart. */
   readonly firstMs: number
   readonly everyMs: number
@@ -16,27 +16,25 @@ export interface Episode {
 /** Runs `action` once, `delayMs` from now. */
 export type ScheduleAction = (delayMs: number, action: () => void) => void
 
+const minuteMs = 60_000
+
+/** The routine of the shop. The first release is early, so that a new user sees a live rollout. */
 export const episodes: readonly Episode[] = [
-  { name: 'release', firstMs: 6_000, everyMs: 30_000, run: release },
-  { name: 'scale', firstMs: 14_000, everyMs: 70_000, run: scale },
-  { name: 'typo', firstMs: 22_000, everyMs: 200_000, run: (world, schedule) => badRelease(world, schedule, 'missing') },
-  {
-    name: 'crash',
-    firstMs: 100_000,
-    everyMs: 260_000,
-    run: (world, schedule) => badRelease(world, schedule, 'crashing'),
-  },
-  { name: 'edit', firstMs: 4_000, everyMs: 15_000, run: editConfig },
-  { name: 'rotate', firstMs: 9_000, everyMs: 45_000, run: rotateSecret },
-  { name: 'database', firstMs: 60_000, everyMs: 240_000, run: upgradeDatabase },
-  { name: 'agents', firstMs: 130_000, everyMs: 420_000, run: upgradeAgents },
-  { name: 'drain', firstMs: 170_000, everyMs: 360_000, run: disruptNode },
+  { firstMs: 20_000, everyMs: 11 * minuteMs, run: release },
+  { firstMs: 4 * minuteMs, everyMs: 12 * minuteMs, run: scale },
+  { firstMs: 45_000, everyMs: 5 * minuteMs, run: editConfig },
+  { firstMs: 3 * minuteMs, everyMs: 15 * minuteMs, run: rotateSecret },
+  { firstMs: 65 * minuteMs, everyMs: 90 * minuteMs, run: upgradeAgents },
 ]
+
+/** The routine leaves these applications to the script, so that nothing obscures their stories. */
+const isScripted = ({ metadata }: KubeObject) => /^(checkout|notifier)/.test(metadata.name)
 
 /** Picks a Deployment that is fully rolled out and available. */
 function stableDeployment(world: World): Deployment | null {
   const stable = world.objects
     .list('Deployment')
+    .filter((one) => !isScripted(one))
     .filter(
       ({ spec, status, metadata }) =>
         status.availableReplicas === spec.replicas &&
@@ -46,18 +44,19 @@ function stableDeployment(world: World): Deployment | null {
   return stable.length === 0 ? null : world.random.pick(stable)
 }
 
+export const releaseOf = (world: World, name: string): void =>
+  deployNext(world, world.objects.get('Deployment', 'shop', name))
+
 function release(world: World): void {
-  const deployment = stableDeployment(world)
+  deployNext(world, stableDeployment(world))
+}
+
+function deployNext(world: World, deployment: Deployment | null): void {
   if (deployment === null) return
   world.objects.update<'Deployment'>(deployment, argo, (draft) => {
     const container = draft.spec.template.spec.containers[0]
     if (container !== undefined) container.image = nextVersion(container.image)
   })
-}
-
-/** `…:2.14.0` becomes `…:2.14.1`. */
-export function nextVersion(image: string): string {
-  return image.replace(/(\d+)(-[a-z]+)?$/, (_, patch: string) => String(Number(patch) + 1))
 }
 
 function scale(world: World): void {
@@ -69,8 +68,8 @@ function scale(world: World): void {
   })
 }
 
-/** Deploys a release that cannot start, and rolls it back after about a minute. */
-function badRelease(world: World, schedule: ScheduleAction, behaviour: keyof typeof badTags): void {
+/** Deploys a release that cannot start, and rolls it back after about two minutes. */
+export function badRelease(world: World, schedule: ScheduleAction, behaviour: keyof typeof badTags): void {
   const deployment = stableDeployment(world)
   if (deployment === null) return
   const before = structuredClone(deployment.spec.template)
@@ -78,7 +77,7 @@ function badRelease(world: World, schedule: ScheduleAction, behaviour: keyof typ
     const container = draft.spec.template.spec.containers[0]
     if (container !== undefined) container.image = `${nextVersion(container.image)}${badTags[behaviour]}`
   })
-  schedule(55_000 + world.random.integer(0, 30_000), () => {
+  schedule(100_000 + world.random.integer(0, 30_000), () => {
     const present = world.objects.get('Deployment', deployment.metadata.namespace, deployment.metadata.name)
     if (present === null) return
     world.objects.update<'Deployment'>(present, { manager: 'kubectl-rollout' }, (draft) => {
@@ -89,7 +88,7 @@ function badRelease(world: World, schedule: ScheduleAction, behaviour: keyof typ
 
 function editConfig(world: World): void {
   const { objects, random } = world
-  const config = random.pick(objects.list('ConfigMap'))
+  const config = random.pick(objects.list('ConfigMap').filter((one) => !isScripted(one)))
   const isManual = random.chance(0.4)
   objects.update<'ConfigMap'>(config, isManual ? { manager: 'kubectl-edit' } : argo, (draft) => {
     const yaml = draft.data['app.yaml'] ?? ''
@@ -104,18 +103,10 @@ function editConfig(world: World): void {
 
 function rotateSecret(world: World): void {
   const { objects, random } = world
-  objects.update<'Secret'>(random.pick(objects.list('Secret')), { manager: 'external-secrets' }, (draft) => {
+  const credentials = objects.list('Secret').filter((one) => one.type === 'Opaque' && !isScripted(one))
+  objects.update<'Secret'>(random.pick(credentials), { manager: 'external-secrets' }, (draft) => {
     draft.data.password = fakeSecretValue(`not-a-real-password-${random.suffix(8)}`)
     draft.metadata.annotations = { ...draft.metadata.annotations, 'external-secrets.io/rotated-at': objects.time() }
-  })
-}
-
-function upgradeDatabase(world: World): void {
-  const database = world.objects.get('StatefulSet', 'data', 'postgres')
-  if (database === null) return
-  world.objects.update<'StatefulSet'>(database, { manager: 'helm' }, (draft) => {
-    const container = draft.spec.template.spec.containers[0]
-    if (container !== undefined) container.image = nextVersion(container.image)
   })
 }
 
@@ -128,7 +119,7 @@ function upgradeAgents(world: World): void {
 }
 
 /** Makes a worker NotReady and cordons it for 30 seconds. */
-function disruptNode(world: World, schedule: ScheduleAction): void {
+export function disruptNode(world: World, schedule: ScheduleAction): void {
   const name = `worker-${world.random.integer(1, 4)}`
   const cordon = (unschedulable: boolean) => {
     const node = world.objects.get('Node', undefined, name)

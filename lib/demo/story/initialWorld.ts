@@ -1,5 +1,7 @@
 import { podTemplate } from '../controllers/podTemplates'
 import type { World } from '../controllers/world'
+import { createRoles } from './access'
+import { installDatabase } from './database'
 import { initialDaemonSets, initialNodes } from './initialNodes'
 
 /** The initial objects of the sample shop that the demo cluster runs. */
@@ -7,9 +9,9 @@ import { initialDaemonSets, initialNodes } from './initialNodes'
 export const argo = { manager: 'argocd-controller', operation: 'Apply' } as const
 const apply = { manager: 'kubectl-client-side-apply' } as const
 
-export const registry = 'registry.example.com'
+const registry = 'registry.example.com'
 
-export const shopDeployments = [
+const shopDeployments = [
   { namespace: 'shop', name: 'storefront', replicas: 4, port: 8080, version: '2.14.0' },
   { namespace: 'shop', name: 'checkout', replicas: 3, port: 8081, version: '1.9.3' },
   { namespace: 'shop', name: 'payments', replicas: 2, port: 8082, version: '4.2.1' },
@@ -19,8 +21,19 @@ export const shopDeployments = [
   { namespace: 'platform', name: 'notifier', replicas: 1, port: 8090, version: '1.1.0' },
 ] as const
 
-export function createInitialWorld(world: World): void {
-  const { objects } = world
+/** The steps that install the shop, in order. */
+export const setupSteps: readonly ((world: World) => void)[] = [
+  createNamespaces,
+  initialNodes,
+  initialDaemonSets,
+  createRoles,
+  ...shopDeployments.map((shop) => (world: World) => createShop(world, shop)),
+  installDatabase,
+  createCronJobs,
+  createAutoscaler,
+]
+
+function createNamespaces({ objects }: World): void {
   for (const name of ['default', 'kube-system', 'kube-node-lease', 'shop', 'data', 'platform']) {
     objects.create(
       'Namespace',
@@ -34,12 +47,6 @@ export function createInitialWorld(world: World): void {
     const account = { metadata: { name: 'default', namespace: name } }
     objects.create('ServiceAccount', account, { manager: 'kube-controller-manager' })
   }
-  initialNodes(world)
-  for (const shop of shopDeployments) createShop(world, shop)
-  createDatabase(world)
-  createCronJobs(world)
-  createAutoscaler(world)
-  initialDaemonSets(world)
 }
 
 function createShop(world: World, shop: (typeof shopDeployments)[number]): void {
@@ -55,6 +62,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
       data: {
         'app.yaml': `logLevel: info\ntimeoutMs: ${random.integer(2, 9) * 250}\nretries: 3\nupstreams:\n  - http://api-gateway.platform\n`,
         GREETING: `Welcome to ${name}`,
+        ...(name === 'checkout' && { PAYMENTS_URL: 'http://payments.shop' }),
       },
     },
     argo,
@@ -84,6 +92,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
     argo,
   )
   const image = `${registry}/${namespace}/${name}:${version}`
+  const configKey = name === 'checkout' ? 'PAYMENTS_URL' : undefined
   objects.create(
     'Deployment',
     {
@@ -91,11 +100,11 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
       spec: {
         replicas,
         selector: { matchLabels: labels },
-        template: podTemplate({ labels, image, port, configMap, secret }),
+        template: podTemplate({ labels, image, port, configMap, secret, configKey }),
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
         revisionHistoryLimit: 4,
         // The default of ten minutes is too long for a demo.
-        progressDeadlineSeconds: 40,
+        progressDeadlineSeconds: 60,
       },
       status: {},
     },
@@ -113,48 +122,10 @@ function address(world: World): { clusterIP: string; clusterIPs: string[] } {
   return { clusterIP, clusterIPs: [clusterIP] }
 }
 
-function createDatabase(world: World): void {
-  const labels = { app: 'postgres' }
-  const metadata = { name: 'postgres', namespace: 'data', labels }
-  world.objects.create(
-    'Service',
-    {
-      metadata,
-      spec: {
-        type: 'ClusterIP',
-        clusterIP: 'None',
-        clusterIPs: ['None'],
-        selector: labels,
-        ports: [{ name: 'sql', protocol: 'TCP', port: 5432, targetPort: 5432 }],
-        sessionAffinity: 'None',
-      },
-      status: { loadBalancer: {} },
-    },
-    { manager: 'helm' },
-  )
-  world.objects.create(
-    'StatefulSet',
-    {
-      metadata,
-      spec: {
-        replicas: 3,
-        serviceName: 'postgres',
-        selector: { matchLabels: labels },
-        template: podTemplate({ labels, image: `${registry}/data/postgres:16.4`, port: 5432 }),
-        podManagementPolicy: 'OrderedReady',
-        updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
-        revisionHistoryLimit: 10,
-      },
-      status: { replicas: 0 },
-    },
-    { manager: 'helm' },
-  )
-}
-
 function createCronJobs(world: World): void {
   for (const { namespace, name, schedule } of [
-    { namespace: 'data', name: 'backup', schedule: '*/2 * * * *' },
-    { namespace: 'shop', name: 'price-report', schedule: '* * * * *' },
+    { namespace: 'data', name: 'backup', schedule: '*/30 * * * *' },
+    { namespace: 'shop', name: 'price-report', schedule: '*/20 * * * *' },
   ]) {
     const template = podTemplate({
       labels: { app: name },

@@ -19,6 +19,8 @@ export interface Scope {
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
   /** The status of the audit webhook. Absent in a process that serves no HTTP. */
   readonly webhook?: AuditWebhook | undefined
+  /** True until the demo has generated its history and is being recorded. */
+  readonly isDemoStarting?: boolean | undefined
 }
 
 export interface AuditWebhook {

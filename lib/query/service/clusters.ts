@@ -18,9 +18,13 @@ import { quotaForecast } from '../members/quota'
 
 /** Lists all clusters, sorted by name. */
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
-  const rows = await scope.reader.clusters()
+  const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.isDemoStarting))
   const items = await Promise.all(rows.map((row) => clusterItem(scope, row)))
-  return { items: items.sort((a, b) => (a.name < b.name ? -1 : 1)), nextCursor: null }
+  return {
+    items: items.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    nextCursor: null,
+    ...(scope.isDemoStarting && { demoStarting: true }),
+  }
 }
 
 export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<ResponseOf<'cluster'>> {

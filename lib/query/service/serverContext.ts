@@ -36,6 +36,7 @@ export interface ServerContextInput {
     readonly clusters: readonly ConfiguredClusterInfo[]
     /** The grants in the configuration file. */
     readonly groups?: readonly Grant[]
+    readonly isDemoStarting?: boolean
   }
   /** Returns the result of the last configuration reload. Absent if this process cannot reload. */
   readonly configuration?: () => ConfigurationStatus
@@ -148,5 +149,6 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     redacted,
     configured: { clusters: Object.keys(redacted), groups: settings.groups ?? [] },
     webhook: context.webhook,
+    isDemoStarting: settings.isDemoStarting,
   }
 }

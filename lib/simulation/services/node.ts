@@ -24,6 +24,8 @@ export interface Node {
   readonly version: string
   /** Watch responses above this size are fragmented, for watchers that requested it. */
   readonly fragmentBytes: number
+  /** Returns lines for `/metrics` about what the simulation lacks, such as a process and a network. */
+  readonly moreMetrics?: ((member: Member, cluster: Cluster, startedMs: number) => string[]) | undefined
 }
 
 /** A service method in the form that grpc-js expects. Its messages are raw bytes. */

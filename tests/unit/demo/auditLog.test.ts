@@ -6,6 +6,7 @@ import { openAuditLog } from '@/lib/demo/audit/auditLog'
 import { createReaders } from '@/lib/demo/audit/readers'
 import { requestForWrite } from '@/lib/demo/audit/requestForWrite'
 import { createDirector } from '@/lib/demo/story/director'
+import { setupScript } from '@/lib/demo/story/script'
 import { createDemoWorld } from '../../support/fakes/demoWorld'
 import { temporaryFolder } from '../store/recordFixture'
 
@@ -15,10 +16,9 @@ describe('the demo’s audit log', () => {
     const log = openAuditLog(file, () => demo.world.nowMs())
     const demo = createDemoWorld(20260115, (write, written) => log.add(requestForWrite(write, written)))
     const readers = createReaders(log, demo.world.objects, demo.world.nowMs)
-    const director = createDirector(demo.world)
-    await director.seedCluster(async (ms) => demo.pass(ms))
-    for (let step = 0; step < 2 * 240; step++) {
-      demo.pass(250)
+    const director = createDirector(demo.world, setupScript(0))
+    for (let step = 0; step < 200; step++) {
+      demo.pass(2_000)
       director.step()
       readers.step()
     }
@@ -37,8 +37,8 @@ describe('the demo’s audit log', () => {
     expect(usersOf('replicasets', 'create')).toEqual(
       new Set(['system:serviceaccount:kube-system:deployment-controller']),
     )
-    expect(usersOf('configmaps', 'update')).toEqual(
-      new Set(['ben@shop.example', 'system:serviceaccount:argocd:argocd-application-controller']),
+    expect(usersOf('configmaps', 'create')).toEqual(
+      new Set(['system:serviceaccount:argocd:argocd-application-controller']),
     )
     expect(usersOf('pods', 'list')).toEqual(new Set(['system:serviceaccount:monitoring:pod-exporter']))
     expect(requests.some(({ code }) => code === 403)).toBe(true)

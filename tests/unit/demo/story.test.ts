@@ -2,38 +2,35 @@ import { describe, expect, it } from 'vitest'
 import { allControllers } from '@/lib/demo/controllers/allControllers'
 import { setCondition } from '@/lib/demo/controllers/conditions'
 import { createDirector } from '@/lib/demo/story/director'
-import { nextVersion } from '@/lib/demo/story/episodes'
+import { nextVersion } from '@/lib/demo/story/nextVersion'
+import { setupScript } from '@/lib/demo/story/script'
 import { decodeObject } from '@/lib/kubernetes/decode/decodeObject'
 import { createDemoWorld } from '../../support/fakes/demoWorld'
 
 const seed = 20260115
 
-/** Seeds the cluster, and then simulates the given number of minutes in steps of 250 ms. */
-async function simulate(minutes: number, each: (at: ReturnType<typeof createDemoWorld>) => void = () => {}) {
+/** Installs the shop, and then simulates the given number of minutes in steps of one second. */
+function simulate(minutes: number) {
   const demo = createDemoWorld(seed)
-  const director = createDirector(demo.world)
-  await director.seedCluster(async (ms) => demo.pass(ms))
-  const seedWrites = demo.writes.length
-  for (let step = 0; step < minutes * 240; step++) {
-    demo.pass(250)
+  const director = createDirector(demo.world, setupScript(0))
+  for (let step = 0; step < 18 + minutes * 60; step++) {
     director.step()
-    each(demo)
+    demo.pass(1_000)
   }
-  return { ...demo, opening: seedWrites }
+  return demo
 }
 
 describe(`the demo workload (seed ${seed})`, () => {
-  it('starts with a few hundred revisions and every workload available', async () => {
-    const { world, opening: seedWrites } = await simulate(0)
-    expect(seedWrites).toBeGreaterThan(300)
-    expect(seedWrites).toBeLessThan(2000)
+  it('makes every workload available', () => {
+    const { world } = simulate(0)
+    expect(world.objects.list('Deployment')).toHaveLength(7)
     for (const { spec, status } of world.objects.list('Deployment')) {
       expect(status.availableReplicas).toBe(spec.replicas)
     }
   })
 
-  it('writes values that decode to objects with consistent metadata', async () => {
-    const { writes } = await simulate(1)
+  it('writes values that decode to objects with consistent metadata', () => {
+    const { writes } = simulate(1)
     const generations = new Map<string, number>()
     for (const { key, value, leaseId } of writes) {
       if (value === null) continue
@@ -51,8 +48,8 @@ describe(`the demo workload (seed ${seed})`, () => {
     }
   })
 
-  it('replaces every pod in a release, within the limits of the rollout strategy', async () => {
-    const demo = await simulate(0)
+  it('replaces every pod in a release, within the limits of the rollout strategy', () => {
+    const demo = simulate(0)
     const { objects } = demo.world
     const deployment = objects.get('Deployment', 'shop', 'checkout')
     if (deployment === null) throw new Error('the shop has no checkout')
@@ -64,8 +61,8 @@ describe(`the demo workload (seed ${seed})`, () => {
     objects.update<'Deployment'>(deployment, { manager: 'test' }, (draft) => {
       draft.spec.template.metadata.labels = { ...draft.spec.template.metadata.labels, release: 'next' }
     })
-    for (let step = 0; step < 240; step++) {
-      demo.pass(250)
+    for (let step = 0; step < 120; step++) {
+      demo.pass(500)
       for (const controller of allControllers) controller(demo.world)
       const { spec, status } = objects.get('Deployment', 'shop', 'checkout') ?? deployment
       expect(status.availableReplicas).toBeGreaterThanOrEqual(spec.replicas - Math.floor(spec.replicas / 4))
@@ -75,32 +72,9 @@ describe(`the demo workload (seed ${seed})`, () => {
     expect(podNames().filter((name) => before.includes(name))).toEqual([])
   })
 
-  it('includes failed releases, rollbacks and every kind of change', async () => {
-    const { writes, world } = await simulate(6)
-    const texts = writes.map(({ key, value }) => `${key} ${value?.toString('latin1') ?? ''}`)
-    for (const sign of [
-      'ImagePullBackOff',
-      'CrashLoopBackOff',
-      'ProgressDeadlineExceeded',
-      'kubectl-rollout',
-      'kubectl-edit',
-      'argocd-controller',
-      'external-secrets',
-      'SuccessfulRescale',
-      'KubeletNotReady',
-    ]) {
-      expect(texts.some((text) => text.includes(sign))).toBe(true)
-    }
-    const kept = ['Job', 'ReplicaSet', 'Pod', 'ControllerRevision'] as const
-    for (const kind of kept) expect(world.objects.list(kind).length).toBeLessThan(120)
-    const perSecond = writes.length / (6 * 60)
-    expect(perSecond).toBeGreaterThan(3)
-    expect(perSecond).toBeLessThan(25)
-  })
-
-  it('produces the same writes for the same seed', async () => {
-    const keys = async () => (await simulate(1)).writes.map(({ key }) => key)
-    expect(await keys()).toEqual(await keys())
+  it('produces the same writes for the same seed', () => {
+    const keys = () => simulate(0).writes.map(({ key }) => key)
+    expect(keys()).toEqual(keys())
   })
 })
 

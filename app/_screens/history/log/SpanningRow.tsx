@@ -19,7 +19,7 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
           term {leader.term}, {leaderlessText(leader)}
         </span>
         <a className="link" href={membersHref(leader.term)}>
-          {leader.planned ? 'Open' : 'Open incident'}
+          Open leader change
         </a>
       </span>
     )

@@ -65,7 +65,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
       onClose={onClose}
       foot={
         <>
-          <LinkButton href={leaderChangeHref(cluster, change.term)}>Open incident</LinkButton>
+          <LinkButton href={leaderChangeHref(cluster, change.term)}>Open leader change</LinkButton>
           <LinkButton href={screenHref(cluster, 'history', { range })}>
             All changes, {formatClock(around.fromMs)} to {formatClock(around.toMs)}
           </LinkButton>

@@ -4,8 +4,8 @@ import { useMemo } from 'react'
 import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { useStableValue } from '@/app/_charts/useStableValue'
 import { formatTimestamp } from '@/app/_client/format'
-import { useLeaderChanges, useMembers } from '@/app/_client/queries'
-import { useRange, useScreenDefaultRange } from '@/app/_client/range'
+import { useCluster, useLeaderChanges, useMembers } from '@/app/_client/queries'
+import { useClock, useRange, useScreenDefaultRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
@@ -23,18 +23,17 @@ import { NearbySection } from './NearbySection'
 import { comparisonWindows } from './prepareComparison'
 import { RelatedAlerts } from './RelatedAlerts'
 import { RelatedIncident, useIncidentOf } from './RelatedIncident'
+import { rangeAround } from './rangeAround'
 import { useSelectedChange } from './useSelectedChange'
 import '../members.css'
 
-/** The default time range extends this far before and after the change. */
-const AROUND_MS = 5 * 60_000
 const noChanges: readonly LeaderChange[] = []
 
 /** Shows one leader change on its own page, with its likely causes and related events. */
 export function LeaderChangeScreen({ cluster, parts: [term = ''] }: ScreenProps) {
   const selected = useSelectedChange(cluster, term)
   const { change } = selected
-  useRangeAround(change)
+  useRangeAround(cluster, change)
   if (change !== null) return <LeaderChangeDetails cluster={cluster} change={change} />
   return (
     <div className="panel">
@@ -52,9 +51,10 @@ export function LeaderChangeScreen({ cluster, parts: [term = ''] }: ScreenProps)
 }
 
 /** Centers the time range on the change, unless the URL specifies a range. */
-function useRangeAround(change: LeaderChange | null) {
-  const atMs = change === null ? null : Date.parse(change.at)
-  useScreenDefaultRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })
+function useRangeAround(cluster: string, change: LeaderChange | null) {
+  const { data } = useCluster(cluster)
+  const nowMs = useClock(10_000)
+  useScreenDefaultRange(change && { kind: 'absolute', ...rangeAround(Date.parse(change.at), data, nowMs) })
 }
 
 function LeaderChangeDetails({ cluster, change }: { cluster: string; change: LeaderChange }) {

@@ -1,10 +1,9 @@
 import { Etcd3 } from 'etcd3'
 import { decodeObject, isJsonObject } from '../kubernetes/decode/decodeObject'
-import type { ObjectStore } from './kube/objectStore'
 import type { KubeObject } from './kube/objects'
 
-/** Loads and counts the objects that an earlier run left in etcd. Events are skipped because they expire. */
-export async function adoptObjects(endpoints: readonly string[], objects: ObjectStore): Promise<number> {
+/** Reads the objects of an earlier run or of the generated history. Events are skipped because they expire. */
+export async function readObjects(endpoints: readonly string[]): Promise<KubeObject[]> {
   const client = new Etcd3({
     hosts: [...endpoints],
     grpcOptions: { 'grpc.max_receive_message_length': 64 * 1024 * 1024 },
@@ -12,12 +11,10 @@ export async function adoptObjects(endpoints: readonly string[], objects: Object
   })
   try {
     const { kvs } = await client.kv.range({ key: Buffer.from('/registry/'), range_end: Buffer.from('/registry0') })
-    for (const { key, value } of kvs) {
-      if (key.toString().startsWith('/registry/events/')) continue
-      const { object } = decodeObject(value)
-      if (isObject(object)) objects.adopt(object)
-    }
-    return objects.size
+    return kvs
+      .filter(({ key }) => !key.toString().startsWith('/registry/events/'))
+      .map(({ value }): unknown => decodeObject(value).object)
+      .filter(isObject)
   } finally {
     client.close()
   }

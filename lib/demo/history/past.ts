@@ -1,0 +1,19 @@
+import type { ClusterRef, StoreWriter } from '../../store'
+import type { KeyspaceReading } from './generateWrites'
+import type { MemberStory } from './memberStory'
+
+/** Everything that the members' generated polls, metrics and logs are derived from. */
+export interface Past {
+  readonly writer: StoreWriter
+  readonly cluster: ClusterRef
+  readonly fromMs: number
+  readonly toMs: number
+  readonly story: MemberStory
+  /** The live members. Their generated past has the same IDs, and ends with the same database size. */
+  readonly members: readonly { readonly id: string; readonly name: string; readonly dbSizeBytes: number }[]
+  readonly readings: readonly KeyspaceReading[]
+  readonly random: () => number
+}
+
+export const readingAt = ({ readings }: Past, atMs: number): KeyspaceReading =>
+  readings.findLast((reading) => reading.atMs <= atMs) ?? { atMs, revision: 1n, compactRevision: -1n, sizeBytes: 0 }

@@ -1,0 +1,46 @@
+import { openClusterView } from '../../alerts'
+import { builtInRules } from '../../alerts/builtin'
+import { ClusterRules } from '../../alerts/engine/clusterRules'
+import { appliesTo } from '../../alerts/engine/ruleCache'
+import { maxStepOf } from '../../alerts/evaluation/stateMachine'
+import { effectiveRules } from '../../alerts/rules/effectiveRules'
+import { ownerName } from '../../core/system/ownerName'
+import type { AlertStore, StoreReader } from '../../store'
+import type { Past } from './past'
+
+const cycleMs = 60_000
+const leaseMs = 30_000
+/** Only the end of the history is evaluated, which saves time. It contains the stories that raise alerts. */
+const evaluatedMs = 24 * 60_000
+
+/** Evaluates the alert rules through the generated history, so that its alerts have their real start times. */
+export async function recordAlerts(past: Past, reader: StoreReader, store: AlertStore, signal: AbortSignal) {
+  const { cluster, toMs } = past
+  const share = (ids: number[], ttlMs: number) =>
+    store.shareAlerts(owner, ids, ttlMs, { evaluatedMs: null, error: null })
+  const owner = ownerName()
+  const [lease] = (await share([cluster.id], leaseMs)).leases
+  try {
+    // Another instance is evaluating this cluster's rules.
+    if (lease === undefined) return
+    const rules = new ClusterRules(
+      cluster,
+      openClusterView(reader, cluster, { aheadMs: evaluatedMs }),
+      await store.openAlerts(cluster.id),
+    )
+    rules.setRules(
+      effectiveRules(builtInRules, await reader.alertRules()).filter((one) => appliesTo(one, cluster.name)),
+    )
+    for (let nowMs = toMs - evaluatedMs; nowMs <= toMs; nowMs += cycleMs) {
+      const refreshAfterMs = nowMs === toMs ? 0 : Number.MAX_VALUE
+      const { alerts, steps, commit } = await rules.evaluateCycle(
+        { nowMs, maxStepMs: maxStepOf(cycleMs), signal },
+        refreshAfterMs,
+      )
+      if (alerts.length > 0) await store.writeEvaluation(lease, { alerts, steps, faults: null })
+      commit()
+    }
+  } finally {
+    await share([], 0)
+  }
+}

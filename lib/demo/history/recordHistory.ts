@@ -1,0 +1,142 @@
+import { createDescriber } from '../../applications'
+import { requestOf } from '../../audit/requestOf'
+import { createChangeWriter } from '../../collector'
+import { createIngest } from '../../collector/ingest/ingest'
+import { transactionsOf } from '../../collector/recording/eventBatch'
+import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clusters/demoCluster'
+import type { Clock } from '../../core/clock'
+import { hexOfId } from '../../core/int64'
+import { ownerName } from '../../core/system/ownerName'
+import { createLogIngest } from '../../logs/logIngest'
+import {
+  type ClusterRef,
+  type Ownership,
+  openAlertStore,
+  openAuditStore,
+  openReader,
+  openWriter,
+  type StoreWriter,
+} from '../../store'
+import { findLeader, moveLeader } from '../etcd/leadership'
+import type { LocalCluster } from '../etcd/localCluster'
+import { createRandom } from '../random'
+import { type GeneratedWrites, generateWrites } from './generateWrites'
+import { memberLog } from './memberLog'
+import { memberStory, scriptedLeaders } from './memberStory'
+import type { Past } from './past'
+import { recordAlerts } from './recordAlerts'
+import { recordMetrics } from './recordMetrics'
+import { recordPolls } from './recordPolls'
+
+export type HistoryTarget = NonNullable<DemoMessage['history']>
+
+const leaseMs = 600_000
+const { name, kubernetesPrefixes } = demoCluster([])
+/**
+ * Generates the demo's past and records it with the collector's own code. The empty cluster is brought to the state in
+ * which that past ends, so that the collector continues in the same epoch. See ADR 0038.
+ */
+export async function recordHistory(
+  { databaseUrl, fingerprintKey }: HistoryTarget,
+  starting: Promise<LocalCluster>,
+  { seed, clock, signal }: { readonly seed: number; readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<void> {
+  const endMs = clock.nowMs()
+  const fromMs = endMs - demoHistoryMs
+  const writes = await generateWrites(seed, endMs)
+  const etcd = await starting
+  const clusterId = hexOfId(BigInt((await findLeader(etcd.endpoints)).statuses[0]?.header.cluster_id ?? 0))
+  // This clock dates the cluster's first epoch.
+  const writer = await openWriter({ databaseUrl, clock: { ...clock, nowMs: () => fromMs } })
+  const reader = await openReader({ databaseUrl })
+  const audit = await openAuditStore({ databaseUrl, clock })
+  const alerts = await openAlertStore({ databaseUrl, clock })
+  try {
+    const cluster = await writer.ensureCluster(name, 'etcd', true)
+    const ownership = await writer.acquire(cluster, ownerName(), leaseMs, clock.nowMs())
+    // Another instance is recording its own demo in this database.
+    if (ownership === null) return
+    const owned = { writer, cluster, ownership }
+    const storeWrites = async () => {
+      await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey })
+      await createIngest(writer, clock).deriveStored({ cluster, ownership }, signal)
+      // The collector matches these requests to the changes as soon as it starts.
+      await audit.append(
+        cluster,
+        writes.auditEvents.flatMap((event) => requestOf(event) ?? []),
+      )
+    }
+    const [{ members, term }] = await Promise.all([fill(etcd, writes), storeWrites()]).finally(() =>
+      writer.release(cluster, ownership),
+    )
+    const story = memberStory(endMs, term)
+    const random = createRandom(seed).next
+    const past: Past = {
+      writer,
+      cluster,
+      fromMs,
+      toMs: clock.nowMs(),
+      story,
+      members,
+      readings: writes.readings,
+      random,
+    }
+    await recordMetrics(past)
+    await recordPolls(past)
+    for (const [index, member] of members.entries()) {
+      const source = { member: member.name, type: 'import', name: 'generated history' } as const
+      const log = createLogIngest({ store: audit, cluster, scope: null, kubernetesPrefixes }, source)
+      await log.add(memberLog(past, index), { nowMs: past.toMs })
+      await log.report(null)
+    }
+    await recordAlerts(past, reader, alerts, signal)
+  } finally {
+    await Promise.all([alerts, audit, reader, writer].map((store) => store.close()))
+  }
+}
+
+async function recordChanges(
+  { writer, cluster, ownership }: { writer: StoreWriter; cluster: ClusterRef; ownership: Ownership },
+  { commits, keyspace }: GeneratedWrites,
+  { clusterId, fromMs, fingerprintKey }: { clusterId: string; fromMs: number; fingerprintKey: Uint8Array },
+): Promise<void> {
+  if ((await writer.cursor(cluster)).etcdClusterId === null) await writer.nameEpoch(cluster, ownership, clusterId)
+  else {
+    const reason = 'the demo started over with new generated history'
+    await writer.openEpoch(cluster, ownership, { etcdClusterId: clusterId, reason, atMs: fromMs })
+  }
+  const target = { cluster, ownership, epoch: (await writer.cursor(cluster)).epoch }
+  const describer = createDescriber({ prefixes: kubernetesPrefixes, fingerprintKey: Buffer.from(fingerprintKey) })
+  const changeWriter = createChangeWriter(writer, describer)
+  const timing = {
+    ...{ receivedAtMs: fromMs, lastAtMs: null, catchingUp: false },
+    revisionTimes: new Map(commits.map(({ revision, atMs }) => [revision, atMs])),
+  }
+  const all = { ...timing, events: commits.flatMap(({ events }) => events), through: keyspace.revision }
+  let after = 0n
+  for (const { events, through } of transactionsOf(all)) {
+    await changeWriter.append(target, { events, timing, after, through })
+    after = through
+  }
+}
+
+/** Gives the cluster the generated keys, enough terms for the generated elections, and the last generated leader. */
+async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) {
+  const { endpoints, names } = etcd
+  await etcd.load(keyspace, commits)
+  let found = await findLeader(endpoints)
+  const termOf = () => BigInt(found.statuses[found.index]?.raftTerm ?? 0)
+  const last = scriptedLeaders.at(-1) ?? 0
+  // A new cluster starts in term 2.
+  while (termOf() < 2 + scriptedLeaders.length || found.index !== last) {
+    const next = found.index === last ? (last + 1) % names.length : last
+    await moveLeader(endpoints, found.index, found.memberIds[next] ?? '0')
+    found = await findLeader(endpoints)
+  }
+  const members = found.statuses.map(({ header, dbSize }, index) => ({
+    id: hexOfId(BigInt(header.member_id)),
+    name: names[index] ?? '',
+    dbSizeBytes: Number(dbSize),
+  }))
+  return { members, term: termOf() }
+}

@@ -1,0 +1,61 @@
+import { demoHistoryMs } from '../../config/clusters/demoCluster'
+import type { World } from '../controllers/world'
+import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access'
+import { upgradeDatabase } from './database'
+import { badRelease, disruptNode, type Episode, releaseOf } from './episodes'
+import { argo, setupSteps } from './initialWorld'
+
+/** What happens to the shop in the generated history. `history/memberStory.ts` has the events of etcd itself. */
+
+export interface Scene {
+  /** The time since the start of the script. */
+  readonly atMs: number
+  readonly run: Episode['run']
+  readonly isSetup?: true
+}
+
+/** Installs the shop one part at a time, so that no burst of writes flattens the charts. */
+export const setupScript = (everyMs: number): Scene[] =>
+  setupSteps.map((run, index) => ({ atMs: index * everyMs, run, isSetup: true }))
+
+const minutesAgo = (minutes: number, run: Scene['run']): Scene => ({ atMs: demoHistoryMs - minutes * 60_000, run })
+
+export const historyScript: readonly Scene[] = [
+  ...setupScript(35_000),
+  minutesAgo(55, (world) => releaseOf(world, 'checkout')),
+  minutesAgo(49, widenDeployRole),
+  minutesAgo(45, (world, schedule) => badRelease(world, schedule, 'missing')),
+  minutesAgo(34, disruptNode),
+  minutesAgo(30, fightOverReplicas),
+  minutesAgo(26, (world, schedule) => badRelease(world, schedule, 'crashing')),
+  minutesAgo(22, grantClusterAdmin),
+  minutesAgo(19, revokeClusterAdmin),
+  minutesAgo(17, upgradeDatabase),
+  minutesAgo(14, renamePaymentsUrl),
+  minutesAgo(6, (world) => releaseOf(world, 'checkout')),
+]
+
+/** Running Pods keep their environment, so this edit breaks nothing until the next release of checkout. */
+function renamePaymentsUrl({ objects }: World): void {
+  const config = objects.get('ConfigMap', 'shop', 'checkout-config')
+  if (config === null) return
+  objects.update<'ConfigMap'>(config, { manager: 'kubectl-edit' }, (draft) => {
+    const { PAYMENTS_URL = '', ...others } = draft.data
+    draft.data = { ...others, PAYMENT_URL: PAYMENTS_URL }
+    draft.data['app.yaml'] = draft.data['app.yaml']?.replace(/timeoutMs: \d+/, 'timeoutMs: 5000') ?? ''
+  })
+}
+
+/** A user scales a Deployment by hand several times, and Argo CD restores the count from Git each time. */
+function fightOverReplicas(...[{ objects }, schedule]: Parameters<Scene['run']>): void {
+  for (let turn = 0; turn < 8; turn++) {
+    schedule(turn * 15_000, () => {
+      const deployment = objects.get('Deployment', 'platform', 'notifier')
+      if (deployment === null) return
+      const isManual = turn % 2 === 0
+      objects.update<'Deployment'>(deployment, isManual ? { manager: 'kubectl-patch' } : argo, (draft) => {
+        draft.spec.replicas = isManual ? 2 : 1
+      })
+    })
+  }
+}

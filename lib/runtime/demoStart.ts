@@ -1,0 +1,37 @@
+import { type DemoMessage, demoClusterName, demoHistoryMs } from '../config/clusters/demoCluster'
+import type { Settings } from '../config/settings'
+import type { Clock } from '../core/clock'
+import { snapshotOf } from '../query/common/recordedSnapshot'
+import type { StoreReader } from '../store'
+import { loadFingerprintKey } from './dataFolder'
+
+/** Asks the demo to generate its history, unless that would overlap the recording of an earlier run. */
+export async function demoMessageFor(settings: Settings, reader: StoreReader, clock: Clock): Promise<DemoMessage> {
+  if (!settings.demo) return {}
+  const row = await reader.cluster(demoClusterName)
+  const isRecent = clock.nowMs() - (row?.snapshot?.atMs ?? 0) < demoHistoryMs
+  // Generated data must never be added to a real cluster that is also named `demo`.
+  if (isRecent || row?.demo === false) return {}
+  return { history: { databaseUrl: settings.databaseUrl, fingerprintKey: loadFingerprintKey(settings) } }
+}
+
+const pollMs = 100
+/** After this many polls, the pages show the collector's state and error instead of the starting state. */
+const maxPolls = 150
+
+/** Resolves when the demo has started and the collector has polled its members, or when the signal aborts. */
+export async function untilDemoIsRecorded(
+  hasStarted: () => boolean,
+  reader: StoreReader,
+  clock: Clock,
+  signal: AbortSignal,
+) {
+  const sinceMs = clock.nowMs()
+  while (!hasStarted() && !signal.aborted) await clock.sleep(pollMs, signal)
+  for (let polls = 0; polls < maxPolls && !signal.aborted; polls++) {
+    const row = await reader.cluster(demoClusterName).catch(() => null)
+    const snapshot = row && snapshotOf(row, clock.nowMs())
+    if (snapshot && snapshot.atMs >= sinceMs && snapshot.document.state === 'live' && snapshot.document.healthy) return
+    await clock.sleep(pollMs, signal)
+  }
+}
