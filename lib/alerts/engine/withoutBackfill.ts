@@ -15,8 +15,7 @@ export function withoutBackfill(reader: StoreReader, usesPrometheus: (cluster: s
     }
     return known.get(id) ?? Number.NEGATIVE_INFINITY
   }
-  return {
-    ...reader,
+  const limited: Pick<StoreReader, 'samples' | 'memberStates' | 'leaderChanges'> = {
     async samples(cluster, query, signal) {
       const afterMs = Math.max(query.afterMs, (await firstMsOf(cluster)) - 1)
       return reader.samples(cluster, { ...query, afterMs }, signal)
@@ -26,4 +25,6 @@ export function withoutBackfill(reader: StoreReader, usesPrometheus: (cluster: s
     leaderChanges: async (cluster, fromMs, toMs) =>
       reader.leaderChanges(cluster, Math.max(fromMs, await firstMsOf(cluster)), toMs),
   }
+  // The masked reader inherits most of its methods, so a copy would lack them.
+  return Object.assign(Object.create(reader), limited)
 }
