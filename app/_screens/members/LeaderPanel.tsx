@@ -15,7 +15,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { screenHref } from '@/lib/contract/plain'
+import { leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { comparisonWindows } from './leaderChanges/prepareComparison'
 import { ActivityTrack, MetricTracks } from './MetricTracks'
 import type { NamedMember } from './memberNames'
@@ -31,7 +31,7 @@ export interface LeaderPanelProps {
   readonly onSelect: (term: string) => void
 }
 
-/** A leader change's chart mark has this prefix and the Raft term as its ID. Clicking any other mark does nothing. */
+/** A leader change's chart mark has this prefix and its `leaderChangeId` as its ID. Clicking any other mark does nothing. */
 const LEADER_MARK_PREFIX = 'leader-'
 
 /**
@@ -85,9 +85,11 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
                 states={shown}
                 order={order}
                 markTitle="Term"
-                markCaption={(mark) => (termOfMark(mark) === null ? '' : `term ${termOfMark(mark)}`)}
+                markCaption={(mark) =>
+                  changes.some(({ term }) => term === termOfMark(mark)) ? `term ${termOfMark(mark)}` : ''
+                }
                 onOpenMark={open}
-                selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${selected.term}`}
+                selectedMarkId={selected === null ? null : `${LEADER_MARK_PREFIX}${leaderChangeId(selected)}`}
               />
             )}
             {selected !== null && <MetricTracks cluster={cluster} members={members} bands={bands} />}

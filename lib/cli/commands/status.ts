@@ -6,6 +6,7 @@ import { clusterHealth, clusterProblems, formatHealth } from '../../format/clust
 import { formatBackupStatus, formatRecordingStatus, quotaStatus } from '../../format/clusterStatus'
 import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../format/maintenance'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
+import { prometheusNote } from '../../format/prometheusStatus'
 import { severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../format/units'
@@ -121,6 +122,7 @@ function formatClusterStatus(
     ...(members.length === 0 ? [] : [['backup', formatBackupStatus(cluster, nowMs)] as const]),
     ['history', formatHistory(cluster)],
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
+    ...(cluster.prometheus ? [['note', prometheusNote(cluster.prometheus, nowMs).text] as const] : []),
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
     ),

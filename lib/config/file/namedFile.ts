@@ -73,7 +73,9 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
   try {
     return contentsOf(localPath(file.path, folder))
   } catch (error) {
-    const isSafeToQuote = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
+    // A JSON Web Token contains dots, but is not a path.
+    const looksLikePath = /[\\/.]/.test(file.path) && !file.path.includes('.eyJ')
+    const isSafeToQuote = looksLikePath || !/(password|secret|token|key|url)_?File$/i.test(file.subject)
     const what = isSafeToQuote ? `${file.path}, which cannot be read` : 'a file that cannot be read'
     throw badSetting(file.subject, `${file.subject} points to ${what}: ${reasonOf(error)}.`)
   }

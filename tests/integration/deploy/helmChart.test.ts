@@ -144,6 +144,12 @@ it('allows egress to a proxy on any port, and bypasses the proxy for the API ser
   ])
 })
 
+it('allows connections to the port of Prometheus', async () => {
+  const prometheus = { url: 'http://mimir.monitoring.svc:9009/prometheus', match: { job: 'kube-etcd' } }
+  const manifests = await renderChart({ cluster: { settings: { prometheus } } })
+  expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toContainEqual({ port: 9009 })
+})
+
 it('records nothing after the last cluster is retired', async () => {
   expect(parse(await configTextOf({ cluster: { source: 'none' }, config: { clusters: [] } })).clusters).toEqual([])
 })

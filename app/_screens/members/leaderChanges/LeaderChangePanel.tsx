@@ -1,6 +1,6 @@
 'use client'
 
-import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
+import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { LinkButton } from '@/app/_ui/Button'
@@ -9,7 +9,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { leaderChangeHref, screenHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { BusiestSections } from './BusiestSections'
 import { Causes } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
@@ -52,8 +52,8 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   return (
     <SidePanel
-      key={change.term}
-      label={`${title}, term ${change.term}`}
+      key={leaderChangeId(change)}
+      label={`${title}, ${termText(change)}`}
       title={
         <span className="incident-title">
           <MarkTag kind={mark} />
@@ -65,7 +65,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
       onClose={onClose}
       foot={
         <>
-          <LinkButton href={leaderChangeHref(cluster, change.term)}>Open leader change</LinkButton>
+          <LinkButton href={leaderChangeHref(cluster, leaderChangeId(change))}>Open leader change</LinkButton>
           <LinkButton href={screenHref(cluster, 'history', { range })}>
             All changes, {formatClock(around.fromMs)} to {formatClock(around.toMs)}
           </LinkButton>

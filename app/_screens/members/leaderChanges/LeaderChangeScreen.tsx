@@ -12,7 +12,7 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { leaderChangeHref, screenHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { LeaderPanel } from '../LeaderPanel'
 import { sortMembers } from '../memberNames'
 import { BusiestSections } from './BusiestSections'
@@ -79,7 +79,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
         }
         actions={
           <>
-            <LinkButton href={leaderChangeHref(cluster, change.term)} icon="clock">
+            <LinkButton href={leaderChangeHref(cluster, leaderChangeId(change))} icon="clock">
               Reset time range
             </LinkButton>
             <LinkButton href={screenHref(cluster, 'members')}>All leader changes</LinkButton>

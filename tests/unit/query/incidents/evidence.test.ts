@@ -25,6 +25,19 @@ const onM2 =
   (signal, member, seconds) =>
     member === 'm2' && seconds > 60 ? values[signal] : undefined
 
+it.each([
+  ['slow-disk', { fsync: 0.3, hostDiskBusy: 0.98 }, "Utilization of the host's busiest disk on m2: 98"],
+  ['cpu-starvation', { statusLatency: 0.4, cpu: 0.01, hostCpuPressure: 0.9 }, 'Host CPU pressure on m2: 90'],
+  ['cpu-starvation', { statusLatency: 0.4, cpu: 0.01, hostCpuSteal: 0.5 }, 'Host CPU steal on m2: 50'],
+  ['clock-drift', { clockOffset: 3, hostClockOffset: 3 }, "Offset of the host's clock from its time source on m2: 3"],
+])('adds host metrics to the evidence for %s', async (kind, values, text) => {
+  const [{ causes }] = await listOf(await db.addModel(onM2(values)))
+  expect(causes[0].kind).toBe(kind)
+  expect(causes[0].evidence).toContainEqual(
+    expect.objectContaining({ supports: true, text: expect.stringContaining(text) }),
+  )
+})
+
 it.each<[string, Model, string[]]>([
   ['is blamed on the member that all reports have in common', onM2({ clockOffset: null }), ['clock-drift m2']],
   ['is no cause if the measured clocks agree', onM2({}), []],
