@@ -37,7 +37,7 @@ await main(async () => {
   const { context } = await import('esbuild')
   const bundler = await context({
     ...serverBundle,
-    plugins: [{ name: 'restart', setup: (build) => build.onEnd(restart) }],
+    plugins: [...(serverBundle.plugins ?? []), { name: 'restart', setup: (build) => build.onEnd(restart) }],
   })
   await bundler.watch()
 })

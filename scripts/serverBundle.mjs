@@ -1,4 +1,23 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { at, projectDir } from './project.mjs'
+
+/**
+ * Declares that our modules have no side effects. Otherwise a thread that imports one name from an `index.ts` would
+ * load every module behind it, and build all their schemas.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const skipUnusedModules = {
+  name: 'skip-unused-modules',
+  setup(build) {
+    build.onResolve({ filter: /^(\.|@\/)/ }, ({ path, resolveDir }) => {
+      const base = path.startsWith('@/') ? at(path.slice(2)) : join(resolveDir, path)
+      const file = [`${base}.ts`, join(base, 'index.ts')].find(existsSync)
+      return file === undefined ? undefined : { path: file, sideEffects: file.endsWith('withoutEval.ts') }
+    })
+  },
+}
 
 /**
  * The esbuild options for the programs in `dist/`. Only our own code is bundled. Packages load from node_modules.
@@ -25,6 +44,7 @@ export const serverBundle = {
   format: 'esm',
   // A command loads only the code that it uses.
   splitting: true,
+  plugins: [skipUnusedModules],
   target: 'node20',
   sourcemap: true,
   logLevel: 'warning',

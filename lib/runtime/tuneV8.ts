@@ -10,6 +10,8 @@ const idleShare = 0.08
 export function tuneV8(): void {
   // Both reduce the work of V8's background threads, which costs more than it saves at our allocation rates.
   setFlagsFromString('--no-parallel-scavenge --max-inlined-bytecode-size-cumulative=150')
+  // This V8 optimizes functions that run only a few times per second. Later versions have no such flag.
+  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000')
   let before = process.cpuUsage()
   let wasIdle = false
   void every(systemClock, checkEveryMs, new AbortController().signal, () => {

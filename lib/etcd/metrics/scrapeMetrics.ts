@@ -46,7 +46,7 @@ export async function scrapeMetrics(
     }
     throw await explain(endpoint, tls, error, clock)
   } finally {
-    done.abort()
+    done.abort(null)
   }
 }
 

@@ -98,9 +98,32 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
   return replaced + text.slice(copiedTo)
 }
 
+/** Matches `PRIVATE KEY` in base64, at each of the three positions in a group of bytes. */
+const encodedMarker = /UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW/
+/** The characters that can start a group of four whose first byte is ASCII. */
+const startsAscii = tableOf(/[A-Za-f]/)
+/** The shortest span that `replaceEncodedKeys` examines contains the first byte of this many groups. */
+const groupsPerRun = (minBase64 - maxPadding) / 3
+
+/** Whether base64 may encode a long span of ASCII. On random data, this reads a few characters instead of decoding all. */
+function mayEncodeRun(compact: string): boolean {
+  const reach = 4 * (groupsPerRun - 1)
+  for (let offset = 0; offset < 4; offset++) {
+    for (let start = offset; start + reach < compact.length; ) {
+      let at = start + reach
+      while (at >= start && startsAscii[compact.charCodeAt(at)] === 1) at -= 4
+      if (at < start) return true
+      start = at + 4
+    }
+  }
+  return false
+}
+
 /** Checks whether base64 text hides a private key, directly or in up to `depth` further layers of base64. */
 function encodesPem(encoded: string, depth: number): boolean {
   const compact = (encoded.includes('\\') ? unescaped(encoded) : encoded).replace(/\s/g, '')
+  // Decoding skips the characters that escapes leave behind, so the quick test does not apply to them.
+  if (!encoded.includes('\\') && !encodedMarker.test(compact) && !(depth > 0 && mayEncodeRun(compact))) return false
   // A run can begin with a few unrelated characters, which shifts the encoding.
   return [0, 1, 2, 3].some((offset) => {
     const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
@@ -109,7 +132,7 @@ function encodesPem(encoded: string, depth: number): boolean {
 }
 
 const isBase64Byte = tableOf(/[A-Za-z0-9+/\\]/)
-const isCapital = tableOf(/[A-Z]/)
+const isBase64NonCapital = tableOf(/[a-z0-9+/\\]/)
 /** The shortest usual line length of wrapped base64. */
 const base64Line = 60
 
@@ -117,11 +140,13 @@ const base64Line = 60
 function hasBase64Line(bytes: Buffer): boolean {
   for (let start = 0; start + base64Line <= bytes.length; ) {
     let at = start + base64Line - 1
-    let capitals = 0
-    for (; at >= start && isBase64Byte[bytes[at] as number] === 1; at--)
-      capitals += isCapital[bytes[at] as number] as number
-    if (at < start && capitals > 0) return true
-    start = at < start ? start + base64Line / 2 : at + 1
+    while (at >= start && isBase64Byte[bytes[at] as number] === 1) at--
+    if (at < start) {
+      do at++
+      while (at < bytes.length && isBase64NonCapital[bytes[at] as number] === 1)
+      if (at < bytes.length && isBase64Byte[bytes[at] as number] === 1) return true
+    }
+    start = at + 1
   }
   return false
 }

@@ -1,4 +1,3 @@
-import { labelMatcher } from '@/lib/contract/alerts/alertExpression'
 import { nextLogEntry } from '../chain/operatorLogChain'
 import type { Channel, Silence } from '../generated/sqlite/client'
 import type { ChannelRow, SilenceRow } from '../interfaces/notify'
@@ -38,7 +37,7 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
     async silences(endsAfterMs) {
       const where = { endsMs: { gt: Math.floor(endsAfterMs) } }
       const rows = await read((db) => db.silence.findMany({ where, orderBy: [{ endsMs: 'desc' }, { id: 'asc' }] }))
-      return rows.flatMap((row) => silenceOf(row) ?? [])
+      return (await Promise.all(rows.map(silenceOf))).filter((silence) => silence !== null)
     },
     async silence(id) {
       const row = await read((db) => db.silence.findUnique({ where: { id } }))
@@ -103,7 +102,9 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
 /** Null if this release cannot parse the stored matchers, because a silence without them would match everything. */
-function silenceOf(row: Silence): SilenceRow | null {
+async function silenceOf(row: Silence): Promise<SilenceRow | null> {
+  // The import is lazy, because the threads that read history need no schemas.
+  const { labelMatcher } = await import('@/lib/contract/alerts/alertExpression')
   const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
   return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null
 }

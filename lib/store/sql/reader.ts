@@ -9,7 +9,6 @@ import { createAlertReader } from './alerts/alertReader'
 import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
 import { readNewestLink } from './chain/historyHead'
-import { createVerify } from './chain/verify'
 import { createActivityReader } from './changes/read/activityReader'
 import { createChangesReader } from './changes/read/changesReader'
 import { createCompareReader } from './changes/read/compareReader'
@@ -103,7 +102,9 @@ function createReader(db: Database, path: string): StoreReader {
     {
       writeError: async (check?: 'locks') => (await probeWrite(path)) ?? (check === 'locks' ? probeLock(path) : null),
       ...createMetadataReader(metadata),
-      verify: createVerify(path),
+      // The import is lazy, because verification needs zod, which doubles the time that a thread takes to start.
+      verify: async (...args: Parameters<StoreReader['verify']>) =>
+        (await import('./chain/verify')).verify(path, ...args),
       onCommit,
       async close() {
         await metadata.close()

@@ -26,8 +26,9 @@ export interface ServerStores {
   close(): Promise<void>
 }
 
-/** PostgreSQL gets more threads, because they mostly wait for the network. */
+/** PostgreSQL gets more threads, and sooner, because they mostly wait for the network. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
+const growAfterMs = { postgresql: 50, sqlite: 250 }
 const outages: Partial<Record<DatabaseErrorKind, string>> = {
   busy: 'The database is locked by another transaction.',
   unavailable: 'The database cannot be reached.',
@@ -37,7 +38,7 @@ const outages: Partial<Record<DatabaseErrorKind, string>> = {
 export function openServerStores(options: { databaseUrl: string; pollMs?: number }): Promise<ServerStores> {
   const { databaseUrl, pollMs = 1_000 } = options
   const engine = isPostgres(databaseUrl) ? 'postgresql' : 'sqlite'
-  const pool = new ThreadPool(() => new StoreThread(databaseUrl), maxThreads[engine])
+  const pool = new ThreadPool(() => new StoreThread(databaseUrl), maxThreads[engine], growAfterMs[engine])
   /** Runs Prisma and the monitor's poll. */
   const shared = new StoreThread(databaseUrl)
   const waiting = new Set<(error: unknown) => void>()

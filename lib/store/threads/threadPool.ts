@@ -13,8 +13,6 @@ interface Job {
 }
 
 const maxQueued = 2_000
-/** Starting a thread takes much more CPU than most calls, so a short queue is not worth one. */
-const growAfterMs = 50
 /** More threads would take the CPU from the requests that are running. */
 const maxStarting = 3
 const idleMs = 120_000
@@ -33,13 +31,15 @@ export class ThreadPool {
    * Until it is dispatched, calls to the same method are added to it, so that the reader can combine their queries.
    */
   #gathering: Job | null = null
-  #growing: NodeJS.Timeout | null = null
+  #growing: NodeJS.Timeout | undefined
   #starting = 0
   #isClosed = false
 
+  /** Starting a thread takes much more CPU than most calls, so one starts only if a queue lasts for `growAfterMs`. */
   constructor(
     private readonly create: () => Thread,
     private readonly maxThreads: number,
+    private readonly growAfterMs = 50,
   ) {
     const first = create()
     this.#all.add(first)
@@ -96,11 +96,15 @@ export class ThreadPool {
     while (this.#queue.length > 0 && this.#idle.length > 0) {
       void this.#run(this.#queue.shift() as Job, (this.#idle.pop() as { thread: Thread }).thread)
     }
-    if (!this.#needsThread()) return
+    if (!this.#needsThread()) {
+      clearTimeout(this.#growing)
+      this.#growing = undefined
+      return
+    }
     this.#growing ??= setTimeout(() => {
-      this.#growing = null
+      this.#growing = undefined
       while (this.#needsThread()) void this.#grow()
-    }, growAfterMs).unref()
+    }, this.growAfterMs).unref()
   }
 
   #needsThread(): boolean {

@@ -1,4 +1,4 @@
-import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
+import { constants, crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
 import { applyPatch } from './patch'
 import { applySplice, spliceOf } from './splice'
 
@@ -64,7 +64,7 @@ export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array
     usesAid: splice.usesAid,
   }
   if (spliced !== null && spliced.bytes.length <= value.length * goodShare) return spliced
-  const bytes = deflateRawSync(value, deflateOptionsFor(value.length))
+  const bytes = deflateRawSync(value, deflateOptionsFor(value))
   if (spliced !== null && spliced.bytes.length * deflatePreference < bytes.length) return spliced
   return bytes.length >= value.length ? raw : { ...raw, encoding: DEFLATE, bytes }
 }
@@ -93,7 +93,8 @@ function dictionaryOf(base: Uint8Array): Uint8Array {
 }
 
 /** For small values, zlib's setup costs more than the compression, so the window is sized to just cover the value. */
-function deflateOptionsFor(length: number) {
+function deflateOptionsFor(value: Uint8Array) {
+  const { length } = value
   const reach = length + 300
   const windowBits = Math.min(15, Math.max(9, 32 - Math.clz32(reach - 1)))
   const memLevel = reach <= 4096 ? 4 : reach <= 16_384 ? 6 : 8
@@ -101,8 +102,27 @@ function deflateOptionsFor(length: number) {
     windowBits,
     memLevel,
     level: length >= largeBytes ? 1 : 6,
+    strategy: isRandomText(value) ? constants.Z_HUFFMAN_ONLY : constants.Z_DEFAULT_STRATEGY,
     chunkSize: Math.min(64 * 1024, Math.max(256, length + 64)),
   }
+}
+
+const probes = { count: 16, bytes: 8, fromLength: 16 * 1024 }
+
+/**
+ * Whether a large value is base64 or hex digits without repetition. Searching it for matches would take two thirds of
+ * deflate's time, and would not make the result smaller.
+ */
+function isRandomText(value: Uint8Array): boolean {
+  if (value.length < probes.fromLength) return false
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+  const step = Math.floor(value.length / probes.count)
+  for (let at = step >> 1; at + probes.bytes <= value.length; at += step) {
+    const probe = bytes.subarray(at, at + probes.bytes)
+    if (/[^\w+/\n-]/.test(probe.toString('latin1'))) return false
+    if (bytes.subarray(Math.max(0, at - windowBytes), at).includes(probe)) return false
+  }
+  return true
 }
 
 const seen = new Uint8Array(256)

@@ -32,6 +32,8 @@ const minMatch = 4
 const minDistantMatch = 5
 /** A match of this length at the previous copy's offset is accepted without searching for a better one. */
 const goodAlignedMatch = 16
+/** This far from the last good match, the text is probably random. Hex digits have short matches by chance. */
+const randomAfterBytes = 4096
 /** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
 const smallestTable = 8
@@ -110,6 +112,7 @@ export function spliceOf(
       const hash = hashAt(own.view, at)
       const available = at - literalFrom
       let minLength = length < minMatch ? minDistantMatch : length + 3
+      if (at - goodMatchEnd > randomAfterBytes) minLength = Math.max(minLength, goodAlignedMatch)
       for (let which = 0; which < 3; which++) {
         const other = which === 0 ? a : which === 1 ? b : own
         const { bytes, table } = other

@@ -50,7 +50,9 @@ describe.each([
     for (const text of texts) {
       const bytes = Buffer.from(text)
       const wanted = expected.redact(text, key)
-      expect([pattern.mayMatch(bytes), pattern.redact(text, key)], text).toEqual([expected.mayMatch(bytes), wanted])
+      // The quick check may pass more values to the pattern, but never fewer.
+      const isChecked = pattern.mayMatch(bytes) || !expected.mayMatch(bytes)
+      expect([isChecked, pattern.redact(text, key)], text).toEqual([true, wanted])
       if (wanted !== text) redacted++
     }
     // Both outcomes must be common, or the comparison would prove little.

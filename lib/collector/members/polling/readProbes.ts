@@ -148,7 +148,7 @@ function startStopwatch(timing: Timing) {
   return {
     stop() {
       tick()
-      stopped.abort()
+      stopped.abort(null)
       return { runningMs: lastTickMs - fromMs - pausedMs, pausedMs }
     },
   }

@@ -235,7 +235,7 @@ export class StatusPoller {
     if (limitMs <= waitMs) return await read
     const done = new AbortController()
     const outcome = await Promise.race([read, timing.sleep(waitMs, done.signal)])
-    done.abort()
+    done.abort(null)
     if (outcome !== undefined) return outcome
     this.#isReadPending = true
     void read.then((late) => {

@@ -168,7 +168,7 @@ function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId
     startedMs: timing.nowMs(),
     awakeMs: timing.awakeMs(),
     stallCount: timing.stallCount(),
-    settled: completion.finally(() => done.abort()),
+    settled: completion.finally(() => done.abort(null)),
     done: done.signal,
     outcome: null,
     isRead: false,
@@ -238,7 +238,7 @@ export async function probeQuorum(route: Route, deadlineMs: number, timing: Timi
   const stallCount = timing.stallCount()
   const outcome = (ok: boolean, error: string | null) => ({ memberId, ok, latencyMs: timing.elapsedMs() - from, error })
   const done = new AbortController()
-  const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort())
+  const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort(null))
   const late = timing.sleep(deadlineMs, done.signal).then(async () => {
     if (!done.signal.aborted)
       throw new ScopeError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)

@@ -103,7 +103,7 @@ export class VitalsTracker {
     const late = new AbortController()
     void this.#clock.sleep(limitMs, done.signal).then(() => late.abort())
     await work(late.signal).catch(() => undefined)
-    done.abort()
+    done.abort(null)
   }
 
   /** Whether any of the `witnesses` has a peer connection to the member. Null if none has recently reported its peers. */

@@ -12,15 +12,13 @@ import { verifyVersions } from './verifyVersions'
  * Verifies a cluster's history and reports the first inconsistency. It reads one snapshot on its own connection, so
  * concurrent writes and retention do not affect it.
  */
-export function createVerify(path: string): StoreReader['verify'] {
-  return async (cluster, signal, knownHead) => {
-    const db = openForReading(path)
-    try {
-      db.exec('BEGIN')
-      return await verifySnapshot(createStatements(db), cluster, signal, knownHead)
-    } finally {
-      db.close()
-    }
+export async function verify(path: string, ...[cluster, signal, knownHead]: Parameters<StoreReader['verify']>) {
+  const db = openForReading(path)
+  try {
+    db.exec('BEGIN')
+    return await verifySnapshot(createStatements(db), cluster, signal, knownHead)
+  } finally {
+    db.close()
   }
 }
 

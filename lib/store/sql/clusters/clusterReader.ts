@@ -1,4 +1,3 @@
-import { z } from 'zod'
 import { isLeaderTransition } from '../../../contract/clusters/leaderTransition'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
@@ -7,8 +6,6 @@ import { scopeColumn } from './epochs'
 
 /** Reads clusters with their epochs, gaps and latest status document. Every API query starts with these. */
 export type ClusterReader = Pick<StoreReader, 'clusters' | 'cluster' | 'leaderChanges'>
-
-const textsShape = z.array(z.string())
 
 const epochFields = {
   ...ofTable('e', { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }),
@@ -24,7 +21,7 @@ const epochColumns = mapped(
 /** A gap `g`, with the times of the changes around it. */
 export const gapWithTimes = {
   ...ofTable('g', { fromRevision: int64, toRevision: int64, atMs: int }),
-  keyPrefixes: optional(mapped(json('g.key_prefixes'), (prefixes) => textsShape.parse(prefixes))),
+  keyPrefixes: optional(mapped(json('g.key_prefixes'), (prefixes) => prefixes as string[])),
   beforeMs: int.orNull(`(SELECT at_ms FROM change WHERE epoch_id = g.epoch_id AND revision < g.from_revision
     ORDER BY revision DESC LIMIT 1)`),
   afterMs: int.orNull(`(SELECT at_ms FROM change WHERE epoch_id = g.epoch_id AND revision > g.to_revision

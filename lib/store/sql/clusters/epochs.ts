@@ -1,11 +1,11 @@
-import { recordingScope } from '@/lib/contract/clusters/cluster'
 import type { RecordingScope } from '@/lib/core/cluster/recordingScope'
 import { ScopeError } from '@/lib/core/errors'
 import type { Cursor } from '../../store'
 import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 
-export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => recordingScope.parse(scope)))
+/** Only `setScope` writes this JSON. */
+export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => scope as RecordingScope))
 
 /** The write position of an epoch. */
 const stateColumns = {

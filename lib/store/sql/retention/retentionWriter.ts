@@ -2,14 +2,15 @@ import { classCodes } from '../../codes'
 import type { RetentionWriter } from '../../interfaces/retention'
 import { int, json, text } from '../engine/columns'
 import { costOfClasses } from './costOfClasses'
-import { type RetainParts, retain } from './retain'
+import type { RetainParts } from './retain'
 import { type SweepParts, sweepValues } from './sweepValues'
 
 /** The writer's retention methods. Each batch is one short transaction on the connection that records history. */
 export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<RetentionWriter, 'usage'> {
   const { statements, counters, write } = parts
   return {
-    retain: (cluster, options) => retain(parts, cluster, options),
+    // The import is lazy, because pruning needs zod and most runs of the writer never prune.
+    retain: async (cluster, options) => (await import('./retain')).retain(parts, cluster, options),
     sweepValues: (options) => sweepValues(parts, options),
     uiPolicies: async () =>
       statements

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { decodeValue, encodeValue } from '@/lib/store/value/encoding'
 import { applySplice, spliceOf } from '@/lib/store/value/splice'
 import { bytesOf, seededRandom } from '../../../support/generators/seededRandom'
 
@@ -91,4 +92,16 @@ it.each([0, 1, 2, 3])('finds a moved block after a long run of new random text, 
   const splice = spliceOf(value, base, null, value.length)
   expect(splice.bytes.length).toBeLessThan(inserted.length + 100)
   expect(value.equals(applySplice(splice.bytes, base, null, value.length))).toBe(true)
+})
+
+it.each([
+  ['random base64', 'base64', 1, 0.76],
+  ['random hex digits', 'hex', 1, 0.52],
+  ['a repeated block of base64', 'base64', 20, 0.06],
+] as const)('compresses %s as far as its content allows', (_name, encoding, copies, share) => {
+  const block = bytesOf(seededRandom(1), 30_000 / copies).toString(encoding)
+  const [value, sources] = [bytes(block.repeat(copies)), { base: null, aid: null }]
+  const encoded = encodeValue(value, sources)
+  expect(encoded.bytes.length).toBeLessThan(share * value.length)
+  expect(value.equals(decodeValue(encoded.encoding, encoded.bytes, value.length, sources))).toBe(true)
 })
