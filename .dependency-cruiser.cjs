@@ -1,7 +1,8 @@
 /** The modules that each module of lib may import. ARCHITECTURE.md describes their responsibilities. */
 const may = {
   core: [],
-  config: ['core', 'contract', 'http'],
+  promql: ['core', 'contract'],
+  config: ['promql', 'core', 'contract', 'http'],
   contract: ['core'],
   etcd: ['core', 'config', 'contract'],
   apiserver: ['core', 'config'],
@@ -15,6 +16,7 @@ const may = {
   live: ['core', 'contract', 'store'],
   http: ['core', 'contract'],
   collector: [
+    'promql',
     'core',
     'config',
     'contract',
@@ -56,7 +58,19 @@ const may = {
     'audit',
     'logs',
   ],
-  alerts: ['core', 'config', 'contract', 'kubernetes', 'applications', 'store', 'access', 'query', 'live', 'format'],
+  alerts: [
+    'promql',
+    'core',
+    'config',
+    'contract',
+    'kubernetes',
+    'applications',
+    'store',
+    'access',
+    'query',
+    'live',
+    'format',
+  ],
   simulation: ['core', 'etcd'],
   demo: [
     'core',

@@ -365,7 +365,18 @@ describe('rule import and export', () => {
     })
   })
 
+  it('replaces a built-in rule with a Prometheus rule of the same name', async () => {
+    const rules = [{ alert: 'etcdNoLeader', expr: 'etcd_server_has_leader{job="prod"} == 0' }]
+    const yaml = JSON.stringify({ kind: 'PrometheusRule', spec: { groups: [{ name: 'etcd', rules }] } })
+    expect(await send({ yaml })).toMatchObject({ created: [], changed: ['etcdNoLeader'] })
+    expect(await send({ yaml })).toMatchObject({ unchanged: ['etcdNoLeader'] })
+    expect(await send({ yaml: await code() })).toMatchObject({ changed: [] })
+    expect(await writer.ruleDocuments()).toContainEqual(expect.objectContaining({ name: 'etcdNoLeader' }))
+    await requestOk('deleteAlertRule', { id: 'builtin-etcdNoLeader' })
+  })
+
   it.each([
+    ['an unknown job', JSON.stringify({ groups: [{ rules: [{ alert: 'A', expr: 'up{job="other"}' }] }] })],
     ['invalid YAML', '{a: ['],
     ['no list of rules', 'rules: []'],
     ['an invalid rule', yamlOf(ruleOf({ name: 'Good' }), { name: 'Bad' })],

@@ -16,7 +16,7 @@ export const newRule: AlertRuleInput = {
 /** Builds a new rule from the URL: from a chart's query if `metric` or `expr` is set, or else from the template in `for`. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
   const expr = search.get('expr')
-  if (expr !== null) return { ...newRule, ...promqlCondition(expr), comparison: '>' }
+  if (expr) return { ...newRule, ...promqlCondition(expr), comparison: '>' }
   const metric = search.get('metric')
   if (metric !== null) {
     const condition = metricCondition(metric, search.get('agg'), search.get('match'))
