@@ -14,8 +14,12 @@ export function replacementOf(
   const [first] = shown
   if (first === undefined || /^(alerts|settings|$)/.test(path)) return null
   // Members can respond although history cannot be read, for example if the user may not read any keys.
-  const showsMembers = first.quorum.voters > 0 && /^(members(?!\/leases)|metrics|incidents)/.test(path)
+  const hasPrometheus = first.prometheus !== undefined
+  const showsMembers =
+    (first.quorum.voters > 0 || hasPrometheus) && /^(members(?!\/leases)|metrics|incidents)/.test(path)
   if (shown.every(hasNeverConnected) && !showsMembers) return { path: 'not-connected', cluster: first.name }
-  if (first.source !== 'apiserver' || (path !== 'members' && path !== 'metrics')) return null
-  return { path: path === 'members' ? 'nodes' : 'storage', cluster: first.name }
+  if (first.source !== 'apiserver') return null
+  if (path === 'members') return { path: 'nodes', cluster: first.name }
+  // With Prometheus, the cluster has etcd's own metrics.
+  return path === 'metrics' && !hasPrometheus ? { path: 'storage', cluster: first.name } : null
 }

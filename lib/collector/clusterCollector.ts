@@ -172,9 +172,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       ),
     )
     .finally(() => ownedAbort.abort())
-  const { kubernetes, metricsIntervalMs: intervalMs } = settings
+  const { kubernetes } = settings
   const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
-  const storage = kubernetes && api && watchStorage({ ...owned, kubernetes, intervalMs, view: api })
+  const storage = kubernetes && api && watchStorage({ ...owned, kubernetes, settings, view: api })
 
   try {
     let endpoint: string | null = null

@@ -29,7 +29,7 @@ export function AuditLogNote({ cluster }: { cluster: string }) {
   return (
     <p className="recording-note mid">
       Authors are programs, such as kubectl.{' '}
-      <a className="link" href={screenHref(cluster, 'history/requests')}>
+      <a className="link underline" href={screenHref(cluster, 'history/requests')}>
         An audit log
       </a>{' '}
       would add the user behind each change, denied requests and reads of Secrets.

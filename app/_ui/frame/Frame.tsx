@@ -13,7 +13,7 @@ import { followLinks } from '@/app/_client/navigation'
 import { useClustersSelector, useIsDemoStarting, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { useHasKubernetes } from '@/app/_client/useContents'
+import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
 import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
@@ -46,10 +46,11 @@ export function Frame() {
   )
   const cluster = found?.cluster ?? null
   const hasKubernetes = useHasKubernetes(cluster)
+  const isManaged = useIsManaged(cluster)
   const section = useMemo(() => {
     const own = sectionOfScreen(found)
-    return own && adaptTitle(own, hasKubernetes)
-  }, [found, hasKubernetes])
+    return own && adaptTitle(own, hasKubernetes, isManaged)
+  }, [found, hasKubernetes, isManaged])
   const { asOfMs } = useConnectivity()
   const [isSearchOpen, setSearchOpen] = useState(false)
   const [showsShortcuts, setShowsShortcuts] = useState(false)

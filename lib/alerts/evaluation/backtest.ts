@@ -61,6 +61,8 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   const points = options.series ? new MeasuredPoints(rule.comparison, evaluations) : null
   const { expression } = prepared
   const withoutData = new Set(expression.op === 'promql' ? expression.selectors.map(({ metric }) => metric) : [])
+  const startMs = options.series ? ((await reader.cluster(cluster.name))?.epochs[0]?.startedMs ?? 0) : 0
+  const sampled = [...prepared.dependencies.metrics.keys(), 'etcd_server_is_leader']
   let yieldAtMs = elapsedMs() + yieldEveryMs
   for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs; nowMs += intervalMs) {
     const now = await view.at(nowMs, signal)
@@ -68,7 +70,10 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(measured, nowMs, stepOptions)
-    if (nowMs >= firstMs) points?.record(measured, nowMs)
+    // Before the recording, a count of 0 only means that nothing was observed, unless samples were imported.
+    const isObserved =
+      nowMs >= startMs || sampled.some((metric) => now.series(metric).some((one) => one.firstAfter(nowMs) > 0))
+    if (nowMs >= firstMs) points?.record(isObserved ? measured : measured.filter(({ value }) => value !== 0), nowMs)
     if (elapsedMs() < yieldAtMs) continue
     await new Promise(setImmediate)
     signal?.throwIfAborted()

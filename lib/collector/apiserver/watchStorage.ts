@@ -1,5 +1,5 @@
 import { apiLimits, createApiClient } from '../../apiserver'
-import type { KubernetesSettings } from '../../config/settings'
+import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import { apiServerScrapeMs, type Restriction, storageMetricsMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { errorMessage, ScopeError } from '../../core/errors'
@@ -12,8 +12,7 @@ import { storageScrape } from './storageScrape'
 
 interface StorageContext {
   readonly kubernetes: KubernetesSettings
-  /** The configured scrape interval. It applies only if it is longer than `apiServerScrapeMs`. */
-  readonly intervalMs: number
+  readonly settings: Pick<ClusterSettings, 'metricsIntervalMs' | 'prometheus'>
   readonly cluster: ClusterRef
   readonly view: Pick<ApiView, 'view' | 'setStorage'>
   readonly writer: Pick<StoreWriter, 'writeSamples'>
@@ -27,11 +26,11 @@ const firstDelayMs = 2_000
 
 /** Periodically stores what the API server's metrics say about etcd. History is recorded whether or not this works. */
 export async function watchStorage(context: StorageContext): Promise<void> {
-  const { kubernetes, cluster, view, writer, clock, signal } = context
+  const { kubernetes, settings, cluster, view, writer, clock, signal } = context
   const client = createApiClient({ settings: kubernetes, clock, limits: apiLimits })
   const sample = createStorageSampler(kubernetes.etcdQuotaBytes)
   const failureLog = new FailureLog((message, level) => context.log(`${cluster.name}: ${message}`, level))
-  const intervalMs = Math.max(apiServerScrapeMs, context.intervalMs)
+  const intervalMs = Math.max(apiServerScrapeMs, settings.metricsIntervalMs)
 
   async function scrape(): Promise<void> {
     const text = await client.metrics(signal).catch((error: unknown) => {
@@ -45,7 +44,9 @@ export async function watchStorage(context: StorageContext): Promise<void> {
     const { samples, storage } = sample(storageScrape(text, atMs), view.view()?.version ?? null)
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
     view.setStorage(storage, storage === null ? [noSize] : [])
-    await writer.writeSamples(cluster, atMs, samples)
+    // Prometheus has the size and the real quota of each member, so the rules must not also see an assumed quota.
+    const stored = settings.prometheus === undefined ? samples : samples.filter(({ labels }) => !('member' in labels))
+    await writer.writeSamples(cluster, atMs, stored)
   }
 
   // The assumed quota depends on the version, which is known after the first contact.

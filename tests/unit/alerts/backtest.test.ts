@@ -39,6 +39,14 @@ const historyWithSize = (value: (m: number) => number | null) =>
   new FakeHistory().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), value)
 
 describe('backtest', () => {
+  test('has no value instead of 0 before the recording', async () => {
+    const record = new FakeHistory()
+    Object.assign(record.record.clusters[0].epochs[0], { startedMs: atMinute(2) })
+    const rule = { ...sizeRule, measure: { kind: 'state', state: 'leader-changes', windowMs: minute } }
+    const { series } = await run(record.reader(), rule, { toMs: atMinute(3), series: true })
+    expect(series?.[0]?.points.map(([, value]) => value)).toEqual([null, null, 0, 0])
+  })
+
   test('counts the firings beyond those that it lists', async () => {
     const record = new FakeHistory()
     for (let member = 0; member < 170; member++) {
