@@ -28,7 +28,7 @@ export function CompareHeadline({ cluster, other, comparison: { query, shown, mo
       />
     )
   }
-  if (first === undefined) return <Headline sentence="Compare" />
+  if (first === undefined) return <Headline sentence={query.isFetching ? 'Comparing…' : 'Compare'} />
   return (
     <Headline
       sentence={formatCounts(shown, more, other === null ? undefined : clusterOpLabels(cluster, other))}

@@ -147,7 +147,9 @@ function Foot({
   return (
     <>
       <span>
-        {more ? `${plural(items.length, 'difference')} loaded, scroll for more` : 'All differences'}
+        {more
+          ? `${plural(items.length, 'difference')} loaded, ${query.isFetchingNextPage ? 'loading more…' : 'scroll for more'}`
+          : 'All differences'}
         {hidden > 0 && `, ${formatCount(hidden)} heartbeat and status hidden`}
       </span>
       <PrunedNote cluster={cluster} />

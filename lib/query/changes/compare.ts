@@ -6,6 +6,7 @@ import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../sto
 import { profilesOf } from '../applications/profilesOf'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
+import { mapInBatches } from '../common/mapInBatches'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
@@ -35,18 +36,17 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   })
   const { from, to } = between
   const isRecorded = recordedIn(scope, cluster, [from.epoch, to.epoch])
-  const items: CompareItem[] = []
-  // Rows are processed sequentially, so that at most two reconstructed values are in memory.
-  for (const row of rows.filter(({ before, after }) => isRecorded((after ?? before)?.key ?? new Uint8Array(0)))) {
-    if (await matchesSelection(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
-  }
+  const recorded = rows.filter(({ before, after }) => isRecorded((after ?? before)?.key ?? new Uint8Array(0)))
+  const selected = await mapInBatches(recorded, async (row) =>
+    (await matchesSelection(scope, cluster, row, input)) ? [await itemOf(scope, cluster, row)] : [],
+  )
   const [fromMs, toMs] = await Promise.all(
     [from, to].map((point) => scope.reader.timeOf(cluster, point.epoch, point.revision)),
   )
   return {
     from: { epoch: from.epoch, revision: String(from.revision), at: timeOrNull(fromMs ?? null) },
     to: { epoch: to.epoch, revision: String(to.revision), at: timeOrNull(toMs ?? null) },
-    items,
+    items: selected.flat(),
     thinned: await prunedAt(scope, cluster, [from, to]),
     nextCursor:
       nextKey &&
@@ -125,7 +125,7 @@ async function describe(
     return { summary: row.after.summary, significance: row.after.significance }
   }
   const { key, resource, name } = row.after ?? row.before ?? { key: new Uint8Array(0), resource: null, name: null }
-  const [before, after] = [await sideOf(scope, cluster, row.before), await sideOf(scope, cluster, row.after)]
+  const [before, after] = await Promise.all([sideOf(scope, cluster, row.before), sideOf(scope, cluster, row.after)])
   const leaseId = (alive(row.after) ?? row.before)?.leaseId ?? 0n
   return describeDifference(
     profilesOf(cluster),

@@ -9,6 +9,7 @@ import type {
   StoreReader,
   ValueRow,
 } from '../../store'
+import { mapInBatches } from '../common/mapInBatches'
 import { createMasker, type Masker } from './masker'
 import { outdatedQuotes } from './outdatedQuotes'
 import { redactionForReading } from './recordedRedaction'
@@ -76,8 +77,11 @@ export function maskedReader(
     async differences(cluster, ...rest) {
       const { rows, nextKey } = await reader.differences(cluster, ...rest)
       const side = (row: ChangeRow | null) => row && maskChange(cluster, row, true)
-      const sides = []
-      for (const row of rows) sides.push({ ...row, before: await side(row.before), after: await side(row.after) })
+      const sides = await mapInBatches(rows, async (row) => ({
+        ...row,
+        before: await side(row.before),
+        after: await side(row.after),
+      }))
       return { rows: sides.filter((row) => !isSameOnceMasked(row)), nextKey }
     },
     async lastVersions(cluster, ...rest) {
