@@ -79,8 +79,8 @@ const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host
 const maxDurationMs = 31 * 86_400_000
 /** Prometheus' default evaluation interval, which is the default step of a subquery. */
 const defaultStepMs = 60_000
-/** Bounds the cost of one evaluation. It allows a day at one-minute steps. */
-const maxSubquerySteps = 1_500
+/** Bounds the cost of one evaluation. It allows two selectors for a day at one-minute steps. */
+const maxReads = 3_000
 
 const number = (value: number): Expression => ({ op: 'number', value })
 
@@ -96,7 +96,7 @@ class Translator {
   readonly #text: string
   /** How often the node that is being translated runs per evaluation, because of the subqueries around it. */
   #repeats = 1
-  #subquerySteps = 0
+  #reads = 0
 
   constructor(text: string) {
     this.#text = text
@@ -158,6 +158,8 @@ class Translator {
   #selector(node: Syntax, reads: 'values' | 'increases'): PlacedSelector {
     const selector = selectorOf(node, reads)
     this.selectors.push(selector)
+    this.#reads += this.#repeats
+    if (this.#reads > maxReads) throw tooManySteps(node)
     return selector
   }
 
@@ -300,15 +302,15 @@ class Translator {
     const stepMs = node.children.length > 2 ? durationOf(childOf(node, 2), 1) : defaultStepMs
     const outerRepeats = this.#repeats
     this.#repeats *= Math.ceil(windowMs / stepMs)
-    this.#subquerySteps += this.#repeats
-    if (this.#subquerySteps > maxSubquerySteps) {
-      throw new PositionedError(childOf(node, 1), `subqueries may have ${maxSubquerySteps} steps. Use a longer step`)
-    }
+    if (this.#repeats > maxReads) throw tooManySteps(childOf(node, 1))
     const of = this.#vector(inner)
     this.#repeats = outerRepeats
     return { op: 'range', fn, windowMs, stepMs, parameter, of }
   }
 }
+
+const tooManySteps = (node: Syntax) =>
+  new PositionedError(node, `selectors would be read more than ${maxReads} times. Use a longer subquery step`)
 
 /** Returns the argument list of a call, after checking its length. */
 function argumentsOf(call: Syntax, name: string): Syntax {

@@ -22,7 +22,7 @@ test('the examples in the alerting guide load, and cover every rule type and cha
     return settings.alerts
   })
   expect(new Set(loaded.flatMap(({ rules }) => rules.map(({ rule }) => rule.measure.kind)))).toEqual(
-    new Set(alertMeasure.options.map(({ shape }) => shape.kind.value)),
+    new Set(alertMeasure.out.options.map(({ shape }) => shape.kind.value)),
   )
   expect(loaded.flatMap(({ notify }) => notify.channels.map(({ target }) => target.kind))).toEqual(channelKindNames)
 })

@@ -66,7 +66,8 @@ describe('checking PromQL', () => {
       '1:1, etcd_disk_wal_fsync_duration_seconds_sum is only available in rate',
     ],
     ['rate(grpc_server_msg_sent_total[1m])', '1:6, grpc_server_msg_sent_total is only stored for streams'],
-    ['max_over_time(max_over_time(up[1h:1m])[1h:1m])', '1:32, subqueries may have 1500 steps'],
+    ['max_over_time(max_over_time(up[1h:1m])[1h:1m])', '1:32, selectors would be read more than 3000 times'],
+    ['max_over_time((up + up + up)[1d:])', '1:26, selectors would be read more than 3000 times'],
     [`${'('.repeat(200)}up${')'.repeat(200)}`, '1:101, the expression is nested too deeply'],
   ])('rejects %j at its position', (expr, message) => {
     const clusters = [{ name: 'prod', labels: { namespace: 'kube-system' } }, { name: 'staging' }]

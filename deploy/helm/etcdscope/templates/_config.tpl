@@ -58,6 +58,6 @@
 {{/* A checksum of the settings that are read only at startup. Running Pods reload the others. */}}
 {{- define "etcdscope.startupChecksum" -}}
 {{- $config := include "etcdscope.config" . | fromYaml }}
-{{- $alerts := omit ($config.alerts | default dict) "rules" "channels" }}
+{{- $alerts := omit ($config.alerts | default dict) "rules" "ruleFiles" "groups" "channels" }}
 {{- list (omit $config "clusters" "retention" "health" "profiles" "alerts") $alerts | toJson | sha256sum }}
 {{- end }}
