@@ -29,7 +29,7 @@ function responseFor(path: string, node: Node, startedMs: number) {
 }
 
 function metricsText(node: Node, startedMs: number): string {
-  const { cluster, member, watchers, version, disk, quotaBytes } = node
+  const { cluster, member, watchers, version, quotaBytes } = node
   const { keyspace } = member.state
   const alive = [...keyspace.range(new Uint8Array(1), new Uint8Array(1))].length
   const lines = node.moreMetrics?.(member, cluster, startedMs) ?? []
@@ -57,9 +57,5 @@ function metricsText(node: Node, startedMs: number): string {
   gauge('etcd_debugging_mvcc_watcher_total', watchers.count)
   gauge('etcd_debugging_mvcc_slow_watcher_total', watchers.slowCount)
   gauge('process_start_time_seconds', startedMs / 1_000)
-  if (disk !== null) {
-    lines.push(...disk.fsync.text('etcd_disk_wal_fsync_duration_seconds'))
-    lines.push(...disk.commit.text('etcd_disk_backend_commit_duration_seconds'))
-  }
   return `${lines.join('\n')}\n`
 }

@@ -87,7 +87,7 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
     const watchers = new Watchers(member, clock, ended.signal)
     const limits = { fragmentBytes, quotaBytes, moreMetrics: options.moreMetrics }
     const faults = faultsOf(member.config.name)
-    const node = { cluster, member, watchers, auth, faults, version, disk: disks.get(member) ?? null, ...limits }
+    const node = { cluster, member, watchers, auth, faults, version, ...limits }
     servers.set(member, serve(listener, node, random))
   })
   const unreachable = new Set<Member>()
@@ -107,7 +107,6 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
       updateServer(member)
     },
     start(member) {
-      disks.get(member)?.resetHistograms()
       cluster.start(member)
       updateServer(member)
     },

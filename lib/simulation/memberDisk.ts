@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import type { SavedState } from './cluster'
-import { Histogram } from './histogram'
 import { type Commit, Keyspace, type Version } from './keyspace'
 import type { Entry, Member } from './member'
 import { decode, encode, type Init, type Message, many, one } from './wire/codec'
@@ -13,7 +12,7 @@ import { event } from './wire/messages'
 /**
  * A member's storage, modelled on etcd. Each entry is written to a log before it is acknowledged. A state file receives
  * the entries in batches, and is rewritten at each compaction. Together they contain everything that was applied,
- * however the process ended. Both are synced, so their latency is that of the real disk.
+ * however the process ended. Both are synced.
  */
 
 const lease = { id: one(1, 'int64'), ttl: one(2, 'int64') }
@@ -39,8 +38,6 @@ const commitsPerWrite = 200
 const headerBytes = 8
 
 export class MemberDisk {
-  readonly fsync = new Histogram()
-  readonly commit = new Histogram()
   readonly #folder: string
   readonly #member: Member
   readonly #onFailure: (error: unknown) => void
@@ -76,12 +73,6 @@ export class MemberDisk {
     await this.#state?.close()
   }
 
-  /** Simulates a process restart. */
-  resetHistograms(): void {
-    this.fsync.reset()
-    this.commit.reset()
-  }
-
   #append({ index, term }: Entry, commit: Commit | null): void {
     const { keyspace } = this.#member.state
     const leaseIds = new Set(commit?.events.map(({ leaseId }) => leaseId))
@@ -112,8 +103,7 @@ export class MemberDisk {
         await this.#writeState()
       } else if (!this.#isSynced) {
         this.#isSynced = true
-        const log = this.#log
-        await timed(this.fsync, () => syncData(log))
+        await syncData(this.#log)
         if (performance.now() - this.#committedMs >= commitEveryMs) await this.#commitBatch()
       } else return
     }
@@ -122,10 +112,8 @@ export class MemberDisk {
   async #commitBatch(): Promise<void> {
     const frames = Buffer.concat(this.#uncommitted.splice(0))
     if (frames.length === 0) return
-    await timed(this.commit, async () => {
-      await this.#state?.write(frames)
-      await this.#state?.datasync()
-    })
+    await this.#state?.write(frames)
+    await this.#state?.datasync()
     this.#committedMs = performance.now()
     if (this.#logBytes > logBytesKept) this.#beginLog()
   }
@@ -254,10 +242,4 @@ function versionOf({ type, kv }: Message<typeof event>): Version[] {
 
 function leaseOf({ id, ttlSeconds }: { readonly id: bigint; readonly ttlSeconds: number }): Init<typeof lease> {
   return { id, ttl: BigInt(ttlSeconds) }
-}
-
-async function timed(histogram: Histogram, work: () => Promise<unknown>): Promise<void> {
-  const startedMs = performance.now()
-  await work()
-  histogram.observe((performance.now() - startedMs) / 1_000)
 }

@@ -11,7 +11,6 @@ import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
-import { isSimulated } from '@/lib/core/cluster/simulatedEtcd'
 import { memberName, type NamedMember, sortMembers } from '../members/memberNames'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
 import { AlertLink } from './AlertLink'
@@ -26,7 +25,6 @@ const groups = [...new Set(metricPanels.map(({ group }) => group))]
 export function MetricsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
-  const clusterInfo = useSteadyCluster(cluster)
   const query = useMembers(cluster)
   const members = useStableValue(sortMembers(query.data ?? []).map(({ id, name }) => ({ id, name })))
   const gaps = useUnobservedGaps(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
@@ -49,9 +47,6 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
           onChange={(value) => setOnly(value === 'all' ? [] : value.split(','))}
         />
         <small>Vertical lines mark leader changes. Drag across a chart to zoom in.</small>
-        {isSimulated(clusterInfo?.version ?? null) && (
-          <small>The simulated demo reports only some metrics. With etcd installed, it reports all.</small>
-        )}
       </div>
       <ExplorePanel cluster={cluster} members={members} />
       {groups.map((group) => (

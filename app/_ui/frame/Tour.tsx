@@ -29,7 +29,7 @@ export function DemoBanner({ cluster }: { cluster: string }) {
   return (
     <aside className="demo-banner" aria-label="Demo">
       <span>
-        <b>{cluster}</b> is a demo. Its history, including the hour before it started, is generated.
+        <b>{cluster}</b> is a sample cluster. Its data is generated, including the history from before it started.
       </span>
       {useDenialReason('checkConnection') === null && (
         <a href={screenHref(cluster, 'settings/connect')}>Connect your own cluster</a>

@@ -1,7 +1,7 @@
 import { ownerReference } from '../kube/objectStore'
 import type { Deployment, ReplicaSet } from '../kube/objects'
-import { stableSuffix } from '../random'
 import { reportDeployment } from './deploymentStatus'
+import { templateHash } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision'
@@ -22,7 +22,7 @@ export const deployments: Controller = (world) => {
 
 function newReplicaSet(world: World, deployment: Deployment): ReplicaSet {
   const { objects } = world
-  const hash = stableSuffix(JSON.stringify(deployment.spec.template), 10)
+  const hash = templateHash(deployment.spec.template)
   const owned = objects.ownedBy('ReplicaSet', deployment)
   const revisions = owned.map((set) => Number(set.metadata.annotations?.[revisionAnnotation] ?? 0))
   const highest = Math.max(0, ...revisions)

@@ -1,5 +1,6 @@
 import { type Draft, ownerReference } from '../kube/objectStore'
 import type { Container, KubeObject, PodTemplate } from '../kube/objects'
+import { stableSuffix } from '../random'
 
 /** Builds a pod template with the API server's defaults filled in. */
 export function podTemplate(options: {
@@ -58,6 +59,12 @@ export function podTemplate(options: {
       schedulerName: 'default-scheduler',
     },
   }
+}
+
+/** Only labels and images change in the demo. Hashing the JSON would give a different result once it has been decoded. */
+export function templateHash({ metadata, spec }: PodTemplate): string {
+  const labels = Object.entries(metadata.labels ?? {}).sort()
+  return stableSuffix([...labels, ...spec.containers.map(({ image }) => image)].join(), 10)
 }
 
 /** Builds a new pod for an owner, in the Pending phase. */

@@ -10,9 +10,7 @@ export const scheduler: Controller = (world) => {
   const load = new Map(
     objects
       .list('Node')
-      .filter(
-        (node) => node.spec.unschedulable !== true && !node.metadata.labels?.['node-role.kubernetes.io/control-plane'],
-      )
+      .filter((node) => node.spec.unschedulable !== true && !node.metadata.name.startsWith('control-plane'))
       .map((node) => [node.metadata.name, 0]),
   )
   for (const pod of pods) {

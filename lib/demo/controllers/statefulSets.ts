@@ -1,8 +1,7 @@
 import { ownerReference } from '../kube/objectStore'
 import type { Pod, StatefulSet } from '../kube/objects'
-import { stableSuffix } from '../random'
 import { isReady, isTerminating } from './podState'
-import { podOf } from './podTemplates'
+import { podOf, templateHash } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
 const revisionLabel = 'controller-revision-hash'
@@ -21,7 +20,7 @@ export const statefulSets: Controller = (world) => {
 
 function updateRevision(world: World, set: StatefulSet): string {
   const { objects } = world
-  const name = `${set.metadata.name}-${stableSuffix(JSON.stringify(set.spec.template), 10)}`
+  const name = `${set.metadata.name}-${templateHash(set.spec.template)}`
   const { namespace } = set.metadata
   if (objects.get('ControllerRevision', namespace, name) !== null) return name
   const revisions = objects.ownedBy('ControllerRevision', set).sort((a, b) => a.revision - b.revision)

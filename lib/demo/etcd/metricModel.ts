@@ -25,11 +25,12 @@ interface Series {
 }
 
 const doubling = (first: number, length: number) => [...Array.from({ length }, (_, i) => first * 2 ** i), Infinity]
-export const diskBounds = doubling(0.001, 14)
+const diskBounds = doubling(0.001, 14)
 const roundTripBounds = doubling(0.0001, 16)
 const requestBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Infinity]
 /** etcd measures the round trip to each peer this often. */
 const probeEveryMs = 30_000
+export const normalFsyncSeconds = 0.0018
 const heartbeatBytesPerSecond = 700
 
 export const unaryCall = (service: string, method: string): Labels => ({
@@ -54,7 +55,7 @@ export class MetricModel {
   }
 
   /** Adds `count` durations, which scatter around `typical`. */
-  observe(name: string, bounds: readonly number[], count: number, typical: number, labels: Labels = {}): void {
+  #observe(name: string, bounds: readonly number[], count: number, typical: number, labels: Labels = {}): void {
     const series = this.#seriesOf(name, 'histogram', labels)
     series.histogram ??= { bounds, cumulative: bounds.map(() => 0), sum: 0 }
     const { histogram } = series
@@ -68,7 +69,7 @@ export class MetricModel {
   }
 
   /** Accounts for the time since the last call, and returns its length and the number of writes in it. */
-  advance(now: MemberActivity, writeSeconds = 0.003): { seconds: number; writes: number } {
+  advance(now: MemberActivity, fsyncSeconds = normalFsyncSeconds): { seconds: number; writes: number } {
     const last = this.#last ?? now
     this.#last = now
     const seconds = (now.atMs - last.atMs) / 1_000
@@ -77,18 +78,20 @@ export class MetricModel {
     const about = (value: number) => value * (0.9 + 0.2 * this.random())
     const isLeader = now.id === now.leaderId
     const calls = [
-      [unaryCall('KV', 'Put'), Math.round(writes / 3), writeSeconds],
+      [unaryCall('KV', 'Put'), Math.round(writes / 3), 1.5 * fsyncSeconds],
       [unaryCall('KV', 'Range'), Math.round(about(seconds * (isLeader ? 1.5 : 0.5))), 0.001],
       [unaryCall('Maintenance', 'Status'), Math.round(seconds), 0.0003],
     ] as const
     for (const [labels, count, typical] of calls) {
       this.add('grpc_server_started_total', count, labels)
       this.add('grpc_server_handled_total', count, { ...labels, grpc_code: 'OK' })
-      this.observe('grpc_server_handling_seconds', requestBounds, count, typical, labels)
+      this.#observe('grpc_server_handling_seconds', requestBounds, count, typical, labels)
     }
     const watch = { ...unaryCall('Watch', 'Watch'), grpc_type: 'bidi_stream' }
     this.#seriesOf('grpc_server_started_total', 'counter', watch).value ||= Number(now.isWatched)
-    this.add('etcd_server_slow_apply_total', writeSeconds > 0.1 ? Math.round(writes / 2) : 0)
+    this.add('etcd_server_slow_apply_total', fsyncSeconds > 0.1 ? Math.round(writes / 2) : 0)
+    this.#observe('etcd_disk_wal_fsync_duration_seconds', diskBounds, writes, fsyncSeconds)
+    this.#observe('etcd_disk_backend_commit_duration_seconds', diskBounds, Math.ceil(writes / 2), 1.6 * fsyncSeconds)
     this.add('etcd_mvcc_put_total', writes)
     this.add('etcd_network_client_grpc_received_bytes_total', Math.round(bytes / 3 + about(seconds * 20)))
     this.add(
@@ -104,7 +107,7 @@ export class MetricModel {
       this.add('etcd_network_peer_sent_bytes_total', traffic(isLeader, id === now.leaderId), { To: id })
       this.add('etcd_network_peer_received_bytes_total', traffic(id === now.leaderId, isLeader), { From: id })
       const probes = Math.floor(now.atMs / probeEveryMs) - Math.floor(last.atMs / probeEveryMs)
-      this.observe('etcd_network_peer_round_trip_time_seconds', roundTripBounds, isUp ? 2 * probes : 0, 0.0009, {
+      this.#observe('etcd_network_peer_round_trip_time_seconds', roundTripBounds, isUp ? 2 * probes : 0, 0.0009, {
         To: id,
       })
     }

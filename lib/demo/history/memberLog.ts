@@ -47,7 +47,7 @@ export function memberLog({ story, members, readings, fromMs, toMs, random }: Pa
     const took = `${(1 + random()).toFixed(3)}s`
     write(atMs, 'warn', 'slow fdatasync', { took, 'expected-duration': '1s' })
     const request = 'key:"/registry/pods/" range_end:"/registry/pods0" '
-    const response = 'range_response_count:38 size:121344'
+    const response = 'range_response_count:38 size:1213440'
     write(atMs + 30, 'warn', 'apply request took too long', { took, prefix: 'read-only range ', request, response })
   }
   for (const [i, { atMs, compactRevision }] of readings.entries()) {

@@ -12,8 +12,8 @@ export interface Election {
 
 export interface MemberStory {
   readonly elections: readonly Election[]
-  /** The time at which a backup was taken from the leader. */
-  readonly backupMs: number
+  /** The times at which backups were taken from the third member. */
+  readonly backupsMs: readonly number[]
   /** `index` is null during an election. */
   leaderAt(atMs: number): { readonly index: number | null; readonly term: bigint }
   isDown(member: number, atMs: number): boolean
@@ -49,7 +49,7 @@ export function memberStory(endMs: number, lastTerm: bigint): MemberStory {
   }))
   return {
     elections,
-    backupMs: ago(42),
+    backupsMs: [61, 41, 21].map(ago),
     leaderAt(atMs) {
       const last = elections.findLast(({ lostMs }) => lostMs <= atMs)
       if (last === undefined) return { index: 0, term: firstTerm }

@@ -90,6 +90,8 @@ export async function recordHistory(
       await log.report(null)
     }
     await recordAlerts(past, reader, alerts, signal)
+    // Covers the time that the steps above took, which would otherwise show as not observed.
+    await recordPolls({ ...past, fromMs: past.toMs, toMs: clock.nowMs() })
   } finally {
     await Promise.all([alerts, audit, reader, writer].map((store) => store.close()))
   }

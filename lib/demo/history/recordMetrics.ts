@@ -4,12 +4,12 @@ import { gauge, type Scrape } from '../../collector/members/metrics/scrape'
 import { readLatencyMetric } from '../../contract'
 import type { SampleInput } from '../../store'
 import { quotaBytes } from '../etcd/localCluster'
-import { diskBounds, MetricModel, unaryCall } from '../etcd/metricModel'
+import { MetricModel, normalFsyncSeconds, unaryCall } from '../etcd/metricModel'
 import { type Past, readingAt } from './past'
 
 /** This is longer than the collector's interval, because the number of samples decides how long the start takes. */
 const scrapeEveryMs = 30_000
-const fsyncSeconds = { normal: 0.0018, slow: 0.42 }
+const slowFsyncSeconds = 0.42
 
 /** Converts generated scrapes to samples as the collector does, and stores them. */
 export async function recordMetrics(past: Past): Promise<void> {
@@ -59,14 +59,14 @@ function advance(model: MetricModel, index: number, atMs: number, past: Past): n
   const { revision, compactRevision, sizeBytes } = readingAt(past, atMs)
   const leader = story.leaderAt(atMs).index
   const isSlow = story.hasSlowDisk(index, atMs)
-  const fsync = isSlow ? fsyncSeconds.slow : fsyncSeconds.normal
+  const fsync = isSlow ? slowFsyncSeconds : normalFsyncSeconds
   const { seconds, writes } = model.advance(
     {
       ...{ atMs, id, sizeBytes, revision: Number(revision), isWatched: index === 0 },
       leaderId: members[leader ?? -1]?.id ?? null,
       peers: members.flatMap((peer, i) => (i === index ? [] : { id: peer.id, isUp: !story.isDown(i, atMs) })),
     },
-    1.5 * fsync,
+    fsync,
   )
   const isSinceLastScrape = (ms: number) => atMs - seconds * 1_000 < ms && ms <= atMs
   const elections = story.elections.filter((one) => isSinceLastScrape(one.atMs))
@@ -92,10 +92,8 @@ function advance(model: MetricModel, index: number, atMs: number, past: Past): n
   }
   for (const [name, value] of Object.entries(gauges)) model.set(name, value)
   for (const [name, value] of Object.entries(increases)) model.add(name, value)
-  model.observe('etcd_disk_wal_fsync_duration_seconds', diskBounds, writes, fsync)
-  model.observe('etcd_disk_backend_commit_duration_seconds', diskBounds, Math.ceil(writes / 2), 1.6 * fsync)
   model.add('grpc_server_handled_total', isSlow ? failures : 0, { ...unaryCall('KV', 'Put'), grpc_code: 'Unavailable' })
-  if (leader === index && isSinceLastScrape(story.backupMs)) {
+  if (index === 2 && story.backupsMs.some(isSinceLastScrape)) {
     const backup = { ...unaryCall('Maintenance', 'Snapshot'), grpc_type: 'server_stream', grpc_code: 'OK' }
     model.add('grpc_server_handled_total', 1, backup)
   }

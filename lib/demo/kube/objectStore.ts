@@ -1,3 +1,4 @@
+import { isSame } from '../../kubernetes/dependencies/paths'
 import type { Random } from '../random'
 import { encodeObject } from './encodeObject'
 import { type Actor, managedFieldsAfterWrite } from './fieldOwnership'
@@ -120,7 +121,7 @@ export class ObjectStore {
     part: P,
     value: KindTable[K][P],
   ): KindTable[K] {
-    if (JSON.stringify(object[part]) === JSON.stringify(value)) return object
+    if (isSame(object[part], value)) return object
     return this.update<K>(object, actor, (draft) => {
       draft[part] = value
     })

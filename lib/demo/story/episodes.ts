@@ -1,7 +1,7 @@
 import { badTags } from '../controllers/imageBehaviour'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
-import type { Deployment, KubeObject } from '../kube/objects'
+import type { ConfigMap, Deployment, KubeObject } from '../kube/objects'
 import { argo, fakeSecretValue } from './initialWorld'
 import { nextVersion } from './nextVersion'
 
@@ -20,7 +20,7 @@ const minuteMs = 60_000
 
 /** The routine of the shop. The first release is early, so that a new user sees a live rollout. */
 export const episodes: readonly Episode[] = [
-  { firstMs: 20_000, everyMs: 11 * minuteMs, run: release },
+  { firstMs: 30_000, everyMs: 11 * minuteMs, run: release },
   { firstMs: 4 * minuteMs, everyMs: 12 * minuteMs, run: scale },
   { firstMs: 45_000, everyMs: 5 * minuteMs, run: editConfig },
   { firstMs: 3 * minuteMs, everyMs: 15 * minuteMs, run: rotateSecret },
@@ -87,17 +87,24 @@ export function badRelease(world: World, schedule: ScheduleAction, behaviour: ke
 }
 
 function editConfig(world: World): void {
-  const { objects, random } = world
-  const config = random.pick(objects.list('ConfigMap').filter((one) => !isScripted(one)))
+  editConfigOf(world, world.random.pick(world.objects.list('ConfigMap').filter((one) => !isScripted(one))))
+}
+
+export function editConfigOf({ objects, random }: World, config: ConfigMap | null): void {
+  if (config === null) return
   const isManual = random.chance(0.4)
   objects.update<'ConfigMap'>(config, isManual ? { manager: 'kubectl-edit' } : argo, (draft) => {
     const yaml = draft.data['app.yaml'] ?? ''
     const edit = random.integer(0, 2)
-    if (edit === 0) draft.data['app.yaml'] = yaml.replace(/timeoutMs: \d+/, `timeoutMs: ${random.integer(2, 12) * 250}`)
+    if (edit === 0) draft.data['app.yaml'] = yaml.replace(/timeoutMs: \d+/, `timeoutMs: ${random.integer(200, 3_000)}`)
     else if (edit === 1) {
       const level = yaml.includes('logLevel: info') ? 'debug' : 'info'
       draft.data['app.yaml'] = yaml.replace(/logLevel: \w+/, `logLevel: ${level}`)
-    } else draft.data['app.yaml'] = yaml.replace(/retries: \d+/, `retries: ${random.integer(1, 6)}`)
+    } else
+      draft.data['app.yaml'] = yaml.replace(
+        /retries: (\d+)/,
+        (_, count: string) => `retries: ${(Number(count) % 6) + 1}`,
+      )
   })
 }
 

@@ -2,7 +2,7 @@ import { demoHistoryMs } from '../../config/clusters/demoCluster'
 import type { World } from '../controllers/world'
 import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access'
 import { upgradeDatabase } from './database'
-import { badRelease, disruptNode, type Episode, releaseOf } from './episodes'
+import { badRelease, disruptNode, type Episode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 
 /** What happens to the shop in the generated history. `history/memberStory.ts` has the events of etcd itself. */
@@ -31,6 +31,7 @@ export const historyScript: readonly Scene[] = [
   minutesAgo(22, grantClusterAdmin),
   minutesAgo(19, revokeClusterAdmin),
   minutesAgo(17, upgradeDatabase),
+  minutesAgo(14.5, (world) => editConfigOf(world, world.objects.get('ConfigMap', 'shop', 'payments-config'))),
   minutesAgo(14, renamePaymentsUrl),
   minutesAgo(6, (world) => releaseOf(world, 'checkout')),
 ]

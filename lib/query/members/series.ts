@@ -14,6 +14,8 @@ type Agg = NonNullable<InputOf<'series'>['agg']>
 const scrapeMs = 5_000
 /** If buckets are finer than the scrape interval, a sample is carried forward for at most this long. */
 const carryForwardMs = 2.5 * scrapeMs
+/** Samples that regularly are further apart, up to this interval, come from a source with a longer scrape interval. */
+const maxScrapeMs = 60_000
 const defaultPointCount = 300
 
 /** Returns one metric over time. A point is null if nothing was measured. */
@@ -105,12 +107,22 @@ export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesRe
   const filled: [number, number | null][] = []
   let previous: readonly [number, number] | null = null
   const lastMs = points.at(-1)?.[0] ?? 0
+  let index = -1
+  const gapAfter = (at: number) => (points[at + 1]?.[0] ?? Number.NaN) - (points[at]?.[0] ?? Number.NaN)
+  const isRegular = () =>
+    gapAfter(index) <= maxScrapeMs &&
+    [index - 1, index + 1].some(
+      (at) => gapAfter(at) > grid.stepMs && Math.abs(gapAfter(at) - gapAfter(index)) <= grid.stepMs,
+    )
   for (const t of bucketsOf(grid)) {
     const value: number | undefined = measured.get(t)
     if (value !== undefined) previous = [t, value]
+    while ((points[index + 1]?.[0] ?? Number.POSITIVE_INFINITY) <= t) index++
     // An empty bucket between two scrapes is a sampling artifact, so it takes the previous value.
     const isCarried: boolean =
-      previous !== null && t < lastMs && t - previous[0] < carryForwardMs && grid.stepMs < 2 * scrapeMs
+      previous !== null &&
+      t < lastMs &&
+      ((t - previous[0] < carryForwardMs && grid.stepMs < 2 * scrapeMs) || isRegular())
     filled.push([t, value ?? (isCarried && previous ? previous[1] : null)])
   }
   return filled

@@ -4,7 +4,6 @@ import type { Cluster } from '../cluster'
 import { EtcdError } from '../etcdError'
 import type { Faults } from '../faults'
 import type { Applied, Member, MemberState } from '../member'
-import type { MemberDisk } from '../memberDisk'
 import type { Watchers } from '../watchers'
 import { decode, encode, type Init, type Message, type Shape } from '../wire/codec'
 import type { header } from '../wire/messages'
@@ -16,15 +15,13 @@ export interface Node {
   readonly watchers: Watchers
   readonly auth: Auth
   readonly faults: Faults
-  /** Null if the member has no storage, and therefore no disk latency metrics. */
-  readonly disk: MemberDisk | null
   /** etcd's `--quota-backend-bytes`. */
   readonly quotaBytes: number
   /** Server version, e.g. `3.5.21`. */
   readonly version: string
   /** Watch responses above this size are fragmented, for watchers that requested it. */
   readonly fragmentBytes: number
-  /** Returns lines for `/metrics` about what the simulation lacks, such as a process and a network. */
+  /** Returns lines for `/metrics` about what the simulation lacks, such as disk latency and network traffic. */
   readonly moreMetrics?: ((member: Member, cluster: Cluster, startedMs: number) => string[]) | undefined
 }
 

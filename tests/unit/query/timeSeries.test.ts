@@ -62,6 +62,11 @@ describe('onGrid', () => {
     ).map(([, value]) => value)
     expect(values).toEqual([1, 1, 2, 2, 2, 2, 2, 2, 2, null, null, null, 3, null, null])
   })
+  it('joins the samples of a longer scrape interval, but not across a missed scrape', () => {
+    const points = [0, 30, 60, 120, 150, 180].map((seconds): [number, number] => [seconds * 1_000, 1])
+    const missing = onGrid(points, { fromMs: 0, toMs: 195_000, stepMs: 15_000 }).filter(([, value]) => value === null)
+    expect(missing.map(([ms]) => ms / 1_000)).toEqual([75, 90, 105])
+  })
 })
 
 describe('upSeries', () => {
