@@ -171,7 +171,6 @@ function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
               key={mark.id}
               type="button"
               className="lanes-mark"
-              aria-label={label}
               aria-pressed={chosen}
               title={label}
               style={{ left: `${position * 100}%` }}
@@ -179,6 +178,7 @@ function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
             >
               <MarkTag kind={mark.kind} count={together.length} />
               {fits && caption !== undefined && <em>{caption(mark)}</em>}
+              <span className="visually-hidden">{label}</span>
             </button>
           )
         })}

@@ -197,6 +197,13 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.mouse.up()
     await page.waitForURL(/history.*zoom=/)
     await page.getByText('/load/').first().waitFor()
+    await page.getByRole('button', { name: 'Show noise', pressed: true }).waitFor()
+    await page
+      .getByRole('group', { name: 'Writes by resource' })
+      .getByRole('button', { name: /^\/load/ })
+      .waitFor()
+    await page.keyboard.press('?')
+    await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
   })
 
   it('provides a tooltip, a shared crosshair, zoom, legend toggles and an enlarged view', async () => {

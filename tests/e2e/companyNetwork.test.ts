@@ -168,6 +168,7 @@ it('keeps every link, request and download below the public URL', async () => {
     )
     expect(links.filter((link) => link.startsWith(new URL(base).origin) && !link.startsWith(`${base}/`))).toEqual([])
   }
+  await page.getByRole('link', { name: 'General' }).click()
   const download = page.waitForEvent('download')
   await page.locator('a[download][href$="grafana-dashboard"]').click()
   expect(await (await download).failure()).toBe(null)

@@ -163,7 +163,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
     <span className="database-cell">
       <span>
         <Bytes value={dbSizeBytes} />
-        {dbSizeInUseBytes !== null && <span className="dim"> {formatBytes(dbSizeInUseBytes)} in use</span>}
+        {dbSizeInUseBytes !== null && <span className="dim">, {formatBytes(dbSizeInUseBytes)} in use</span>}
       </span>
       <span>
         <QuotaBar inUseBytes={dbSizeInUseBytes} sizeBytes={dbSizeBytes} quotaBytes={quotaBytes} tone={tone} />

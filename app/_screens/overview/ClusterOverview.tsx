@@ -3,6 +3,7 @@
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
+import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { Deferred } from '@/app/_ui/Deferred'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { Headline } from '@/app/_ui/Headline'
@@ -26,13 +27,15 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const factsOf = useClusterFacts()
   const applications = useApplications(name).data?.items
   const problems = useProblems(name, useHasKubernetes(name) && cluster?.state !== 'archived')
+  // The sidebar uses the same query, so both show the same number at every moment.
+  const counted = useWorkloadCounts(name).data
   if (cluster === undefined) return <LoadingState />
+  const facts = { ...factsOf(name), ...(counted && { workloads: counted }) }
   const otherProblems = problems.data?.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
   const { tone, sentence, reasons } =
     cluster.state === 'archived'
       ? ({ tone: 'unknown', sentence: `${name} is an archive`, reasons: '' } as const)
-      : overviewSummary([cluster], () => ({ ...factsOf(name), otherProblems }), nowMs)
-  const facts = factsOf(name)
+      : overviewSummary([cluster], () => ({ ...facts, otherProblems }), nowMs)
   const isManaged = cluster.source === 'apiserver'
   return (
     <>

@@ -159,20 +159,13 @@ function Leaders({ cluster }: ClusterProps) {
   )
 }
 
-/**
- * Draws the leaders of applications. Kubernetes has many Leases, so a Lease is drawn only if its holder changed. In a
- * managed cluster, Leases take the place of etcd's leader and are always drawn.
- */
+/** Draws the leaders of applications. Kubernetes Leases are drawn only in place of etcd's members. */
 function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(
     () =>
       sortByChurn(all ?? [])
-        .filter(
-          (item) =>
-            hasLeaderElection(item) &&
-            (isManaged || item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0),
-        )
+        .filter((item) => hasLeaderElection(item) && (isManaged || item.leadership?.kind !== 'lease'))
         .slice(0, MAX_LEADER_LANES),
     [all, isManaged],
   )

@@ -39,37 +39,42 @@ export function ProblemsPanel({ cluster, query }: { cluster: string; query: Retu
   const [showsAll, setShowsAll] = useState(false)
   const { params, isSettled } = useRange()
   const { items = [], truncated = false } = query.data ?? {}
-  const incidents = useIncidents(cluster, params, useHasIncidents(cluster) && isSettled).data?.items ?? []
+  const found = useIncidents(cluster, params, useHasIncidents(cluster) && isSettled)
+  const incidents = found.data?.items ?? []
   const open = incidents.filter(({ to }) => to === null)
   const ended = incidents
     .filter(({ to, severity }) => to !== null && severity !== 'info')
     .slice(0, Math.max(0, MAX_INCIDENTS - open.length))
   const alerts = unsuppressed(useFiringAlerts(null).data?.items ?? []).filter((alert) => alert.cluster === cluster)
-  if (items.length + open.length + ended.length + alerts.length === 0 && !truncated && !query.isError) return null
+  const loading = (query.isLoading || found.isLoading) && <i className="problems-loading" hidden />
+  if (items.length + open.length + ended.length + alerts.length === 0 && !truncated && !query.isError) return loading
   const incidentRow = (incident: Incident) => <IncidentRow key={incident.id} cluster={cluster} incident={incident} />
   return (
-    <Panel
-      title="Problems"
-      flush
-      actions={
-        items.length > MAX_PROBLEMS && (
-          <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? 'Show fewer' : `Show ${items.length - MAX_PROBLEMS} more`}
-          </button>
-        )
-      }
-    >
-      <ul className="problems">
-        {open.map(incidentRow)}
-        {(showsAll ? items : items.slice(0, MAX_PROBLEMS)).map((problem) => (
-          <ProblemRow key={problem.id} cluster={cluster} problem={problem} />
-        ))}
-        <AlertsRow cluster={cluster} alerts={alerts} />
-        {ended.map(incidentRow)}
-        {truncated && <li className="problems-note">Not every object was examined. There may be more problems.</li>}
-      </ul>
-      {query.isError && queryState(query, { failed: 'The problems could not be loaded' })}
-    </Panel>
+    <>
+      {loading}
+      <Panel
+        title="Problems"
+        flush
+        actions={
+          items.length > MAX_PROBLEMS && (
+            <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
+              {showsAll ? 'Show fewer' : `Show ${items.length - MAX_PROBLEMS} more`}
+            </button>
+          )
+        }
+      >
+        <ul className="problems">
+          {open.map(incidentRow)}
+          {(showsAll ? items : items.slice(0, MAX_PROBLEMS)).map((problem) => (
+            <ProblemRow key={problem.id} cluster={cluster} problem={problem} />
+          ))}
+          <AlertsRow cluster={cluster} alerts={alerts} />
+          {ended.map(incidentRow)}
+          {truncated && <li className="problems-note">Not every object was examined. There may be more problems.</li>}
+        </ul>
+        {query.isError && queryState(query, { failed: 'The problems could not be loaded' })}
+      </Panel>
+    </>
   )
 }
 

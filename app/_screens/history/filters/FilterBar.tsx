@@ -82,7 +82,7 @@ export function FilterBar({
           <span className="dim">{noiseNote(hidesNoise(filters), filters.lists.significance)}</span>
         ) : (
           <ToggleChip on={filters.noise} onChange={actions.setNoise}>
-            Show noise{hiddenNoise === null ? '' : `, ${formatCount(hiddenNoise)}`}
+            Show noise{hiddenNoise === null || filters.noise ? '' : `, ${formatCount(hiddenNoise)}`}
           </ToggleChip>
         )}
       </span>

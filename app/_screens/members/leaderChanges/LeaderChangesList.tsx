@@ -58,14 +58,14 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     {
       id: 'at',
       narrow: 'side',
-      head: 'When',
+      head: 'Time',
       width: 'minmax(104px, 0.8fr)',
       sort: (change) => change.at,
       cell: (change) => <Time value={change.at} as="moment" nowMs={nowMs} />,
     },
     {
       id: 'kind',
-      head: 'Kind',
+      head: 'Type',
       width: 'minmax(128px, 0.8fr)',
       sort: (change) => change.classification,
       cell: (change) => (
