@@ -2,6 +2,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { launchBrowser } from '../support/browser/browser'
 import { startRecordedProduct } from '../support/product/recordedProduct'
+import { until } from '../support/until'
 
 /**
  * Takes screenshots of every page in both themes and at four widths, for visual review. `npm run screens` writes them
@@ -41,8 +42,6 @@ const screens: Readonly<Record<string, string>> = {
   people: '/c/demo/settings/people',
   log: '/c/demo/settings/log',
 }
-/** The time until the demo has lost its leader and an alert fires. */
-const demoWarmUpMs = 60_000
 const settleMs = 2_000
 
 await rm(folder, { recursive: true, force: true })
@@ -50,7 +49,7 @@ await mkdir(folder, { recursive: true })
 const product = await startRecordedProduct()
 const browser = await launchBrowser()
 try {
-  await new Promise((resolve) => setTimeout(resolve, demoWarmUpMs))
+  await until('the demo', async () => !(await (await fetch(`${product.address}/api/v1/clusters`)).json()).demoStarting)
   for (const theme of themes) {
     const context = await browser.newContext({ colorScheme: theme, timezoneId: 'UTC' })
     const page = await context.newPage()

@@ -14,9 +14,7 @@ import { startProduct } from '../support/product/product'
 const docs = join(import.meta.dirname, '../../docs')
 const tutorial = await readFile(join(docs, 'getting-started/tutorial.md'), 'utf8')
 const unvisited = new Set([...tutorial.matchAll(/\*\*(.+?)\*\*/g)].map(([, text]) => text))
-const secondLeaderChangeTimeoutMs = 180_000
 const settleMs = 2_500
-const backtestStepMs = 15_000
 
 function label(text: string): string {
   if (!tutorial.includes(`**${text}**`)) throw new Error(`The tutorial does not mention "${text}".`)
@@ -41,32 +39,59 @@ async function followTutorial(page: Page): Promise<void> {
   const screenshot = async (name: string) => {
     await page.mouse.move(0, 0)
     await page.waitForTimeout(settleMs)
+    await main.getByRole('status', { name: 'Loading' }).first().waitFor({ state: 'detached' })
     await page.screenshot({ path: join(docs, `images/${name}.png`) })
   }
 
+  await page.getByRole('complementary', { name: 'Demo' }).waitFor()
+  // This range leaves out the time before the recording.
+  await page.goto(`${product.address}/?range=1h`)
+  await main.getByText('Slow disk on demo-1').first().waitFor()
+  await screenshot('overview')
+  await page.goto(product.address)
+
   await navigate('Main', 'Members')
-  const changes = main
+  await main
     .getByRole('grid', { name: label('Leader changes') })
-    .getByRole('rowgroup')
-    .getByRole('row')
-  await changes.nth(1).waitFor({ timeout: secondLeaderChangeTimeoutMs })
-  // The rule preview includes this leader change only from its next evaluation step on, so the script waits.
-  await page.waitForTimeout(2 * backtestStepMs)
-  await changes.getByText(label('unplanned')).first().click()
-  await select('Open incident')
-  await page.waitForURL(/incidents/)
+    .getByText(label('Slow WAL fsync'))
+    .first()
+    .click()
+  await select('Open leader change')
+  await page.waitForURL(/members\/incidents/)
   await see('Likely causes')
   await screenshot('tutorial-incident')
+  await select('Slow disk on demo-1')
+  await page.waitForURL(/demo\/incidents/)
+
+  await navigate('Main', 'Workloads')
+  await main
+    .getByRole('grid', { name: 'Workloads' })
+    .getByRole('link', { name: label('checkout') })
+    .click()
+  await main
+    .getByRole('region', { name: label('Cause') })
+    .getByText('ben@shop.example')
+    .waitFor()
+  await screenshot('tutorial-workload')
+
+  await navigate('Main', 'History')
+  await main.getByRole('search').getByRole('textbox').fill('checkout-config')
+  await page.waitForURL(/checkout-config/)
+  await page.waitForTimeout(settleMs)
+  await main
+    .getByRole('row', { name: label('ConfigMap') })
+    .filter({ hasText: 'checkout-config' })
+    .first()
+    .click()
+  await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
+  await screenshot('tutorial-change')
+  await select('Open diff')
+  await page.waitForURL(/history\/object/)
 
   await navigate('Main', 'Alerts')
   await navigate('Alerts', 'Rules')
   await select('New rule')
   await select('Leader churn')
-  await main
-    .getByRole('region', { name: label('Condition') })
-    .getByRole('textbox', { name: 'Threshold' })
-    .fill('1')
-  await page.keyboard.press('Tab')
   await main.getByText(new RegExp(`^${label('Would have fired')}`)).waitFor()
   await screenshot('tutorial-rule')
   await select('Save rule')
@@ -76,27 +101,6 @@ async function followTutorial(page: Page): Promise<void> {
     .getByRole('link', { name: label('Leader churn') })
     .first()
     .waitFor()
-
-  await navigate('Main', 'History')
-  await main.getByRole('search').getByRole('textbox').fill('app.yaml')
-  await page.waitForURL(/app\.yaml/)
-  await page.waitForTimeout(settleMs)
-  await main
-    .getByRole('row', { name: label('ConfigMap') })
-    .filter({ hasText: /ben@shop|argocd\// })
-    .first()
-    .click()
-  await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
-  await screenshot('tutorial-change')
-  await select('Open diff')
-  await page.waitForURL(/history\/object/)
-
-  await navigate('Main', 'Workloads')
-  // The 2-minute range keeps the demo's initial burst of writes out of the README's screenshot.
-  await page.goto(`${product.address}/?range=2m`)
-  // The demo stops a follower at about this time. Waiting for that avoids a screenshot of a half-updated page.
-  await main.getByText('2 of 3 members healthy').first().waitFor()
-  await screenshot('overview')
   if (unvisited.size > 0) throw new Error(`These tutorial labels were not visited: ${[...unvisited].join(', ')}.`)
 }
 
