@@ -73,13 +73,13 @@ describe('an API server with the captured cluster', () => {
     const conditions = [{ type: 'Ready', status: 'Unknown', reason: 'NodeStatusUnknown' }]
     await plane.kubectl([
       'patch',
-      'node/ip-10-20-1-11',
+      'node/ip-10-20-1-11.eu-west-1.compute.internal',
       '--subresource=status',
       '-p',
       JSON.stringify({ status: { conditions } }),
     ])
     await plane.kubectl(['create', 'configmap', 'greeting'])
-    await figure(/4 of 5 ready.*ip-10-20-1-11 is not ready/)
+    await figure(/4 of 5 ready.*ip-10-20-1-11\S+ is not ready/)
     await figure(/Database size.* of 2 GiB.*quota assumed/)
     await main.getByText('kube-scheduler').first().waitFor()
     await main.getByRole('link', { name: 'An audit log' }).waitFor()
@@ -88,7 +88,7 @@ describe('an API server with the captured cluster', () => {
     expect(await navigation.innerText()).not.toMatch(/Members|Incidents/)
 
     await navigation.getByRole('link', { name: 'Nodes' }).click()
-    await main.getByRole('row', { name: /ip-10-20-1-11 NotReady/ }).waitFor()
+    await main.getByRole('row', { name: /ip-10-20-1-11\S+ NotReady/ }).waitFor()
     await navigation.getByRole('link', { name: 'Metrics' }).click()
     await expect.poll(() => main.locator('.metric-card').count(), { timeout: 120_000 }).toBe(5)
     await expectNoEmptyPanel()
