@@ -31,7 +31,9 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
 
 function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
   if (cluster.firstTime === null) return []
-  const firstMs = Date.parse(cluster.firstTime)
+  // The objects that an API server lists at the start are dated earlier, but nothing was recorded before that.
+  const connected = cluster.source === 'apiserver' && cluster.epoch === 1 ? cluster.epochs[0]?.startedAt : undefined
+  const firstMs = Date.parse(connected ?? cluster.firstTime)
   if (firstMs <= span.fromMs) return []
   const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'Recording starts here'
   return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]

@@ -171,7 +171,7 @@ export const fittedDuration = (ms: number): string =>
  * (`members`). History can be older than the first connection.
  */
 export function defaultRange(
-  cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs'>>) | undefined,
+  cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs' | 'source'>>) | undefined,
   nowMs: number,
   fits: 'history' | 'members' = 'history',
 ): Range {
@@ -183,7 +183,9 @@ export function defaultRange(
     return { kind: 'absolute', fromMs: firstMs - marginMs, toMs: toMs + marginMs }
   }
   const connected = cluster?.epochs?.[0]?.startedAt
-  const startMs = connected !== undefined && (fits === 'members' || firstMs === null) ? Date.parse(connected) : firstMs
+  // An API server has no earlier history to backfill. Its first time is only the age of the oldest listed object.
+  const startsAtConnection = fits === 'members' || firstMs === null || cluster?.source === 'apiserver'
+  const startMs = connected !== undefined && startsAtConnection ? Date.parse(connected) : firstMs
   const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs
   return { kind: 'relative', duration: fittedDuration(Math.min(DEFAULT_RANGE_MS, ageMs)) }
 }

@@ -66,7 +66,7 @@ export function OverviewScreen() {
           </div>
           <div className="stack col-span-12 lg:col-span-4">
             <FiringNow clusters={clusters} />
-            {mayReadLeaderChanges && (
+            {mayReadLeaderChanges && clusters.some(({ source, prometheus }) => source === 'etcd' || prometheus) && (
               <LeaderStrip
                 clusters={clusters}
                 changesOf={(name) => factsOf(name).leaderChanges ?? undefined}

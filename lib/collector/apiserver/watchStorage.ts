@@ -21,7 +21,7 @@ interface StorageContext {
   readonly log: Log
 }
 
-/** The first scrapes are closer together, because latencies and rates need two scrapes of the same process. */
+/** The first successful scrapes are closer together, because latencies and rates need two scrapes of the same process. */
 const firstDelayMs = 2_000
 
 /** Periodically stores what the API server's metrics say about etcd. History is recorded whether or not this works. */
@@ -52,7 +52,9 @@ export async function watchStorage(context: StorageContext): Promise<void> {
   // The assumed quota depends on the version, which is known after the first contact.
   while (!signal.aborted && view.view()?.revision == null) await clock.sleep(firstDelayMs / 2, signal)
   for (let delayMs = firstDelayMs; !signal.aborted; delayMs = Math.min(intervalMs, 2 * delayMs)) {
+    const hadStorage = view.view()?.storage !== undefined
     await failureLog.run("failed to store the API server's metrics", scrape)
+    if (!hadStorage && view.view()?.storage !== undefined) delayMs = firstDelayMs
     await clock.sleep(delayMs, signal)
   }
 }

@@ -23,7 +23,7 @@ export function NotConnectedScreen({ cluster: name }: { cluster: string }) {
     <div className="stack">
       <Headline tone="critical" sentence={`Cannot connect to ${sourceName(cluster)}`} reasons={cluster.error} />
       <p className="mid">
-        Nothing of {name} is recorded yet. etcdscope keeps trying, and this page continues when it succeeds.
+        Nothing is recorded for {name} yet. etcdscope keeps retrying, and this page updates when it connects.
       </p>
       {cluster.source === 'apiserver' ? (
         <Panel title="Connection test" className="connect-kubeconfig">
