@@ -63,6 +63,7 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   first?.stderr?.on('data', (text) => stderr.push(String(text)))
   const before = await token()
   await sql.begin(async (transaction) => {
+    // In the short run this is the first value, so the collector stops while it prepares a statement.
     await transaction`LOCK TABLE value`
     await client.put('in').value('the middle')
     await until(

@@ -29,6 +29,16 @@ const lockAllWriters = `DO $$ DECLARE patience text := current_setting('lock_tim
     PERFORM set_config('lock_timeout', patience, true);
   END $$`
 
+/**
+ * Ends the sessions of writers that stopped between preparing a statement and running it. The server counts such a
+ * session as active, so neither of its timeouts ends it, and it would keep its locks until its process resumes.
+ */
+export const endStalledWriters = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+  WHERE datname = current_database() AND usename = current_user AND state = 'active' AND wait_event = 'ClientRead'
+    AND query_start < clock_timestamp() - interval '${idleTransactionMs} ms'
+    AND pid IN (SELECT pid FROM pg_locks
+      WHERE locktype = 'advisory' AND granted AND (classid::bigint << 32 | objid::bigint) = ${writersLock})`
+
 export const lockPart = (part: SharedLock): string => lock(partLocks[part])
 
 /** The statements that follow BEGIN in every write transaction. */

@@ -6,7 +6,7 @@ import type { Database, OpenOptions, Query, Row, Statement } from '../database'
 import { createRowBuffer } from '../rowBuffer'
 import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
-import { lockPart, transactionPreamble } from './locks'
+import { endStalledWriters, lockPart, transactionPreamble } from './locks'
 import {
   type Cell,
   type Message,
@@ -30,6 +30,8 @@ import { usageOf } from './usage'
 /** Longer than the statement timeout, which the thread enforces. */
 const responseTimeoutMs = 90_000
 const cancelCheckMs = 200
+/** The SQLSTATE of a statement that waited too long for a lock. */
+const lockTimeout = '55P03'
 const statementsPerMessage = 64
 /** A full batch of rows is sent at once, so that the server stores it while the next one is built. */
 const rowsPerMessage = 256
@@ -216,6 +218,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           buffer.drop()
           try {
             sendAndWait({ kind: 'count', text: 'ROLLBACK', values: [] })
+            if (error instanceof PostgresError && error.code === lockTimeout) rows(endStalledWriters)
           } catch {
             // The connection is lost, which has already ended the transaction.
           }
