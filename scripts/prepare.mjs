@@ -56,7 +56,7 @@ async function ensureServerBundle() {
   // This process becomes the server, which would keep esbuild's helper process alive.
   await stop()
   const written = Object.keys(metafile.outputs).map((file) => basename(file))
-  for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file))
+  for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file), { recursive: true })
   writeStamp(serverBundleStamp, hash)
   printLine(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
 }
