@@ -1,5 +1,8 @@
 import { Etcd3 } from 'etcd3'
 
+/** Recording the history can block this process for seconds. A call that timed out would be retried, and run twice. */
+const deadlineMs = 120_000
+
 /** Returns the index of the leader and every member's ID and status. Rejects if there is no leader. */
 export async function findLeader(endpoints: readonly string[]) {
   const statuses = await Promise.all(
@@ -17,7 +20,7 @@ export function moveLeader(endpoints: readonly string[], leader: number, targetI
 }
 
 export async function withClient<T>(endpoint: string, use: (client: Etcd3) => Promise<T>): Promise<T> {
-  const client = new Etcd3({ hosts: endpoint, defaultCallOptions: () => ({ deadline: Date.now() + 8000 }) })
+  const client = new Etcd3({ hosts: endpoint, defaultCallOptions: () => ({ deadline: Date.now() + deadlineMs }) })
   try {
     return await use(client)
   } finally {

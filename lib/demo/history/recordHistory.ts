@@ -4,7 +4,7 @@ import { createChangeWriter } from '../../collector'
 import { createIngest } from '../../collector/ingest/ingest'
 import { transactionsOf } from '../../collector/recording/eventBatch'
 import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clusters/demoCluster'
-import type { Clock } from '../../core/clock'
+import { type Clock, systemClock } from '../../core/clock'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
 import { createLogIngest } from '../../logs/logIngest'
@@ -45,7 +45,9 @@ export async function recordHistory(
   const fromMs = endMs - demoHistoryMs
   const writes = await generateWrites(seed, endMs)
   const etcd = await starting
-  const clusterId = hexOfId(BigInt((await findLeader(etcd.endpoints)).statuses[0]?.header.cluster_id ?? 0))
+  const clusterId = hexOfId(
+    BigInt((await retried(() => findLeader(etcd.endpoints))).statuses[0]?.header.cluster_id ?? 0),
+  )
   // This clock dates the cluster's first epoch.
   const writer = await openWriter({ databaseUrl, clock: { ...clock, nowMs: () => fromMs } })
   const reader = await openReader({ databaseUrl })
@@ -126,14 +128,16 @@ async function recordChanges(
 async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) {
   const { endpoints, names } = etcd
   await etcd.load(keyspace, commits)
-  let found = await findLeader(endpoints)
+  let found = await retried(() => findLeader(endpoints))
   const termOf = () => BigInt(found.statuses[found.index]?.raftTerm ?? 0)
   const last = scriptedLeaders.at(-1) ?? 0
   // A new cluster starts in term 2.
   while (termOf() < 2 + scriptedLeaders.length || found.index !== last) {
-    const next = found.index === last ? (last + 1) % names.length : last
-    await moveLeader(endpoints, found.index, found.memberIds[next] ?? '0')
-    found = await findLeader(endpoints)
+    found = await retried(async () => {
+      const { index, memberIds } = await findLeader(endpoints)
+      await moveLeader(endpoints, index, memberIds[index === last ? (last + 1) % names.length : last] ?? '0')
+      return findLeader(endpoints)
+    })
   }
   const members = found.statuses.map(({ header, dbSize }, index) => ({
     id: hexOfId(BigInt(header.member_id)),
@@ -141,4 +145,15 @@ async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) 
     dbSizeBytes: Number(dbSize),
   }))
   return { members, term: termOf() }
+}
+
+/** On a busy machine, the members can hold an election of their own at any time. */
+async function retried<T>(call: () => Promise<T>, tries = 20): Promise<T> {
+  try {
+    return await call()
+  } catch (error) {
+    if (tries === 1) throw error
+    await systemClock.sleep(500)
+    return retried(call, tries - 1)
+  }
 }

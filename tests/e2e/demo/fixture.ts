@@ -1,24 +1,21 @@
-import type { Browser } from 'playwright-core'
-import { afterAll, beforeAll } from 'vitest'
-import { launchBrowser } from '../../support/browser/browser'
+import type { Browser, BrowserContext, Page } from 'playwright-core'
+import { afterAll, beforeAll, onTestFinished } from 'vitest'
+import { launchBrowser, watchErrors } from '../../support/browser/browser'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type Product, startProduct } from '../../support/product/product'
 import { addAuditedCluster, addRecordedCluster } from '../../support/product/recordedProduct'
-import { until } from '../../support/until'
 
 export let product: Product
-export let browser: Browser
+/** All pages share this context, so that scripts are downloaded and compiled only once. */
+export let context: BrowserContext
+let browser: Browser
 
-/** Starts one product with the demo and the imported clusters `recorded` and `audited`. */
+/** Starts the demo on real etcd members. The tests begin while it is still generating its history. */
 export function useDemo(): void {
   beforeAll(async () => {
-    // etcd 3.5 announces a shutdown, so a crash can be recognized even if the collector polls late.
-    product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
-    // The imports come after the leader loss, because their write lock would get it recorded as not observed.
-    await waitForLeaderLoss()
-    await addRecordedCluster(product)
-    await addAuditedCluster(product)
     browser = await launchBrowser()
+    context = await browser.newContext({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
+    product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
   })
   afterAll(async () => {
     await browser?.close()
@@ -26,18 +23,30 @@ export function useDemo(): void {
   })
 }
 
-/**
- * Waits for the unplanned leader change that the demo causes 25 s after every start. Restarts the demo if a busy
- * machine left the change unclassified.
- */
-async function waitForLeaderLoss(): Promise<void> {
-  for (let from = Date.now(); ; from = Date.now()) {
-    const { classification } = await until('the demo to lose its leader', async () => {
-      const response = await fetch(`${product.address}/api/v1/clusters/demo/leader-changes?from=${from}`)
-      return (await response.json()).items?.find(({ fromMemberId }) => fromMemberId !== null)
-    })
-    if (classification === 'unplanned') return
-    await product.stop()
-    await product.start()
-  }
+/** Adds the clusters `recorded` and `audited`. */
+export async function importClusters(): Promise<void> {
+  await addRecordedCluster(product)
+  await addAuditedCluster(product)
 }
+
+/** Opens a page that is closed even if the test fails, because a later test counts the subscribers of the live stream. */
+export async function newPage(): Promise<Page> {
+  const page = await context.newPage()
+  onTestFinished(() => page.close())
+  return page
+}
+
+export async function openPage(
+  path: string,
+  options: { readonly size?: { width: number; height: number }; readonly isDark?: boolean } = {},
+): Promise<{ page: Page; errors: string[] }> {
+  const page = await newPage()
+  if (options.size) await page.setViewportSize(options.size)
+  if (options.isDark) await page.emulateMedia({ colorScheme: 'dark' })
+  const errors = watchErrors(page)
+  await page.goto(`${product.address}${path}`)
+  return { page, errors }
+}
+
+export const getFromDemo = async (path: string) =>
+  (await fetch(`${product.address}/api/v1/clusters/demo${path}`)).json()

@@ -1,47 +1,20 @@
 import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { watchErrors } from '../../support/browser/browser'
+import { describe, expect, it } from 'vitest'
 import { byRun } from '../../support/longRun'
-import { until } from '../../support/until'
-import { browser, product } from './fixture'
+import { openPage } from './fixture'
 
 /** Each common task must take at most three clicks from the overview. */
 
 /** The name of a ConfigMap in each cluster that was changed during recording. */
-const changed = { recorded: 'feature-flags', demo: '' }
+const changed = { recorded: 'feature-flags', demo: 'checkout-config' }
 
-const getFromDemo = (path: string) =>
-  fetch(`${product.address}/api/v1/clusters/demo/${path}`).then((response) => response.json())
-
-beforeAll(async () => {
-  await until(
-    'an edited ConfigMap and a workload that is not current',
-    async () => {
-      const [workloads, edited] = await Promise.all([
-        getFromDemo('workloads'),
-        getFromDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
-      ])
-      changed.demo = edited.items?.[0]?.name ?? ''
-      const isBad = workloads.healthCounts?.Degraded + workloads.healthCounts?.Progressing > 0
-      return isBad && changed.demo !== ''
-    },
-    150_000,
-  )
-})
-
-/** Opens the overview and counts the clicks from there. Typing does not count. */
-async function visit() {
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
-  // Closes the page even if the test fails, because a later test counts the subscribers of the live stream.
-  onTestFinished(() => page.close())
-  const errors = watchErrors(page)
-  await page.goto(product.address)
-  // The page shell handles input once this link is rendered.
-  await page
-    .getByRole('link', { name: /not converged/ })
-    .first()
-    .waitFor()
+/** Opens an overview and counts the clicks from there. Typing does not count. */
+async function visit(path = '/') {
+  const { page, errors } = await openPage(path)
+  // The page shell handles input once a screen is rendered.
+  const rendered = path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main .verdict')
+  await rendered.first().waitFor()
   let clicks = 0
   const click = async (what: Locator) => {
     clicks++
@@ -88,11 +61,11 @@ describe('a user, within three clicks,', () => {
     const lost = page
       .getByRole('grid', { name: /changes/i })
       .getByRole('row')
-      .filter({ hasText: /unplanned/i })
+      .filter({ hasText: 'Crash' })
     await click(lost)
-    await click(page.getByRole('link', { name: 'Open incident' }))
+    await click(page.getByRole('link', { name: 'Open leader change' }))
     await page.waitForURL(/incidents/)
-    await shows(page, /stopped answering|was stopped|restarted|killed|process/i)
+    await shows(page, /dropped its connections without transferring leadership/)
     await done()
   })
 
@@ -160,8 +133,7 @@ describe('a user, within three clicks,', () => {
   })
 
   it('exports a week of RBAC changes as a complete file', async () => {
-    const { page, click, done } = await visit()
-    await page.goto(`${product.address}/c/demo`)
+    const { page, click, done } = await visit('/c/demo')
     await click(page.getByRole('link', { name: 'History', exact: true }))
     await click(page.getByRole('button', { name: 'Export', exact: true }))
     const saved = page.waitForEvent('download')
@@ -170,6 +142,7 @@ describe('a user, within three clicks,', () => {
       .trimEnd()
       .split('\r\n')
     expect(lines[1]).toContain('clusterrolebindings')
+    expect(lines.filter((line) => line.includes('ben-on-call'))).toHaveLength(2)
     expect(lines.at(-1)).toContain(`Changes: ${lines.filter((line) => line.startsWith('change,')).length}.`)
     await done()
   })
@@ -185,8 +158,7 @@ describe('a user, within three clicks,', () => {
   })
 
   it('compares two clusters', async () => {
-    const { page, click, done } = await visit()
-    await page.goto(`${product.address}/c/recorded/compare?with=audited&from=now&to=now`)
+    const { page, click, done } = await visit('/c/recorded/compare?with=audited&from=now&to=now')
     await page.getByRole('heading', { name: /only in|different|No difference/ }).waitFor()
     await click(page.getByRole('row').nth(1))
     await page.getByRole('complementary', { name: /^Difference/ }).waitFor()
@@ -203,20 +175,19 @@ describe('a user, within three clicks,', () => {
   })
 
   it('finds the client that lists all Pods', async () => {
-    const { page, click, search, done } = await visit()
-    await page.goto(`${product.address}/c/audited`)
+    const { page, click, search, done } = await visit('/c/audited')
     await search('who reads')
     await click(page.getByRole('option', { name: /^Requests/ }))
     await shows(page, /pod-exporter 0\.3\.1 lists all pods most often: 210 times/)
     await done()
   })
 
-  it.each(clusters)('finds the Pods of %s that run with old configuration', async (cluster) => {
+  it.each(clusters)('finds the Pods of %s that run with stale config', async (cluster) => {
     const { page, click, done } = await visit()
     await click(notConvergedLink(page, cluster))
-    await click(page.getByRole('link', { name: 'Old configuration' }))
+    await click(page.getByRole('link', { name: 'Stale config' }))
     await page.waitForURL(/workloads\/configuration/)
-    await shows(page, /started with|At start|No Pod/)
+    await shows(page, /started with|stale config/)
     await done()
   })
 })

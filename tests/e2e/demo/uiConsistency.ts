@@ -1,41 +1,11 @@
-import type { BrowserContext, Page } from 'playwright-core'
-import { afterEach, describe, expect, it } from 'vitest'
-import { watchErrors } from '../../support/browser/browser'
+import type { Page } from 'playwright-core'
+import { describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/network/freePorts'
 import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
-import { browser, product } from './fixture'
+import { getFromDemo, newPage, openPage, product } from './fixture'
 
 /** Pages must not show stale or unfounded data while the server is down, while they load, or after many clicks. */
-
-const opened: BrowserContext[] = []
-// Closes the pages even if a test fails, because a later test counts the subscribers of the live stream.
-afterEach(async () => {
-  for (const context of opened.splice(0)) await context.close()
-})
-
-async function openContext(size = { width: 1440, height: 900 }): Promise<BrowserContext> {
-  const context = await browser.newContext({ viewport: size, timezoneId: 'UTC' })
-  opened.push(context)
-  return context
-}
-
-async function openPage(path: string, size = { width: 1440, height: 900 }): Promise<{ page: Page; errors: string[] }> {
-  const page = await (await openContext(size)).newPage()
-  const errors = watchErrors(page)
-  await page.goto(`${product.address}${path}`)
-  return { page, errors }
-}
-
-describe('the health summary', () => {
-  it('reflects the most severe known problem', async () => {
-    const { page } = await openPage('/')
-    // The demo loses its leader within the first minute. All members are healthy again soon afterwards.
-    const tone = page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])')
-    await tone.waitFor()
-    await page.getByText(/demo .*had an unplanned leader change/).waitFor()
-  })
-})
 
 describe('a chart', () => {
   it('shows the data of the current grouping, regardless of earlier ones', async () => {
@@ -94,7 +64,7 @@ describe('a list', () => {
   })
 
   it('shows six changes on a phone, and scrolls with the page', async () => {
-    const { page } = await openPage('/c/recorded/history', { width: 390, height: 844 })
+    const { page } = await openPage('/c/recorded/history', { size: { width: 390, height: 844 } })
     await page.getByRole('row').nth(8).waitFor()
     const heights = await page
       .getByRole('row')
@@ -127,7 +97,7 @@ describe('a list', () => {
 
 describe('a loading page', () => {
   it('shows no counts or states before its data arrives', async () => {
-    const page = await (await openContext()).newPage()
+    const page = await newPage()
     const release: (() => void)[] = []
     await page.route(/\/api\/v1\/clusters(\/demo\/leader-changes|$)/, async (route) => {
       await new Promise<void>((resolve) => release.push(resolve))
@@ -184,7 +154,7 @@ describe('a cluster that was never reached', () => {
     const [port] = await freePorts(1)
     const unconnected = await startProduct({ ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` })
     try {
-      const page = await (await openContext()).newPage()
+      const page = await newPage()
       await page.goto(unconnected.address)
       const main = page.locator('main')
       for (const name of ['Overview', 'Incidents', 'Members', 'Metrics', 'Revisions', 'Workloads', 'History', 'Keys']) {
@@ -221,7 +191,6 @@ describe('the search', () => {
 
 describe('the live connection', () => {
   it('is shared by all tabs, reports a server outage, and reconnects automatically', async () => {
-    const context = await openContext()
     const tabs: Page[] = []
     for (const path of [
       '/',
@@ -231,7 +200,7 @@ describe('the live connection', () => {
       '/c/demo/alerts',
       '/c/demo/keys',
     ]) {
-      const page = await context.newPage()
+      const page = await newPage()
       await page.goto(`${product.address}${path}`)
       tabs.push(page)
     }
@@ -259,5 +228,16 @@ describe('the live connection', () => {
     await product.start()
     await Promise.all(tabs.map((page) => page.getByText('etcdscope is not responding.').waitFor({ state: 'detached' })))
     await Promise.all(others.map(live))
+  })
+})
+
+describe('the restarted demo', () => {
+  it('continues its generated history, which passes verification', async () => {
+    const { storedRevision } = await getFromDemo('')
+    await until('a new revision', async () => (await getFromDemo('')).storedRevision !== storedRevision)
+    const { epochs, gaps, firstTime } = await getFromDemo('')
+    expect([epochs.length, gaps]).toEqual([1, []])
+    expect(Date.now() - Date.parse(firstTime)).toBeGreaterThan(3_600_000)
+    expect(await getFromDemo('/verify')).toMatchObject({ ok: true })
   })
 })

@@ -1,26 +1,12 @@
 import type { Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { seriousFindings } from '../../support/browser/axe'
-import { watchErrors } from '../../support/browser/browser'
 import { horizontalOverflow } from '../../support/browser/horizontalOverflow'
-import { until } from '../../support/until'
-import { browser, product } from './fixture'
+import { openPage as openInTheme } from './fixture'
 
-/**
- * Tests the workload pages in Chromium, with the history of the imported cluster and with live rollouts in the demo.
- */
+/** Tests the workload pages in Chromium, mostly with the history of the imported cluster. */
 
-interface Opened {
-  readonly page: Page
-  readonly errors: string[]
-}
-
-async function openPage(where: string, width = 1440): Promise<Opened> {
-  const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme: 'dark', timezoneId: 'UTC' })
-  const errors = watchErrors(page)
-  await page.goto(`${product.address}${where}`)
-  return { page, errors }
-}
+const openPage = (where: string) => openInTheme(where, { isDark: true })
 
 const list = '/c/recorded/workloads'
 /** The rollout of the broken image and its rollback. The times are from timeline.json in the fixture. */
@@ -39,7 +25,6 @@ describe('the workload list of the recorded cluster', () => {
     await rows.filter({ hasText: 'Not converged 8' }).waitFor()
     await rowOf(page, 'Workloads', /shop-staging.*ProgressDeadlineExceeded/).waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('reports a failed node and the workloads that ran on it', async () => {
@@ -54,7 +39,6 @@ describe('the workload list of the recorded cluster', () => {
     await page.getByRole('region', { name: 'Cause' }).getByText('Also affected').waitFor()
     await page.getByText('1 pod on a node that is not ready: ip-10-20-2-21').first().waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('can be filtered by keyboard, and keeps the filters in a copied link', async () => {
@@ -83,8 +67,6 @@ describe('the workload list of the recorded cluster', () => {
     await page.goBack()
     await page.waitForURL((url) => !url.search.includes('kind='))
     expect([...errors, ...again.errors]).toEqual([])
-    await page.close()
-    await again.page.close()
   })
 
   it('reports a time before the history, and links to the nearest recorded time', async () => {
@@ -92,7 +74,6 @@ describe('the workload list of the recorded cluster', () => {
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
     await page.getByRole('heading', { name: /8 of 30 workloads/ }).waitFor()
-    await page.close()
   })
 
   it('summarizes by namespace and by kind', async () => {
@@ -102,7 +83,6 @@ describe('the workload list of the recorded cluster', () => {
     const row = rowOf(page, 'Summary by kind', /StatefulSet/)
     expect(await row.innerText()).toMatch(/of \d+[\s\S]*converged/)
     expect(errors).toEqual([])
-    await page.close()
   })
 })
 
@@ -133,7 +113,6 @@ describe('a workload of the recorded cluster', () => {
     await page.getByRole('link', { name: 'Workload', exact: true }).click()
     await page.waitForURL(/workloads\/Deployment\/shop-prod\/api/)
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('keeps the selection in the URL', async () => {
@@ -143,13 +122,11 @@ describe('a workload of the recorded cluster', () => {
     await page.getByRole('button', { name: 'Close' }).click()
     await page.waitForURL((url) => !url.search.includes('rollout='))
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('shows an empty state instead of an error if it is not recorded', async () => {
     const { page } = await openPage('/c/recorded/workloads/Deployment/shop-prod/never-was')
     await page.getByText('No such workload is recorded').waitFor()
-    await page.close()
   })
 })
 
@@ -162,41 +139,10 @@ describe.each([
     await page.getByRole('heading', { name: words }).waitFor()
     expect(await seriousFindings(page)).toEqual([])
     expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
-    await page.close()
   })
 })
 
 describe('the demo', () => {
-  it('shows a rollout converging live', async () => {
-    const { page, errors } = await openPage('/c/demo/workloads?range=5m&kind=Deployment')
-    await page.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor()
-    const states = () =>
-      page
-        .getByRole('grid', { name: 'Workloads' })
-        .getByRole('row')
-        .evaluateAll((rows) =>
-          rows.flatMap((row) => {
-            const [status, name] = [...row.querySelectorAll('[role=gridcell]')].map((cell) => cell.textContent ?? '')
-            return status !== undefined && name !== undefined ? [{ status, name }] : []
-          }),
-        )
-    const seen = new Set<string>()
-    const converged = await until('a workload to leave Progressing for Healthy', async () => {
-      const now = await states()
-      for (const { status, name } of now) if (status === 'Progressing') seen.add(name)
-      return now.find(({ status, name }) => status === 'Healthy' && seen.has(name))?.name ?? null
-    })
-    await rowOf(page, 'Workloads', new RegExp(converged.replace('Deployment', '')))
-      .getByRole('link')
-      .click()
-    await page.getByRole('heading', { name: /^Healthy for .*: \d of \d available/ }).waitFor()
-    await rowOf(page, 'Rollouts, newest first', /converged/)
-      .first()
-      .waitFor()
-    expect(errors).toEqual([])
-    await page.close()
-  })
-
   it('has workloads that are counted in the overview and found with Ctrl+K', async () => {
     const { page, errors } = await openPage('/')
     await page
@@ -217,6 +163,5 @@ describe('the demo', () => {
       .first()
       .waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 })

@@ -56,7 +56,12 @@ describe(`the demo cluster (seed ${seed})`, () => {
 
     await until('300 revisions', async () => Number((await statusOf(demo.endpoints[0]))?.header.revision ?? 0) > 300)
     await withClient(demo.endpoints, async (client) => {
-      for (const prefix of ['/registry/deployments/shop/', '/registry/pods/', '/registry/events/', '/app/config/']) {
+      for (const prefix of [
+        '/registry/deployments/shop/',
+        '/registry/pods/',
+        '/registry/events/',
+        '/registry/roles/',
+      ]) {
         const keys = () =>
           client
             .getAll()

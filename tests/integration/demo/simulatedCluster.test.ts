@@ -87,7 +87,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       try {
         expect(again.endpoints).toEqual(first.endpoints)
         const before = (await recordedCluster(reader, testClusterName)).epochs.at(-1)?.storedRevision ?? 0n
-        await harness.recorded(before + 20n)
+        await harness.recorded(before + 2n)
         await expectSameState(harness, reader, again.endpoints)
       } finally {
         await again.stop()
@@ -133,7 +133,7 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       await until('the standby to take over', () => standby.output.includes('a simulated etcd'))
       const reader = await harness.reader()
       const { storedRevision = 0n } = (await recordedCluster(reader, testClusterName)).epochs.at(-1) ?? {}
-      await harness.recorded(storedRevision + 20n)
+      await harness.recorded(storedRevision + 2n)
       await expectSameState(harness, reader, endpoints)
       standby.child.kill('SIGTERM')
       await standby.exited

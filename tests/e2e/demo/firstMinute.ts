@@ -1,0 +1,146 @@
+import type { Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { watchErrors } from '../../support/browser/browser'
+import { until } from '../../support/until'
+import { context, getFromDemo, openPage, product } from './fixture'
+
+/** What a new user sees right after the start, while the demo is the only cluster. */
+
+/** This tab stays open from the start, and notes each Deployment that it has shown as Progressing. */
+let workloads: Page
+let workloadErrors: string[]
+const progressing = new Set<string>()
+
+beforeAll(async () => {
+  workloads = await context.newPage()
+  await workloads.exposeFunction('noteProgressing', (name: string) => progressing.add(name))
+  await workloads.addInitScript(() =>
+    new MutationObserver(() => {
+      for (const row of document.querySelectorAll('[aria-label=Workloads] [role=row]')) {
+        const isProgressing = row.querySelector('[role=gridcell]')?.textContent === 'Progressing'
+        if (isProgressing) Reflect.get(window, 'noteProgressing')(row.querySelector('a')?.pathname)
+      }
+    }).observe(document, { subtree: true, childList: true, characterData: true }),
+  )
+})
+afterAll(() => workloads.close())
+
+/** Follows a link in the page, which is much cheaper than loading the application again. */
+async function goTo(page: Page, path: string): Promise<void> {
+  await page.evaluate((href) => {
+    const link = Object.assign(document.createElement('a'), { href })
+    document.querySelector('main')?.append(link)
+    link.click()
+    link.remove()
+  }, `/c/demo/${path}`)
+  await page.waitForURL((url) => url.pathname === `/c/demo/${path.split('?')[0]}`)
+}
+
+it('shows a starting state, and then the history without a reload', async () => {
+  // The first response is replaced, because the demo may be ready before a slow browser asks.
+  const starting = { items: [], nextCursor: null, demoStarting: true }
+  const list = await (await fetch(`${product.address}/api/v1/clusters`)).json()
+  expect(list).toEqual(
+    list.items.length === 0 ? starting : { items: [expect.objectContaining({ state: 'live' })], nextCursor: null },
+  )
+  await workloads.route('**/api/v1/clusters', (route) => route.fulfill({ json: starting }))
+  await workloads.goto(`${product.address}/c/demo/workloads?range=5m&kind=Deployment`)
+  await workloads.getByText('Starting the demo…').waitFor()
+  await workloads.unroute('**/api/v1/clusters')
+  await workloads.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor()
+  workloadErrors = watchErrors(workloads)
+
+  const { firstTime, epochs, gaps } = await getFromDemo('')
+  expect(Date.now() - Date.parse(firstTime)).toBeGreaterThan(3_600_000)
+  expect([epochs.length, gaps]).toEqual([1, []])
+})
+
+it('labels the data as generated, and summarizes the most severe problem', async () => {
+  const { page, errors } = await openPage('/')
+  await page
+    .getByRole('complementary', { name: 'Demo' })
+    .getByText(/is generated/)
+    .waitFor()
+  await page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])').waitFor()
+  await page.getByText(/demo .*had an unplanned leader change/).waitFor()
+  await page.getByText('Slow disk on demo-1').first().waitFor()
+  expect(errors).toEqual([])
+})
+
+it('answers why the leader changed, what broke a workload, and who changed its ConfigMap', async () => {
+  const { page, errors } = await openPage('/c/demo/members')
+  const main = page.getByRole('main')
+  await main.getByRole('row').filter({ hasText: 'Slow WAL fsync' }).first().click()
+  await page.getByRole('link', { name: 'Open leader change' }).click()
+  await main.getByText(/Slow WAL fsync: The disk of demo-1 is slow/).waitFor()
+  // The disk has recovered by the end of the range, so this is the value at the change.
+  await main
+    .getByRole('button', { name: /^demo-1 (\d{3} ms|[\d.]+ s)$/ })
+    .first()
+    .waitFor()
+  expect(await main.innerText()).not.toMatch(/no data/i)
+
+  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Workloads' }).click()
+  await main
+    .getByRole('grid', { name: 'Workloads' })
+    .getByRole('link', { name: /checkout/ })
+    .click()
+  const cause = main.getByRole('region', { name: 'Cause' })
+  await cause.getByText(/has no key PAYMENTS_URL/).waitFor()
+  await cause.getByRole('link', { name: 'ConfigMap shop/checkout-config' }).click()
+  await page.waitForURL(/history/)
+  await main
+    .getByText(/ben@shop\.example/)
+    .first()
+    .waitFor()
+  await main.getByText('PAYMENT_URL').first().waitFor()
+  expect(errors).toEqual([])
+})
+
+it('has data in every panel of every screen', async () => {
+  const [incident] = (await getFromDemo('/incidents?from=-20m&to=-5m')).items
+  const [change] = (await getFromDemo('/leader-changes?from=-20m&to=-5m')).items
+  const screens = {
+    overview: 'Recent configuration changes',
+    incidents: 'demo-2 crashed',
+    [`incidents/${incident.id}`]: 'Before and during',
+    members: 'Peer round trip',
+    [`members/incidents/${change.term}`]: 'Likely causes',
+    'members/leases': 'kube-scheduler',
+    'members/log': 'Expensive requests',
+    metrics: 'File descriptors',
+    revisions: '/app/config/search.json',
+    workloads: 'checkout',
+    'workloads/releases': 'postgres',
+    'workloads/configuration': 'checkout-config',
+    'workloads/Deployment/shop/checkout': 'Root cause',
+    history: 'checkout',
+    'history/object?key=/registry/configmaps/shop/checkout-config': 'Within a minute',
+    'history/requests': 'pod-exporter',
+    keys: 'registry',
+    compare: 'differ',
+    alerts: 'WorkloadRolloutFailed',
+    'alerts/history': 'RBACWidened',
+  }
+  // The page is tall, because charts load only when they are visible.
+  const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
+  const main = page.getByRole('main')
+  const empty: string[] = []
+  for (const [path, text] of Object.entries(screens)) {
+    if (path !== 'overview') await goTo(page, path)
+    await main.getByText(text).first().waitFor()
+    await until(`${path} to load`, async () => (await main.getByRole('status', { name: 'Loading' }).count()) === 0)
+    empty.push(...(await main.locator('.state').allInnerTexts()).map((state) => `${path}: ${state}`))
+  }
+  expect(empty).toEqual([])
+  expect(errors).toEqual([])
+})
+
+it('shows a rollout converging live', async () => {
+  const path = await until('a live rollout', () => [...progressing][0])
+  const row = workloads.getByRole('row').filter({ has: workloads.locator(`a[href^="${path}"]`), hasText: 'Healthy' })
+  await row.getByRole('link').click()
+  await workloads.getByRole('heading', { name: /^Healthy for .*: \d of \d available/ }).waitFor()
+  await workloads.getByRole('grid', { name: 'Rollouts, newest first' }).getByText('converged').first().waitFor()
+  expect(workloadErrors).toEqual([])
+})

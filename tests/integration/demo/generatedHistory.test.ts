@@ -1,0 +1,80 @@
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { metricPanels } from '@/app/_screens/metrics/metricPanels'
+import { compareState } from '@/lib/collector'
+import { demoCluster } from '@/lib/config/clusters/demoCluster'
+import { systemClock } from '@/lib/core/clock'
+import { startDemo } from '@/lib/demo/startDemo'
+import { withMember } from '@/lib/etcd'
+import { explain } from '@/lib/query/explain/explain'
+import { openWriter } from '@/lib/store'
+import { createCollectorHarness } from '../../support/collector/collectorHarness'
+import { recordedCluster } from '../../support/history/readHistory'
+import { until } from '../../support/until'
+import { temporaryFolder } from '../../unit/store/recordFixture'
+
+/** tests/e2e/demo covers a first start on real members. This is a start after a long pause, on simulated ones. */
+
+it('generates a history in a new epoch, which the collector continues', async () => {
+  const endpoints: string[] = []
+  const harness = await createCollectorHarness({ endpoints })
+  onTestFinished(() => harness.dispose())
+  const { databaseUrl } = harness
+  const writer = await openWriter({ databaseUrl, clock: { ...systemClock, nowMs: () => 0 } })
+  const earlier = await writer.ensureCluster('demo', 'etcd', true)
+  await writer.nameEpoch(earlier, await writer.acquire(earlier, 'earlier run', 0, 0), 'abc')
+  await writer.close()
+
+  const demo = await startDemo({
+    ...{ folder: join(temporaryFolder(), 'demo'), seed: 4711, env: { PATH: '/nowhere' }, log: () => {} },
+    signal: new AbortController().signal,
+    history: { databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
+  })
+  onTestFinished(() => demo.stop())
+  const startedMs = Date.now()
+  const reader = await harness.reader()
+  const generated = await recordedCluster(reader, 'demo')
+  const { epoch, storedRevision, firstMs } = generated.epochs[1]
+  expect(startedMs - firstMs).toBeGreaterThan(3_600_000)
+
+  const settings = { ...demoCluster(demo.endpoints), metricsIntervalMs: 500 }
+  const position = { epoch, revision: storedRevision }
+  const compared = await withMember(demo.endpoints[0], settings, systemClock, (member) =>
+    compareState(member, reader, generated, position),
+  )
+  expect(compared.firstDifference).toBeNull()
+  expect(compared.keys).toBeGreaterThan(100)
+
+  await harness.start(settings)
+  const metrics = [...new Set(metricPanels.flatMap(({ query }) => query?.metric ?? []))]
+  const missingIn = async (afterMs: number, toMs: number) => {
+    const found = await reader.samples(generated, { metrics, afterMs, toMs })
+    return metrics.filter((name) => !found.some(({ metric }) => metric === name))
+  }
+  expect(await missingIn(firstMs, startedMs - 60_000)).toEqual([])
+  await until('live samples of every panel', async () => (await missingIn(startedMs, Date.now())).length === 0)
+  await until(
+    'a live change',
+    async () => (await recordedCluster(reader, 'demo')).epochs[1].storedRevision > storedRevision,
+  )
+  await harness.stop()
+
+  const cluster = await recordedCluster(reader, 'demo')
+  expect([cluster.epochs.length, cluster.gaps, (await reader.verify(cluster)).firstBad]).toEqual([2, [], null])
+  const transitions = (await reader.leaderChanges(cluster, 0, Date.now())).map(({ transition }) => transition)
+  expect(transitions.toSorted()).toEqual(['crash', 'timeout', 'timeout', 'timeout', 'transfer', 'transfer', 'transfer'])
+  const key = '/registry/deployments/shop/checkout'
+  const explanation = await explain({ reader, nowMs: Date.now(), version: '' }, { cluster: 'demo', key, at: 'now' })
+  expect(JSON.stringify(explanation)).toContain('/registry/configmaps/shop/checkout-config')
+
+  // Neither the installation nor the change to live recording stands out from a release.
+  const { series } = await reader.activity(cluster, {
+    metric: 'changes',
+    by: 'op',
+    fromMs: firstMs,
+    toMs: Date.now(),
+    stepMs: 60_000,
+    top: 0,
+  })
+  expect(Math.max(...series.flatMap(({ points }) => points.map(([, count]) => count)))).toBeLessThan(400)
+})
