@@ -15,7 +15,7 @@ import { logLine as log } from '../core/log'
 import { parseInstant } from '../query/common/instant'
 import { clusterOf } from '../query/common/scope'
 import { logTargetOf } from '../query/logs/logTarget'
-import { openAuditStore, openReader, openWriter, type StoreReader, type StoreWriter } from '../store'
+import { type AuditStore, openAuditStore, openReader, openWriter, type StoreReader, type StoreWriter } from '../store'
 import { withAddressMasking } from './addressMasking'
 import { loadFingerprintKey, prepareDataFolder } from './dataFolder'
 import { logEnvFile, readSettings } from './readSettings'
@@ -28,8 +28,7 @@ interface ImportRequest {
 
 /** Implements `etcdscope import-snapshot`. Imports can run while a server is running, and can be resumed. */
 export async function importSnapshotFile(request: ImportRequest): Promise<void> {
-  const { settings, env } = readSettings(process.env, logEnvFile)
-  await runImport(request.cluster, settings, async (context) => {
+  await runImport(request.cluster, async ({ settings, env, ...context }) => {
     const result = await importSnapshot({
       ...context,
       file: resolve(request.file),
@@ -46,9 +45,8 @@ export async function importSnapshotFile(request: ImportRequest): Promise<void> 
 
 /** Implements `etcdscope import-metrics`, which imports Prometheus samples. */
 export async function importMetricsFile(request: ImportRequest & MetricsFlags): Promise<void> {
-  const { settings } = readSettings(process.env, logEnvFile)
   const reading = parseMetricsFlags(request)
-  await runImport(request.cluster, settings, async (context) => {
+  await runImport(request.cluster, async (context) => {
     const { file, cluster } = request
     const result = await importMetrics({ ...context, file: resolve(file), cluster, reading, log })
     const range = [result.fromMs, result.toMs].map((ms) => new Date(ms).toISOString())
@@ -70,20 +68,13 @@ export async function importMetricsFile(request: ImportRequest & MetricsFlags): 
 export async function importAuditFile(
   request: ImportRequest & { readonly sourceCluster?: string | undefined },
 ): Promise<void> {
-  const { settings } = readSettings(process.env, logEnvFile)
-  await runImport(request.cluster, settings, async ({ reader, clock, signal }) => {
-    const { clusters, databaseUrl } = settings
-    const store = withAddressMasking(clusters, await openAuditStore({ databaseUrl, clock }))
-    try {
-      const { file, cluster, sourceCluster } = request
-      const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
-      const { stored, doubles, leftOut, isJoined } = result
-      log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
-      if (leftOut > 0) log(`Skipped ${leftOut} lines that are incomplete or too large. Log rotation can cut a line.`)
-      if (!isJoined) log('The requests will be matched to changes when the collector runs.')
-    } finally {
-      await store.close()
-    }
+  await runImport(request.cluster, async ({ store, reader, signal }) => {
+    const { file, cluster, sourceCluster } = request
+    const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
+    const { stored, doubles, leftOut, isJoined } = result
+    log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
+    if (leftOut > 0) log(`Skipped ${leftOut} lines that are incomplete or too large. Log rotation can cut a line.`)
+    if (!isJoined) log('The requests will be matched to changes when the collector runs.')
   })
 }
 
@@ -91,42 +82,35 @@ export async function importAuditFile(
 export async function importLogFile(
   request: ImportRequest & { readonly member: string | undefined; readonly timeZone: string | undefined },
 ): Promise<void> {
-  const { settings } = readSettings(process.env, logEnvFile)
   const [member, timeZone] = [
     checked('member', logMemberName, request.member),
     checked('time-zone', logTimeZone, request.timeZone),
   ]
-  await runImport(request.cluster, settings, async ({ reader, clock, signal }) => {
-    const { clusters, databaseUrl } = settings
+  await runImport(request.cluster, async ({ settings, store, reader, clock, signal }) => {
     const scope = {
       reader,
       nowMs: clock.nowMs(),
       version: '',
-      redacted: Object.fromEntries(clusters.map((one) => [one.name, one])),
+      redacted: Object.fromEntries(settings.clusters.map((one) => [one.name, one])),
     }
     const cluster = await clusterOf(scope, request.cluster)
-    const store = withAddressMasking(clusters, await openAuditStore({ databaseUrl, clock }))
-    try {
-      const target = logTargetOf(scope, cluster, store)
-      const result = await importLog({
-        ...target,
-        cluster,
-        file: resolve(request.file),
-        member,
-        timeZone,
-        nowMs: scope.nowMs,
-        signal,
-      })
-      const { stored, duplicates, dropped, unrecognized, trimmed } = result
-      log(
-        `${cluster.name}: imported ${stored} log lines of ${result.member}${duplicates > 0 ? ` and skipped ${duplicates} duplicates` : ''}.`,
-      )
-      if (dropped > 0) log(`Dropped ${dropped} repetitive lines that exceed the flood limits.`)
-      if (unrecognized > 0) log(`Skipped ${unrecognized} lines that are in no known format.`)
-      if (trimmed > 0) log(`Deleted the oldest ${trimmed} lines, because the cluster exceeded its limit.`)
-    } finally {
-      await store.close()
-    }
+    const target = logTargetOf(scope, cluster, store)
+    const result = await importLog({
+      ...target,
+      cluster,
+      file: resolve(request.file),
+      member,
+      timeZone,
+      nowMs: scope.nowMs,
+      signal,
+    })
+    const { stored, duplicates, dropped, unrecognized, trimmed } = result
+    log(
+      `${cluster.name}: imported ${stored} log lines of ${result.member}${duplicates > 0 ? ` and skipped ${duplicates} duplicates` : ''}.`,
+    )
+    if (dropped > 0) log(`Dropped ${dropped} repetitive lines that exceed the flood limits.`)
+    if (unrecognized > 0) log(`Skipped ${unrecognized} lines that are in no known format.`)
+    if (trimmed > 0) log(`Deleted the oldest ${trimmed} lines, because the cluster exceeded its limit.`)
   })
 }
 
@@ -158,14 +142,16 @@ function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): Metric
   return { match: Object.fromEntries(labels), instance: instance ?? null, atMs }
 }
 
-interface ImportContext {
+interface ImportContext extends ReturnType<typeof readSettings> {
+  readonly store: AuditStore
   readonly writer: StoreWriter
   readonly reader: StoreReader
   readonly clock: Clock
   readonly signal: AbortSignal
 }
 
-async function runImport(cluster: string, settings: Settings, work: (context: ImportContext) => Promise<void>) {
+async function runImport(cluster: string, work: (context: ImportContext) => Promise<void>) {
+  const { settings, env } = readSettings(process.env, logEnvFile)
   if (!clusterNamePattern.test(cluster)) {
     throw new ScopeError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
       subject: 'cluster',
@@ -177,15 +163,15 @@ async function runImport(cluster: string, settings: Settings, work: (context: Im
   const { databaseUrl } = settings
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
+  const store = withAddressMasking(settings.clusters, await openAuditStore({ databaseUrl, clock: systemClock }))
   try {
-    await work({ writer, reader, clock: systemClock, signal: abort.signal })
+    await work({ settings, env, store, writer, reader, clock: systemClock, signal: abort.signal })
   } catch (error) {
     if (!abort.signal.aborted) throw error
     log('The import was interrupted. Imported data is kept. Run the same command to resume.')
     process.exitCode = 130
   } finally {
-    await reader.close()
-    await writer.close()
+    for (const opened of [store, reader, writer]) await opened.close()
   }
 }
 

@@ -11,14 +11,6 @@ import type { Log } from '../core/log'
 import type { NotifyWriter, Ownership, StoreReader } from '../store'
 import { loadSecretKeys } from './dataFolder'
 
-/** Sends notifications for as long as this process coordinates alerting. */
-export interface PreparedNotifier {
-  /** Resolves after the signal has aborted and no delivery is in progress. */
-  run(ownership: () => Ownership, signal: AbortSignal): Promise<void>
-  /** Applies reloaded channels and target rules. Messages that are being sent are not interrupted. */
-  configure(settings: Settings): void
-}
-
 /** How long a shutdown waits for deliveries. It is shorter than the grace period before the process is killed. */
 const stopWithinMs = 1_500
 
@@ -27,20 +19,22 @@ export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliv
   return createDeliver({ check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca })
 }
 
+/** Sends notifications for as long as this process coordinates alerting. */
 export function prepareNotifier(options: {
   settings: Settings
   reader: StoreReader
   writer: NotifyWriter
   clock: Clock
   log: Log
-}): PreparedNotifier {
+}) {
   const { reader, writer, clock, log } = options
   let settings = options.settings.alerts.notify
   const keys = loadSecretKeys(options.settings)
   let deliver = deliverOf(options.settings, clock)
   let running: Notifier | null = null
   return {
-    async run(ownership, signal) {
+    /** Resolves after the signal has aborted and no delivery is in progress. */
+    async run(ownership: () => Ownership, signal: AbortSignal): Promise<void> {
       const notifier = startNotifier({
         reader,
         writer,
@@ -59,7 +53,8 @@ export function prepareNotifier(options: {
       // The next process retries an interrupted delivery with the same idempotency key.
       await Promise.race([notifier.stop(), clock.sleep(stopWithinMs)])
     },
-    configure(next) {
+    /** Applies reloaded channels and target rules. Messages that are being sent are not interrupted. */
+    configure(next: Settings): void {
       settings = next.alerts.notify
       deliver = deliverOf(next, clock)
       running?.reloadChannels()

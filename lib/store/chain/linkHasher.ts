@@ -56,12 +56,7 @@ export interface LinkEnd {
   readonly body: string | null
 }
 
-export interface LinkHasher {
-  begin(previous: Uint8Array): void
-  /** Returns the change's checksum. Throws RangeError if a number is out of range for its field. */
-  add(change: ChainedChange): number
-  end(end: LinkEnd): Buffer
-}
+export type LinkHasher = ReturnType<typeof createLinkHasher>
 
 /** Input is buffered, because each hash update call costs as much as hashing hundreds of bytes. */
 const scratchBytes = 256 * 1024
@@ -71,7 +66,7 @@ const fixedBytes = 53 + 8 * 4
 const bytesPerUtf16Unit = 3
 const shortText = 48
 
-export function createLinkHasher(): LinkHasher {
+export function createLinkHasher() {
   let scratch = Buffer.allocUnsafe(scratchBytes)
   let view = new DataView(scratch.buffer, scratch.byteOffset, scratch.length)
   let used = 0
@@ -154,13 +149,14 @@ export function createLinkHasher(): LinkHasher {
   }
 
   return {
-    begin(previous) {
+    begin(previous: Uint8Array): void {
       hash = createHash(algorithm)
       used = 0
       hash.update(previous)
       putByte(linkFormat)
     },
-    add(change) {
+    /** Returns the change's checksum. Throws RangeError if a number is out of range for its field. */
+    add(change: ChainedChange): number {
       ensureCapacity(maxEncodedSize(change))
       const start = used
       putFields(change)
@@ -177,7 +173,7 @@ export function createLinkHasher(): LinkHasher {
       }
       return checksum
     },
-    end(end) {
+    end(end: LinkEnd): Buffer {
       ensureCapacity(64 + (end.body?.length ?? 0) * bytesPerUtf16Unit)
       putByte(0)
       putByte(end.kind)

@@ -47,14 +47,9 @@ export interface StepHealth {
   readonly healthSinceMs: number
 }
 
-export interface WorkloadStepRow extends StepReplicaCounts, StepHealth {
+export interface WorkloadStepRow extends StepReplicaCounts, StatusStepRow {
   readonly keyId: number
   readonly revision: bigint
-  readonly atMs: number
-  /** When the object entered this status. */
-  readonly sinceMs: number
-  readonly status: StepStatus
-  readonly reason: string | null
   readonly generation: number | null
   readonly observedGeneration: number | null
   /** The insights at this transition. For the newest transition in a range, those at the end of the range. */
@@ -261,6 +256,7 @@ export interface WorkloadWriter {
 
 export interface StatusStepRow extends StepHealth {
   readonly atMs: number
+  /** When the object entered this status. */
   readonly sinceMs: number
   readonly status: StepStatus
   readonly reason: string | null

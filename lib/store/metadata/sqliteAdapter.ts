@@ -33,7 +33,7 @@ export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAda
         throw error
       }
       // Prisma sends COMMIT or ROLLBACK itself, so `commit` and `rollback` only have to close the connection.
-      const close = async () => (db.open ? db.close() : undefined)
+      const close = async () => db.close()
       return { ...queryable(db), options: { usePhantomQuery: false }, commit: close, rollback: close }
     },
     dispose: async () => reader.close(),

@@ -50,8 +50,6 @@ import { createWorkloadReader } from './workloads/workloadReader'
 
 export interface ReaderOptions {
   readonly databaseUrl: string
-  /** The migrations folder. By default, it is searched for upwards from this file. */
-  readonly migrationsDir?: string
   /** How long to wait for a writer to create and migrate the database. */
   readonly waitMs?: number
   readonly clock?: Clock
@@ -67,7 +65,7 @@ const valueCacheBytes = 16 * 1024 * 1024
  */
 export async function openReader(options: ReaderOptions): Promise<StoreReader> {
   const path = databasePath(options.databaseUrl)
-  const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
+  const migrations = readMigrations(findMigrations(engineOf(path)))
   const clock = options.clock ?? systemClock
   const giveUpAtMs = clock.nowMs() + (options.waitMs ?? defaultWaitMs)
   for (;;) {
@@ -108,7 +106,7 @@ function createReader(db: Database, path: string): StoreReader {
       onCommit,
       async close() {
         await metadata.close()
-        if (db.open) db.close()
+        db.close()
       },
     },
   )
@@ -118,14 +116,13 @@ type Queries = Omit<StoreReader, 'writeError' | keyof MetadataReader | 'verify' 
 
 function createQueries(db: Database): Queries {
   const statements = createStatements(db)
-  const labels = createLabelReader(statements)
   const epochs = createEpochReader(statements)
-  const strings = { labels, summaries: createSummaryReader(statements) }
   const values = createValueReader(statements, valueCacheBytes)
-  const pruned = createPrunedState(statements)
-  const valueAt = createValueAt({ statements, strings, values, pruned })
-  const { differences, valueIdOf } = createCompareReader({ statements, epochs, strings, values, pruned })
-  const { changes } = createChangesReader({ statements, epochs, strings })
+  const strings = { labels: createLabelReader(statements), summaries: createSummaryReader(statements) }
+  const parts = { ...strings, statements, epochs, values, pruned: createPrunedState(statements) }
+  const valueAt = createValueAt(parts)
+  const { differences, valueIdOf } = createCompareReader(parts)
+  const { changes } = createChangesReader(parts)
 
   return {
     engine: db.engine,
@@ -142,7 +139,7 @@ function createQueries(db: Database): Queries {
     },
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
-    ...createKeysReader({ statements, epochs, labels, pruned }),
+    ...createKeysReader(parts),
     valueAt,
     differences,
     async valueWritten(cluster, change) {
@@ -153,15 +150,15 @@ function createQueries(db: Database): Queries {
     },
     history: (cluster, key, { limit, after: position }) =>
       changes(cluster, { key }, { order: 'desc', limit, after: position }),
-    ...createActivityReader({ statements, epochs, labels }),
-    ...createRedactionReader(statements),
+    ...createActivityReader(parts),
+    ...createRedactionReader(parts),
     ...createRetentionReader(statements),
     ...createSeriesReader(statements),
     ...createAlertReader(statements),
     ...createAuditReader(statements),
     ...createLogReader(statements),
     ...createNotifyReader(statements),
-    ...createWorkloadReader({ statements, labels, values }),
+    ...createWorkloadReader(parts),
     apiResources: async (cluster) => readApiResources(statements, cluster.id),
     async pulses() {
       const rows = statements

@@ -20,24 +20,14 @@ export function createSharedCommits(engine: Database['engine'], write: Write) {
   const groupOf = (cluster?: ClusterRef) => (engine === 'postgresql' ? (cluster?.id ?? 0) : 0)
   const groups = new Map<number, Waiting[]>()
 
-  function commit(group: number): void {
-    const waiting = groups.get(group) ?? []
-    groups.delete(group)
+  function commit(waiting: readonly Waiting[]): void {
     const alone = engine === 'postgresql' || waiting.length === 1 ? waiting[0]?.cluster : undefined
     try {
       const results = write(() => waiting.map(({ work }) => work()), alone)
       for (const [at, { done }] of waiting.entries()) done(results[at])
     } catch (error) {
       // Retries each write separately, so that one failure does not fail the others.
-      for (const one of waiting) waiting.length === 1 ? one.failed(error) : commitAlone(one)
-    }
-  }
-
-  function commitAlone({ cluster, work, done, failed }: Waiting): void {
-    try {
-      done(write(work, cluster))
-    } catch (error) {
-      failed(error)
+      for (const one of waiting) waiting.length === 1 ? one.failed(error) : commit([one])
     }
   }
 
@@ -45,7 +35,7 @@ export function createSharedCommits(engine: Database['engine'], write: Write) {
     new Promise((resolve, reject) => {
       const group = groupOf(cluster)
       const waiting = groups.get(group) ?? []
-      if (waiting.length === 0) setImmediate(commit, group)
+      if (waiting.length === 0) setImmediate(() => groups.delete(group) && commit(waiting))
       groups.set(group, waiting)
       waiting.push({ cluster, work, done: (result) => resolve(result as T), failed: reject })
     })

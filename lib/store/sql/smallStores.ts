@@ -22,8 +22,7 @@ async function open<Store extends object>(
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
   const build = () => create(operatorParts(db, path, options.clock))
-  const close = async () => (db.open ? db.close() : undefined)
-  return Object.assign(hasCaches ? recreateOnFailover(db, build) : build(), { close })
+  return Object.assign(hasCaches ? recreateOnFailover(db, build) : build(), { close: async () => db.close() })
 }
 
 export const openAlertStore = (options: Options): Promise<AlertStore> => open(options, createAlertWriter)

@@ -309,9 +309,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     writeDerived: async (batch) =>
       write(() => writeDerivedInTransaction({ statements, labels, owners, counters }, batch), batch.cluster),
     rewindDerived: async (to) => write(() => rewindDerivedInTransaction({ statements, owners, counters }, to)),
-    async close() {
-      if (db.open) db.close()
-    },
+    close: async () => db.close(),
   }
 
   function ensureCluster(name: string, source: string, demo: boolean): number {
@@ -329,7 +327,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         `Cluster "${name}" was renamed to "${renamed}". Change its name in the configuration to resume recording.`,
       )
     }
-    const insert = statements.run('INSERT INTO cluster (name, source, demo) VALUES (?, ?, ?)')
+    const insert = statements.insert('cluster', 'name, source, demo')
     const id = Number(insert.run(name, source, demo ? 1 : 0).lastInsertRowid)
     insertEpoch({ id, name }, 1, null, clock.nowMs(), null)
     counters.bump(id, 'state')
@@ -338,7 +336,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
 
   function insertEpoch(cluster: ClusterRef, epoch: number, etcdId: string | null, atMs: number, reason: string | null) {
     const { lastInsertRowid } = statements
-      .run('INSERT INTO epoch (cluster_id, epoch, etcd_cluster_id, started_ms, reason) VALUES (?, ?, ?, ?, ?)')
+      .insert('epoch', 'cluster_id, epoch, etcd_cluster_id, started_ms, reason')
       .run(cluster.id, epoch, etcdId, atMs, reason)
     const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason })
     chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)

@@ -8,13 +8,7 @@ import { readVarint, varintsOf } from '../value/varint'
  * Format: deflate(varint count ‖ (varint ID delta ‖ varint text length) … ‖ (text ‖ newline) …)
  */
 
-export interface SummaryPage {
-  /** Null if the page does not contain the ID. */
-  textOf(id: number): string | null
-  /** The IDs of all texts that contain `needle`, a search text from {@link needleOf}. False positives are possible. */
-  find(needle: string): number[]
-  texts(): ReadonlyMap<number, string>
-}
+export type SummaryPage = ReturnType<typeof unpackSummaries>
 
 /** Keeps a corrupt page from exhausting memory. */
 const maxPageBytes = 64 * 1024 * 1024
@@ -37,7 +31,7 @@ export function packSummaries(texts: readonly (readonly [id: number, text: strin
 }
 
 /** Throws if the bytes are corrupt. */
-export function unpackSummaries(packed: Uint8Array): SummaryPage {
+export function unpackSummaries(packed: Uint8Array) {
   const bytes = inflateRawSync(packed, { maxOutputLength: maxPageBytes, chunkSize: 64 + expectedRatio * packed.length })
   const count = readVarint(bytes, 0)
   const ids: number[] = []
@@ -67,9 +61,11 @@ export function unpackSummaries(packed: Uint8Array): SummaryPage {
   }
 
   return {
-    textOf: (wanted) => textAt(indexOf(ids, wanted)),
-    texts: () => new Map(ids.map((id, index) => [id, textAt(index) ?? ''])),
-    find(needle) {
+    /** Null if the page does not contain the ID. */
+    textOf: (wanted: number): string | null => textAt(indexOf(ids, wanted)),
+    texts: (): ReadonlyMap<number, string> => new Map(ids.map((id, index) => [id, textAt(index) ?? ''])),
+    /** The IDs of all texts that contain `needle`, a search text from {@link needleOf}. False positives are possible. */
+    find(needle: string): number[] {
       folded ??= foldedOf(bytes.subarray(body))
       const found: number[] = []
       for (let hit = folded.indexOf(needle); hit >= 0; ) {

@@ -5,10 +5,6 @@ import type { Statements } from '../engine/statements'
 /** Writes a purge's log entry, which must commit with the rewritten history. All other entries go through Prisma. */
 export function appendToOperatorLog(statements: Statements, entry: LogEntry): void {
   const newest = statements.select({ seq: int, hash: blob }).from('operator_log ORDER BY seq DESC LIMIT 1').get()
-  const { seq, atMs, by, kind, name, note, before, after, hash } = nextLogEntry(newest ?? null, entry)
-  statements
-    .run(
-      'INSERT INTO operator_log (seq, at_ms, by, kind, name, note, before, after, hash) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
-    )
-    .run(seq, atMs, by, kind, name, note, before, after, hash)
+  const insert = statements.insert('operator_log', 'seq, at_ms, by, kind, name, note, before, after, hash')
+  insert.save(nextLogEntry(newest ?? null, entry))
 }

@@ -1,31 +1,24 @@
 import type { Clock } from '@/lib/core/clock'
 import { ScopeError } from '@/lib/core/errors'
-import { type ChangeCounterWriter, createChangeCounterWriter } from '../clusters/changeCounters'
+import { createChangeCounterWriter } from '../clusters/changeCounters'
 import type { Database } from '../engine/database'
 import { databaseErrorKindOf } from '../engine/databaseError'
 import { storeError } from '../engine/openDatabase'
-import { createStatements, type Statements } from '../engine/statements'
+import { createStatements } from '../engine/statements'
+
+export type OperatorParts = ReturnType<typeof operatorParts>
 
 /** The dependencies that the SQL writers for alerts, notifications and audit events share. */
-export interface OperatorParts {
-  readonly engine: Database['engine']
-  readonly statements: Statements
-  readonly counters: ChangeCounterWriter
-  readonly clock: Clock
-  /** The current time for leases. It comes from the database server if there is one, because host clocks differ. */
-  leaseMs(): number
-  /** Runs `work` in a write transaction. Throws UNREACHABLE if the database stays busy. */
-  write<T>(work: () => T, cluster?: number): T
-}
-
-export function operatorParts(db: Database, path: string, clock: Clock): OperatorParts {
+export function operatorParts(db: Database, path: string, clock: Clock) {
   const statements = createStatements(db)
   return {
     engine: db.engine,
     statements,
     counters: createChangeCounterWriter(statements),
     clock,
+    /** The current time for leases. It comes from the database server if there is one, because host clocks differ. */
     leaseMs: () => db.serverMs() ?? clock.nowMs(),
+    /** Runs `work` in a write transaction. Throws UNREACHABLE if the database stays busy. */
     write<T>(work: () => T, cluster?: number): T {
       try {
         return db.writeTransaction(work, cluster)

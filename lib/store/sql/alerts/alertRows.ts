@@ -1,6 +1,6 @@
 import { severities } from '@/lib/contract/api/constants'
 import type { AcknowledgeableAlert, AlertInput } from '../../interfaces/alerts'
-import { int, int64, json, mapped, ofTable, optional, real, text } from '../engine/columns'
+import { int, int64, json, mapped, ofTable, optional, real, sqlOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 function oneOf<const Value extends string>(values: readonly Value[]) {
@@ -69,32 +69,16 @@ export const transitionTables = `alert_transition AS step JOIN alert ON alert.id
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
 export function saveAlert(statements: Statements, alert: AlertInput): void {
-  const cells = {
-    fingerprint: alert.fingerprint,
-    rule_id: alert.ruleId,
-    rule: alert.rule,
-    cluster_id: alert.cluster.id,
-    severity: alert.severity,
-    phase: alert.phase,
-    active_ms: alert.activeMs,
-    starts_ms: alert.startsMs,
-    ends_ms: alert.endsMs,
-    evaluated_ms: alert.evaluatedMs,
+  const { id: _key, ...others } = stored
+  statements.upsert('alert', 'id', `${sqlOf(others)}, cluster_id, state`).save({
+    ...alert,
+    clusterId: alert.cluster.id,
     value: finiteOrNull(alert.value),
     peak: finiteOrNull(alert.peak),
-    threshold: alert.threshold,
-    comparison: alert.comparison,
-    unit: alert.unit,
     labels: JSON.stringify(alert.labels),
-    summary: alert.summary,
     annotations: JSON.stringify(alert.annotations),
-    runbook_url: alert.runbookUrl,
-    group_key: alert.groupKey,
-    superseded_by: alert.supersededBy,
-    leader_change_term: alert.leaderChangeTerm,
     state: JSON.stringify(alert.state),
-  }
-  statements.upsert('alert', 'id', Object.keys(cells).join(', ')).run(alert.id, ...Object.values(cells))
+  })
 }
 
 function newestChangeOf(state: unknown): AcknowledgeableAlert['newestChange'] {

@@ -66,11 +66,8 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
       write(() => {
         check(ownership)
         for (const alert of alerts) saveAlert(statements, alert)
-        for (const { alertId, kind, atMs, value, summary } of steps) {
-          statements
-            .run('INSERT INTO alert_transition (alert_id, kind, at_ms, value, summary) VALUES (?, ?, ?, ?, ?)')
-            .run(alertId, kind, atMs, value, summary)
-        }
+        const insertStep = statements.insert('alert_transition', 'alert_id, kind, at_ms, value, summary')
+        for (const step of steps) insertStep.save(step)
         if (faults !== null) {
           const clusterId = 'clusterId' in ownership ? ownership.clusterId : null
           statements.run('DELETE FROM alert_rule_fault WHERE cluster_id = coalesce(?, cluster_id)').run(clusterId)

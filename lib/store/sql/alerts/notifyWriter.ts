@@ -19,9 +19,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
 
   /** Creates the health row if it is missing, so that each outcome can update only its own columns. */
   const ensureHealthRow = (channelId: string) =>
-    statements
-      .run(`INSERT INTO channel_health (channel_id, failures) VALUES (?, 0) ON CONFLICT DO NOTHING`)
-      .run(channelId)
+    statements.insert('channel_health', 'channel_id, failures', 'ON CONFLICT DO NOTHING').run(channelId, 0)
   const finishNotification = (id: number, state: string, atMs: number, error: string | null) =>
     statements
       .run('UPDATE notification SET state = ?, attempts = attempts + 1, ended_ms = ?, error = ? WHERE id = ?')
@@ -52,18 +50,19 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         for (const { channelId, groupKey } of removedGroups) {
           statements.run('DELETE FROM notify_group WHERE channel_id = ? AND group_key = ?').run(channelId, groupKey)
         }
-        for (const { channelId, groupKey, dueMs, document } of groups) {
-          statements
-            .upsert('notify_group', 'channel_id, group_key', 'due_ms, document')
-            .run(channelId, groupKey, dueMs, JSON.stringify(document))
-        }
-        for (const { channelId, groupKey, key, createdMs, document, alertIds } of notifications) {
-          const { lastInsertRowid } = statements
-            .run(
-              `INSERT INTO notification (channel_id, group_key, key, state, attempts, created_ms, document)
-               VALUES (?, ?, ?, 'waiting', 0, ?, ?)`,
-            )
-            .run(channelId, groupKey, key, createdMs, JSON.stringify(document))
+        const upsert = statements.upsert('notify_group', 'channel_id, group_key', 'due_ms, document')
+        for (const group of groups) upsert.save({ ...group, document: JSON.stringify(group.document) })
+        const insert = statements.insert(
+          'notification',
+          'channel_id, group_key, key, state, attempts, created_ms, document',
+        )
+        for (const { document, alertIds, ...fields } of notifications) {
+          const { lastInsertRowid } = insert.save({
+            ...fields,
+            state: 'waiting',
+            attempts: 0,
+            document: JSON.stringify(document),
+          })
           const about = statements.run('INSERT INTO notification_alert VALUES (?, ?) ON CONFLICT DO NOTHING')
           for (const alertId of alertIds) about.run(alertId, lastInsertRowid)
         }

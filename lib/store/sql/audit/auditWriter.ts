@@ -45,7 +45,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     if (at !== undefined) return at
     const crc = crc32(text)
     const stored = statements.select(int('id')).from('audit_word WHERE crc = ? AND text = ?').get(crc, text)
-    const insert = statements.run('INSERT INTO audit_word (crc, text) VALUES (?, ?)')
+    const insert = statements.insert('audit_word', 'crc, text')
     const id = stored ?? Number(insert.run(crc, text).lastInsertRowid)
     if (stringIds.size >= maxCachedStrings) stringIds.clear()
     stringIds.set(text, id)
@@ -63,19 +63,14 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const content = createHash('sha256').update(ids).update(packed).digest()
     const hash = hashOfPage(before?.hash ?? auditGenesisHash, { seq, firstMs, lastMs, content })
     const { lastInsertRowid } = statements
-      .run(
-        `INSERT INTO audit_page (cluster_id, seq, first_ms, last_ms, requests, ids, packed, content, hash)
-         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-      )
+      .insert('audit_page', 'cluster_id, seq, first_ms, last_ms, requests, ids, packed, content, hash')
       .run(cluster.id, seq, firstMs, lastMs, requests.length, ids, packed, content, hash)
     indexRequests(cluster, Number(lastInsertRowid), requests)
   }
 
   /** Writes the notable requests and the per-client load. A long-running request counts once, at its first event. */
   function indexRequests(cluster: ClusterRef, pageId: number, requests: readonly AuditRequest[]): void {
-    const insert = statements.run(
-      'INSERT INTO audit_notable (cluster_id, kind, at_ms, page_id, place) VALUES (?, ?, ?, ?, ?)',
-    )
+    const insert = statements.insert('audit_notable', 'cluster_id, kind, at_ms, page_id, place')
     const loads = new Map<string, { client: string } & Record<'minute' | 'requests' | 'failed' | 'tookMs', number>>()
     for (const [place, request] of requests.entries()) {
       const wasStarted = request.stage === 'complete' && isLong(request) && known.hasStarted(cluster, request)

@@ -9,15 +9,7 @@ import type { Cell, Statements } from '../engine/statements'
 import { createSummaryReader } from '../summaries/summaryReader'
 import { createValueReader } from '../values/valueReader'
 
-/** Reads stored changes in the form and order in which the chain hashed them, one page at a time. */
-export interface ChainRows {
-  /** One page of an epoch's changes after `after` and up to `through`, excluding those that `late` returns. */
-  inOrder(link: LinkOfRows, after: ChainPosition, through: ChainPosition): ChainRow[]
-  /** One page of the link's late changes after `after`. A resync stored them at revisions already passed. */
-  late(link: LinkOfRows, after: ChainPosition): ChainRow[]
-  /** Throws if a cell has the wrong type or the value cannot be decoded. */
-  read(row: ChainRow, clusterId: number): ChainedChange
-}
+export type ChainRows = ReturnType<typeof createChainRows>
 
 /** The link being read. A key's description (resource, namespace and name) is read as it was at link `seq`. */
 export interface LinkOfRows {
@@ -38,6 +30,14 @@ export const beforeAll: ChainPosition = { revision: -(2n ** 63n), ordinal: 0 }
 /** The position after all changes of a revision. */
 export const endOfRevision = (revision: bigint): ChainPosition => ({ revision, ordinal: Number.MAX_SAFE_INTEGER })
 export const positionOf = ({ revision, ordinal }: ChainRow): ChainPosition => ({ revision, ordinal })
+/** Yields the pages that `read` returns, each starting after the last row of the one before. */
+export function* pagesAfter(start: ChainPosition, read: (after: ChainPosition) => ChainRow[]): Generator<ChainRow[]> {
+  for (let page = read(start); ; page = read(positionOf(page.at(-1) as ChainRow))) {
+    yield page
+    if (page.length < rowsPerPage) return
+  }
+}
+
 /** The key to name in a finding, or null if the row has none. */
 export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Uint8Array ? bytesOf(key) : null)
 
@@ -62,7 +62,8 @@ const columns = {
 }
 type ChainRow = RowOf<typeof columns>
 
-export function createChainRows(statements: Statements): ChainRows {
+/** Reads stored changes in the form and order in which the chain hashed them, one page at a time. */
+export function createChainRows(statements: Statements) {
   const { dialect } = statements
   const values = createValueReader(statements, valueCacheBytes)
   const labels = createLabelReader(statements)
@@ -94,10 +95,14 @@ export function createChainRows(statements: Statements): ChainRows {
   }
 
   return {
-    inOrder: ({ epochId, seq }, after, through) =>
+    /** One page of an epoch's changes after `after` and up to `through`, excluding those that `late` returns. */
+    inOrder: ({ epochId, seq }: LinkOfRows, after: ChainPosition, through: ChainPosition): ChainRow[] =>
       prefetched(epochId, inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal)),
-    late: ({ epochId, seq }, after) => prefetched(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
-    read(row, clusterId) {
+    /** One page of the link's late changes after `after`. A resync stored them at revisions already passed. */
+    late: ({ epochId, seq }: LinkOfRows, after: ChainPosition): ChainRow[] =>
+      prefetched(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
+    /** Throws if a cell has the wrong type or the value cannot be decoded. */
+    read(row: ChainRow, clusterId: number): ChainedChange {
       if (numberOrNull(row.clusterId) !== clusterId) throw corruptError('its key is missing')
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)

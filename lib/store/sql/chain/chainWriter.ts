@@ -3,49 +3,9 @@ import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
 import { blob, int } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
-import { beforeAll, type ChainPosition, createChainRows, endOfRevision, positionOf, rowsPerPage } from './chainRows'
+import { beforeAll, type ChainPosition, createChainRows, endOfRevision, pagesAfter } from './chainRows'
 
-/**
- * Extends a cluster's hash chain (see lib/store/chain/README.md). Links commit with the rows that they cover. Each
- * transaction reads the head (the newest link) again, so a rollback leaves no trace and any process can continue.
- */
-export interface ChainWriter {
-  /** The query for the head that `open` needs, for callers that batch it with other queries. */
-  query(clusterId: number): Query<Head>
-  /** Starts a link over changes of this epoch. Discards any link that a failed transaction left open. */
-  open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, head?: readonly Head[]): void
-  /** Adds the next change to the open link. */
-  add(change: ChainedChange): void
-  /** Ends the open link, which then covers everything up to `through`. */
-  close(through: bigint): void
-  /** Writes a link that records an action, and returns its sequence number. */
-  recordAction(clusterId: number, epoch: LinkEpoch, kind: ActionKind, body: Readonly<Record<string, unknown>>): number
-  /**
-   * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
-   * because large values are slow to hash. `timeAt` overrides the time of the row at an index. A resync needs that,
-   * because it stores its final times only together with the links.
-   */
-  buildLinks(
-    clusterId: number,
-    epoch: LinkEpoch,
-    kind: RowsKind,
-    after: ChainPosition,
-    through: bigint,
-    timeAt?: (index: number) => number,
-  ): Generator<void, BuiltLinks>
-  /** Returns false and writes nothing if the chain has grown since the links were built. */
-  write(built: BuiltLinks): boolean
-  /** Stores a link that was hashed elsewhere. */
-  put(place: LinkIdentity, link: SealedLink): void
-  /** Marks a change that a resync stored below the cursor, so that the link from {@link coverLate} covers it. */
-  markLate(clusterId: number, epoch: LinkEpoch, place: ChainPosition): void
-  coverLate(clusterId: number, epoch: LinkEpoch): void
-  /** Saves a key's resource, namespace and name before they change, because existing links hashed the old ones. */
-  keepDescription(clusterId: number, keyId: number): void
-  isEmpty(clusterId: number): boolean
-  /** Discards the open link after a rollback. */
-  forget(): void
-}
+export type ChainWriter = ReturnType<typeof createChainWriter>
 
 type Head = { readonly seq: number; readonly hash: Buffer }
 export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
@@ -83,14 +43,18 @@ interface OpenLink {
 export const selectNewestLink = (statements: Statements) =>
   statements.select({ seq: int, hash: blob }).from('chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
 
-export function createChainWriter(statements: Statements): ChainWriter {
+/**
+ * Extends a cluster's hash chain (see lib/store/chain/README.md). Links commit with the rows that they cover. Each
+ * transaction reads the head (the newest link) again, so a rollback leaves no trace and any process can continue.
+ */
+export function createChainWriter(statements: Statements) {
   const hasher = createLinkHasher()
   const head = selectNewestLink(statements)
-  const insert = statements.run(
-    `INSERT INTO chain_link (cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+  const insert = statements.insert(
+    'chain_link',
+    'cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums',
   )
-  const insertLate = statements.run('INSERT INTO late_change (epoch_id, revision, ordinal, seq) VALUES (?, ?, ?, ?)')
+  const insertLate = statements.insert('late_change', 'epoch_id, revision, ordinal, seq')
   const keep = statements.run(
     `INSERT INTO key_before (key_id, seq, resource_id, namespace_id, name_tail, name)
      SELECT id, ?, resource_id, namespace_id, name_tail, name FROM key WHERE id = ? ON CONFLICT DO NOTHING`,
@@ -110,6 +74,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     return { clusterId, epoch, kind, seq: (newest?.seq ?? 0) + 1, checksums: [], last: null }
   }
 
+  /** Stores a link that was hashed elsewhere. */
   function put({ clusterId, epoch, kind, seq }: LinkIdentity, { to, hash, body, checksums }: SealedLink): void {
     insert.run(clusterId, seq, codeOf(linkCodes, kind), epoch.id, to.revision, to.ordinal, hash, body, checksums)
   }
@@ -120,6 +85,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     return built.hash
   }
 
+  /** Adds the next change to the open link. */
   function add(change: ChainedChange): void {
     if (link === null) throw new TypeError('cannot add a change: no hash chain link is open')
     if (link.last !== null && isFull(link, change)) {
@@ -128,6 +94,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     addToLink(hasher, link, change)
   }
 
+  /** Ends the open link, which then covers everything up to `through`. */
   function close(through: bigint): void {
     if (link === null) throw new TypeError('no hash chain link is open')
     seal(link, { revision: through, ordinal: null }, null)
@@ -135,19 +102,39 @@ export function createChainWriter(statements: Statements): ChainWriter {
   }
 
   return {
-    query: (clusterId) => [head, clusterId],
-    open(clusterId, epoch, kind, rows) {
+    /** The query for the head that `open` needs, for callers that batch it with other queries. */
+    query: (clusterId: number): Query<Head> => [head, clusterId],
+    /** Starts a link over changes of this epoch. Discards any link that a failed transaction left open. */
+    open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, rows?: readonly Head[]): void {
       link = begin(clusterId, epoch, kind, rows)
     },
     add,
     close,
     put,
-    recordAction(clusterId, epoch, kind, body) {
+    /** Writes a link that records an action, and returns its sequence number. */
+    recordAction(
+      clusterId: number,
+      epoch: LinkEpoch,
+      kind: ActionKind,
+      body: Readonly<Record<string, unknown>>,
+    ): number {
       const own = begin(clusterId, epoch, kind)
       seal(own, { revision: 0n, ordinal: null }, JSON.stringify(body))
       return own.seq
     },
-    *buildLinks(clusterId, epoch, kind, after, through, timeAt) {
+    /**
+     * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
+     * because large values are slow to hash. `timeAt` overrides the time of the row at an index. A resync needs that,
+     * because it stores its final times only together with the links.
+     */
+    *buildLinks(
+      clusterId: number,
+      epoch: LinkEpoch,
+      kind: RowsKind,
+      after: ChainPosition,
+      through: bigint,
+      timeAt?: (index: number) => number,
+    ): Generator<void, BuiltLinks> {
       const rows = createChainRows(statements)
       // Uses its own hasher, because another link may be written while this generator is suspended.
       const own = createLinkHasher()
@@ -164,8 +151,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
       // The current key descriptions apply, because a description never changes without a new link.
       const now = { epochId: epoch.id, seq: afterSeq + 1 }
       let index = 0
-      for (let from = after; ; ) {
-        const page = rows.inOrder(now, from, endOfRevision(through))
+      for (const page of pagesAfter(after, (from) => rows.inOrder(now, from, endOfRevision(through)))) {
         for (const row of page) {
           const stored = rows.read(row, clusterId)
           const change = timeAt === undefined ? stored : { ...stored, atMs: timeAt(index++) }
@@ -173,40 +159,37 @@ export function createChainWriter(statements: Statements): ChainWriter {
           addToLink(own, open, change)
           yield
         }
-        const last = page.at(-1)
-        if (last === undefined || page.length < rowsPerPage) break
-        from = positionOf(last)
       }
       end(through)
       return { clusterId, epoch, kind, afterSeq, links }
     },
-    write(built) {
+    /** Returns false and writes nothing if the chain has grown since the links were built. */
+    write(built: BuiltLinks): boolean {
       if (lastSeq(built.clusterId) !== built.afterSeq) return false
       for (const [at, one] of built.links.entries()) put({ ...built, seq: built.afterSeq + 1 + at }, one)
       return true
     },
-    markLate(clusterId, epoch, { revision, ordinal }) {
+    /** Marks a change that a resync stored below the cursor, so that the link from {@link coverLate} covers it. */
+    markLate(clusterId: number, epoch: LinkEpoch, { revision, ordinal }: ChainPosition): void {
       insertLate.run(epoch.id, revision, ordinal, nextSeq(clusterId))
     },
-    coverLate(clusterId, epoch) {
+    coverLate(clusterId: number, epoch: LinkEpoch): void {
       const rows = createChainRows(statements)
       const own = begin(clusterId, epoch, 'late')
       const here = { epochId: epoch.id, seq: own.seq }
-      for (let after = beforeAll; ; ) {
-        const page = rows.late(here, after)
+      for (const page of pagesAfter(beforeAll, (after) => rows.late(here, after))) {
         for (const row of page) own.checksums.push(hasher.add(rows.read(row, clusterId)))
-        const last = page.at(-1)
-        if (last === undefined || page.length < rowsPerPage) break
-        after = positionOf(last)
       }
       seal(own, { revision: 0n, ordinal: null }, null)
     },
-    keepDescription(clusterId, keyId) {
+    /** Saves a key's resource, namespace and name before they change, because existing links hashed the old ones. */
+    keepDescription(clusterId: number, keyId: number): void {
       if (link?.last) link = nextLink(hasher, link, seal(link, link.last, null))
       keep.run(nextSeq(clusterId), keyId)
     },
-    isEmpty: (clusterId) => head.get(clusterId) === undefined,
-    forget() {
+    isEmpty: (clusterId: number) => head.get(clusterId) === undefined,
+    /** Discards the open link after a rollback. */
+    forget(): void {
       link = null
     },
   }

@@ -1,17 +1,9 @@
 import { z } from 'zod'
 import type { ClusterRef } from '../../store'
-import { text } from '../engine/columns'
+import { parseStored, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 const logged = z.object({ id: z.number(), name: z.string() })
-
-function clusterIn(document: string | null): ClusterRef | undefined {
-  try {
-    return logged.parse(JSON.parse(document ?? 'null'))
-  } catch {
-    return undefined
-  }
-}
 
 /**
  * Returns the cluster's current and former names, because an `epoch` link contains the name at that time. A former name
@@ -24,7 +16,7 @@ export function namesOf(statements: Statements, cluster: ClusterRef): string[] {
     .all()
   const names = [cluster.name]
   for (const entry of entries) {
-    const [before, after] = [clusterIn(entry.before), clusterIn(entry.after)]
+    const [before, after] = [parseStored(logged, entry.before), parseStored(logged, entry.after)]
     if (before?.id === cluster.id && after?.name === names.at(-1)) names.push(before.name)
   }
   return names

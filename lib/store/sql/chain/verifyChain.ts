@@ -94,11 +94,9 @@ function broken(progress: EpochProgress | undefined, reason: string): Finding {
   return { epoch: 0, revision: 0n, toRevision: 0n, key: null, reason }
 }
 
-interface LinkWalker {
-  check(link: StoredLink, progress: EpochProgress): Promise<Finding | null>
-}
+type LinkWalker = ReturnType<typeof createLinkWalker>
 
-function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
+function createLinkWalker(statements: Statements, walk: ChainWalk) {
   const { cluster, signal, onChange, onLink, onPurge } = walk
   const purgedDigestOf = createPurgedDigests(statements, cluster.id)
   const clusterNames = namesOf(statements, cluster)

@@ -1,9 +1,13 @@
 import { atSourceCodes, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ChangeRow, ValueRow } from '../../store'
+import type { EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
 import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
+import type { Statements } from '../engine/statements'
+import type { PrunedState } from '../retention/prunedState'
 import type { SummaryReader } from '../summaries/summaryReader'
+import type { ValueReader } from '../values/valueReader'
 import { describeKey, keyColumns } from './keys'
 
 /** NULL stands for no lease. */
@@ -43,6 +47,14 @@ export const changeOfKeyAt = (dialect: Dialect) =>
 export interface StringReaders {
   readonly labels: LabelReader
   readonly summaries: SummaryReader
+}
+
+/** The dependencies that all reads of changes share. They belong to one connection. */
+export interface ReadParts extends StringReaders {
+  readonly statements: Statements
+  readonly epochs: EpochReader
+  readonly values: ValueReader
+  readonly pruned: PrunedState
 }
 
 /** Prefetches the summaries of rows from one epoch, and returns the rows. */

@@ -6,18 +6,7 @@ import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
 import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
 
-/** Maps key bytes to small IDs, and stores the resource, namespace and name of each key. */
-export interface KeyWriter {
-  /** Call at the start of each transaction, because another process may have stored keys since. */
-  begin(): void
-  /** Returns each item's key row. Equal keys share a row. Uncached keys are looked up in one statement. */
-  find<T extends { readonly key: Uint8Array }>(clusterId: number, items: readonly T[]): Keyed<T>[]
-  /** Returns the key's ID, inserting the row if it is new. Updates its resource, namespace and name if they changed. */
-  idOf(clusterId: number, row: KeyRow, change: KeyDescription): number
-  /** Evicts a deleted key from the cache. */
-  forget(clusterId: number, key: Uint8Array): void
-  forgetAll(): void
-}
+export type KeyWriter = ReturnType<typeof createKeyWriter>
 
 export interface Keyed<T> {
   readonly item: T
@@ -44,12 +33,15 @@ const keyRows: Insert = {
   columns: ['id', 'cluster_id', 'key', 'resource_id', 'namespace_id', 'name_tail', 'name'],
 }
 
-/** `keepDescription` is called before a key's resource, namespace or name changes, to keep old links verifiable. */
+/**
+ * Maps key bytes to small IDs, and stores the resource, namespace and name of each key.
+ * `keepDescription` is called before a key's resource, namespace or name changes, to keep old links verifiable.
+ */
 export function createKeyWriter(
   statements: Statements,
   labels: LabelWriter,
   keepDescription: (clusterId: number, keyId: number) => void,
-): KeyWriter {
+) {
   const { dialect } = statements
   const cache = createBoundedCache<string, KeyRow>(cacheBytes)
   const insert = statements.inserter(keyRows)
@@ -72,8 +64,10 @@ export function createKeyWriter(
   }
 
   return {
+    /** Call at the start of each transaction, because another process may have stored keys since. */
     begin: ids.begin,
-    find(clusterId, items) {
+    /** Returns each item's key row. Equal keys share a row. Uncached keys are looked up in one statement. */
+    find<T extends { readonly key: Uint8Array }>(clusterId: number, items: readonly T[]): Keyed<T>[] {
       const rows = new Map<string, KeyRow>()
       const missing: string[] = []
       const found = items.map((item) => {
@@ -92,7 +86,8 @@ export function createKeyWriter(
       }
       return found
     },
-    idOf(clusterId, row, change) {
+    /** Returns the key's ID, inserting the row if it is new. Updates its resource, namespace and name if they changed. */
+    idOf(clusterId: number, row: KeyRow, change: KeyDescription): number {
       const resourceId = labels.idOf(change.resource)
       const namespaceId = labels.idOf(change.namespace)
       const nameTail = tailOf(row.text, change.name)
@@ -115,8 +110,9 @@ export function createKeyWriter(
       row.name = name
       return row.id
     },
-    forget: (clusterId, key) => cache.delete(cacheKey(clusterId, byteText(key))),
-    forgetAll() {
+    /** Evicts a deleted key from the cache. */
+    forget: (clusterId: number, key: Uint8Array) => cache.delete(cacheKey(clusterId, byteText(key))),
+    forgetAll(): void {
       ids.forget()
       cache.clear()
     },

@@ -2,15 +2,7 @@ import type { StreamTopic } from '@/lib/contract'
 import { announceCommit } from '../../commits'
 import type { Statements } from '../engine/statements'
 
-export interface ChangeCounterWriter {
-  /**
-   * Increments a topic's change counter in the transaction of the write. Call it last, because it takes a lock that
-   * blocks other writers. `cursor` defaults to the counter's value.
-   */
-  bump(clusterId: number, topic: StreamTopic, cursor?: string): void
-  /** Increments the topic's counter for every cluster, for rules, silences and channels, which belong to none. */
-  bumpAll(topic: StreamTopic): void
-}
+export type ChangeCounterWriter = ReturnType<typeof createChangeCounterWriter>
 
 /** A statement that announces a write to one cluster or to all. The caller must hold the `pulses` lock. */
 export function announceSql(topic: StreamTopic, clusterId?: number): string {
@@ -23,7 +15,7 @@ export function announceSql(topic: StreamTopic, clusterId?: number): string {
 
 const replaceCounter = 'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
 
-export function createChangeCounterWriter(statements: Statements): ChangeCounterWriter {
+export function createChangeCounterWriter(statements: Statements) {
   const upsert = statements.run(
     `INSERT INTO pulse (cluster_id, topic, seq, cursor)
      SELECT ?, ?, next.seq, coalesce(?, CAST(next.seq AS TEXT))
@@ -31,13 +23,18 @@ export function createChangeCounterWriter(statements: Statements): ChangeCounter
      ${replaceCounter}`,
   )
   return {
-    bump(clusterId, topic, cursor) {
+    /**
+     * Increments a topic's change counter in the transaction of the write. Call it last, because it takes a lock that
+     * blocks other writers. `cursor` defaults to the counter's value.
+     */
+    bump(clusterId: number, topic: StreamTopic, cursor?: string): void {
       // The lock makes the numbers commit in order. Readers rely on that, as they track only the highest one seen.
       statements.lock('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
       announceCommit([topic])
     },
-    bumpAll(topic) {
+    /** Increments the topic's counter for every cluster, for rules, silences and channels, which belong to none. */
+    bumpAll(topic: StreamTopic): void {
       statements.lock('pulses')
       statements.run(announceSql(topic)).run()
       announceCommit([topic])

@@ -9,24 +9,12 @@ export interface EpochBounds {
   readonly lastMs: number | null
 }
 
-export interface EpochReader {
-  /** The cluster's epochs, oldest first. */
-  all(clusterId: number): EpochBounds[]
-  find(clusterId: number, epoch: number): EpochBounds | null
-  /**
-   * The newest revision with a time at or before `atMs`, or null if the epoch starts later. In pruned history, this is
-   * the revision just before the next retained change, because the pruned changes may have been before `atMs`.
-   */
-  revisionAt(epoch: EpochBounds, atMs: number): bigint | null
-  timeOf(epoch: EpochBounds, revision: bigint): number | null
-  /** The first and last stored revision with fromMs <= time <= toMs. Null if there is none. */
-  revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null
-}
+export type EpochReader = ReturnType<typeof createEpochReader>
 
 export const findEpochId = (statements: Statements, clusterId: number, epoch: number): number | undefined =>
   statements.select(int('id')).from('epoch WHERE cluster_id = ? AND epoch = ?').get(clusterId, epoch)
 
-export function createEpochReader(statements: Statements): EpochReader {
+export function createEpochReader(statements: Statements) {
   const select = statements
     .select({ id: int, epoch: int, cursor: int64('cursor_revision'), lastMs: int.orNull })
     .from('epoch WHERE cluster_id = ? ORDER BY epoch')
@@ -71,6 +59,10 @@ export function createEpochReader(statements: Statements): EpochReader {
   const newestAtOrBelow = (epoch: EpochBounds, revision: bigint) =>
     atOrBelow.get(epoch.id, revision < epoch.cursor ? revision : epoch.cursor) ?? null
 
+  /**
+   * The newest revision with a time at or before `atMs`, or null if the epoch starts later. In pruned history, this is
+   * the revision just before the next retained change, because the pruned changes may have been before `atMs`.
+   */
   function revisionAt(epoch: EpochBounds, atMs: number): bigint | null {
     const newest = newestAtOrBelow(epoch, epoch.cursor)
     if (newest === null) return null
@@ -84,11 +76,14 @@ export function createEpochReader(statements: Statements): EpochReader {
   }
 
   return {
+    /** The cluster's epochs, oldest first. */
     all: select.all,
-    find: (clusterId, epoch) => select.all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
+    find: (clusterId: number, epoch: number): EpochBounds | null =>
+      select.all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
     revisionAt,
-    timeOf: (epoch, revision) => newestAtOrBelow(epoch, revision)?.atMs ?? null,
-    revisionsWithin(epoch, fromMs, toMs) {
+    timeOf: (epoch: EpochBounds, revision: bigint): number | null => newestAtOrBelow(epoch, revision)?.atMs ?? null,
+    /** The first and last stored revision with fromMs <= time <= toMs. Null if there is none. */
+    revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null {
       const to = revisionAt(epoch, toMs)
       if (to === null) return null
       const before = revisionAt(epoch, fromMs - 1)

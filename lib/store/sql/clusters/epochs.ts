@@ -21,20 +21,9 @@ const stateColumns = {
 }
 export type EpochState = Readonly<RowOf<typeof stateColumns>>
 
-export interface EpochTable {
-  /** The newest epoch of a cluster. */
-  newest(clusterId: number): EpochState
-  /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */
-  current(clusterId: number, epoch: number, newest?: readonly EpochState[]): EpochState
-  /** The query that `current` runs, for callers that batch it with other queries. */
-  query(clusterId: number): Query<EpochState>
-  moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
-  setResyncOpen(id: number, open: boolean): void
-  /** Sets the scope of the newest epoch. */
-  setScope(clusterId: number, scope: RecordingScope | null, resumesAfter: bigint | null): void
-}
+export type EpochTable = ReturnType<typeof createEpochTable>
 
-export function createEpochTable(statements: Statements): EpochTable {
+export function createEpochTable(statements: Statements) {
   const select = statements.select(stateColumns).from('epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1')
   const move = statements.run(
     `UPDATE epoch SET cursor_revision = ?, first_revision = coalesce(first_revision, ?),
@@ -42,6 +31,7 @@ export function createEpochTable(statements: Statements): EpochTable {
   )
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
+  /** The newest epoch of a cluster. */
   function newest(clusterId: number, [row]: readonly EpochState[] = select.all(clusterId)): EpochState {
     if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
     return row
@@ -49,15 +39,19 @@ export function createEpochTable(statements: Statements): EpochTable {
 
   return {
     newest,
-    query: (clusterId) => [select, clusterId],
-    current(clusterId, epoch, rows) {
+    /** The query that `current` runs, for callers that batch it with other queries. */
+    query: (clusterId: number): Query<EpochState> => [select, clusterId],
+    /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */
+    current(clusterId: number, epoch: number, rows?: readonly EpochState[]): EpochState {
       const state = newest(clusterId, rows)
       if (state.epoch === epoch) return state
       throw new ScopeError('INTERNAL', `Cannot write to epoch ${epoch} because the current epoch is ${state.epoch}.`)
     },
-    moveCursor: (id, to, first, lastMs) => void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),
-    setResyncOpen: (id, open) => void setOpen.run(open ? 1 : 0, id),
-    setScope(clusterId, scope, resumesAfter) {
+    moveCursor: (id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null) =>
+      void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),
+    setResyncOpen: (id: number, open: boolean) => void setOpen.run(open ? 1 : 0, id),
+    /** Sets the scope of the newest epoch. */
+    setScope(clusterId: number, scope: RecordingScope | null, resumesAfter: bigint | null): void {
       statements
         .run('UPDATE epoch SET scope = ?, resumes_after = ? WHERE id = ?')
         .run(scope && JSON.stringify(scope), resumesAfter, newest(clusterId).id)

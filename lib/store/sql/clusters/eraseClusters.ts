@@ -2,6 +2,7 @@ import type { RetentionWriter } from '../../interfaces/retention'
 import { int, text } from '../engine/columns'
 import type { Database } from '../engine/database'
 import type { Statements } from '../engine/statements'
+import type { SweepOptions } from '../retention/sweepValues'
 
 /** Erases deleted clusters. Every step can be repeated, so an interrupted run continues after a restart. */
 
@@ -54,12 +55,7 @@ interface Parts {
   readonly sweepValues: RetentionWriter['sweepValues']
 }
 
-interface Pacing {
-  readonly pause: () => Promise<void>
-  readonly signal: AbortSignal
-}
-
-export async function eraseDeletedClusters(parts: Parts, pacing: Pacing): Promise<number> {
+export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): Promise<number> {
   const { statements, write } = parts
   const deleted = statements.select({ id: int }).from('cluster WHERE deleted ORDER BY id').all()
   if (deleted.length === 0) return 0
@@ -73,7 +69,7 @@ export async function eraseDeletedClusters(parts: Parts, pacing: Pacing): Promis
   return write(() => remove.run(JSON.stringify(deleted.map(({ id }) => id))).changes)
 }
 
-function createEraser({ statements, tables, write }: Parts, cluster: { id: number }, { pause, signal }: Pacing) {
+function createEraser({ statements, tables, write }: Parts, cluster: { id: number }, { pause, signal }: SweepOptions) {
   const { inIntegers, inTexts } = statements.dialect
   const primaryKeys = new Map(tables().map(({ table, primaryKey }) => [table, primaryKey]))
   const isAmong = (table: string, column: string) =>

@@ -1,13 +1,7 @@
 import { type ColumnType, columnType, int, numberOrNull, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Interns the names of resources, namespaces and field managers. A label's ID never changes. */
-export interface LabelWriter {
-  idOf(text: string | null): number | null
-  /** Prefetches the uncached labels in one statement. */
-  fetch(texts: ReadonlySet<string | null>): void
-  forgetAll(): void
-}
+export type LabelWriter = ReturnType<typeof createLabelWriter>
 
 export interface LabelReader {
   textOf(id: number | null): string | null
@@ -22,7 +16,8 @@ const maxCachedLabels = 50_000
 /** Labels are read in blocks, because one lookup is usually followed by more. */
 const labelsPerBlock = 128
 
-export function createLabelWriter(statements: Statements): LabelWriter {
+/** Interns the names of resources, namespaces and field managers. A label's ID never changes. */
+export function createLabelWriter(statements: Statements) {
   const ids = new Map<string, number>()
   const select = statements.select(int('id')).from('label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
@@ -35,7 +30,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
   }
 
   return {
-    idOf(text) {
+    idOf(text: string | null): number | null {
       if (text === null) return null
       const known = ids.get(text)
       if (known !== undefined) return known
@@ -44,7 +39,8 @@ export function createLabelWriter(statements: Statements): LabelWriter {
       ids.set(text, id)
       return id
     },
-    fetch(texts) {
+    /** Prefetches the uncached labels in one statement. */
+    fetch(texts: ReadonlySet<string | null>): void {
       const missing = [...texts].filter((text) => text !== null && !ids.has(text))
       if (missing.length < 2) return
       for (const row of among.all(JSON.stringify(missing))) ids.set(row.text, row.id)

@@ -4,23 +4,7 @@ import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 import { type SweepState, sweepState } from '../retention/sweepLease'
 
-/** The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected. */
-export interface OwnershipTable {
-  acquire(
-    clusterId: number,
-    owner: string,
-    ttlMs: number,
-    nowMs: number,
-    isGone: (owner: string) => boolean,
-  ): Ownership | null
-  isAvailable(clusterId: number, owner: string, nowMs: number, isGone: (owner: string) => boolean): boolean
-  renew(clusterId: number, ownership: Ownership, expiresMs: number): boolean
-  release(clusterId: number, ownership: Ownership): void
-  /** Throws NOT_OWNER unless `ownership` still holds the lease. Call it inside the transaction that it guards. */
-  check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]): void
-  /** The query that `check` runs, for callers that batch it with other queries. */
-  query(clusterId: number): Query<Lease>
-}
+export type OwnershipTable = ReturnType<typeof createOwnershipTable>
 
 /** The owner of a released lease. The row is kept so that its token keeps increasing. */
 const NO_OWNER = ''
@@ -29,8 +13,11 @@ const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepSt
 type Lease = RowOf<typeof leaseColumns>
 const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
 
-/** Each successful `check` tells `onSweep` which unused values another process may have deleted (see sweepLease.ts). */
-export function createOwnershipTable(statements: Statements, onSweep: (sweep: SweepState) => void): OwnershipTable {
+/**
+ * The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected.
+ * Each successful `check` tells `onSweep` which unused values another process may have deleted (see sweepLease.ts).
+ */
+export function createOwnershipTable(statements: Statements, onSweep: (sweep: SweepState) => void) {
   const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')
   const upsert = statements.upsert('lease', 'cluster_id', 'owner, token, expires_ms')
   const free = statements.run(
@@ -38,7 +25,7 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
   )
 
   const read = (clusterId: number, [lease]: readonly Lease[] = select.all(clusterId)) => lease ?? noLease
-  const isAvailable: OwnershipTable['isAvailable'] = (clusterId, owner, nowMs, isGone) => {
+  function isAvailable(clusterId: number, owner: string, nowMs: number, isGone: (owner: string) => boolean): boolean {
     const current = read(clusterId)
     return current.owner === owner || current.owner === NO_OWNER || current.expiresMs <= nowMs || isGone(current.owner)
   }
@@ -46,17 +33,26 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
 
   return {
     isAvailable,
-    renew: (clusterId, { owner, token }, expiresMs) => extend.run(expiresMs, clusterId, owner, token).changes > 0,
-    acquire(clusterId, owner, ttlMs, nowMs, isGone) {
+    renew: (clusterId: number, { owner, token }: Ownership, expiresMs: number) =>
+      extend.run(expiresMs, clusterId, owner, token).changes > 0,
+    acquire(
+      clusterId: number,
+      owner: string,
+      ttlMs: number,
+      nowMs: number,
+      isGone: (owner: string) => boolean,
+    ): Ownership | null {
       if (!isAvailable(clusterId, owner, nowMs, isGone)) return null
       const current = read(clusterId)
       const token = current.owner === owner ? current.token : current.token + 1n
       upsert.run(clusterId, owner, token, nowMs + ttlMs)
       return { owner, token }
     },
-    release: (clusterId, ownership) => void free.run(clusterId, ownership.owner, ownership.token),
-    query: (clusterId) => [select, clusterId],
-    check(clusterId, ownership, lease) {
+    release: (clusterId: number, ownership: Ownership) => void free.run(clusterId, ownership.owner, ownership.token),
+    /** The query that `check` runs, for callers that batch it with other queries. */
+    query: (clusterId: number): Query<Lease> => [select, clusterId],
+    /** Throws NOT_OWNER unless `ownership` still holds the lease. Call it inside the transaction that it guards. */
+    check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]) {
       const current = read(clusterId, lease)
       if (current.owner === ownership.owner && current.token === ownership.token) return onSweep(current.sweep)
       throw new ScopeError(

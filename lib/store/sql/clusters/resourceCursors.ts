@@ -4,21 +4,7 @@ import type { EpochTable } from './epochs'
 import type { OwnershipTable } from './ownership'
 
 /** Implements `ResourceCursorWriter` inside the caller's transaction. */
-export interface ResourceCursorTable {
-  read(clusterId: number, epoch: number): ReadonlyMap<string, bigint>
-  replace(
-    clusterId: number,
-    epoch: number,
-    ownership: Parameters<OwnershipTable['check']>[1],
-    cursors: ReadonlyMap<string, bigint>,
-  ): void
-}
-
-export function createResourceCursorTable(
-  statements: Statements,
-  epochs: EpochTable,
-  owners: OwnershipTable,
-): ResourceCursorTable {
+export function createResourceCursorTable(statements: Statements, epochs: EpochTable, owners: OwnershipTable) {
   const select = statements.select({ resource: text, revision: int64 }).from('resource_cursor WHERE epoch_id = ?')
   const remove = statements.run('DELETE FROM resource_cursor WHERE epoch_id = ? AND resource = ?')
   const put = statements.upsert('resource_cursor', 'epoch_id, resource', 'revision')
@@ -28,8 +14,14 @@ export function createResourceCursorTable(
   }
 
   return {
-    read: (clusterId, epoch) => readOf(epochs.current(clusterId, epoch).id),
-    replace(clusterId, epoch, ownership, cursors) {
+    read: (clusterId: number, epoch: number): ReadonlyMap<string, bigint> =>
+      readOf(epochs.current(clusterId, epoch).id),
+    replace(
+      clusterId: number,
+      epoch: number,
+      ownership: Parameters<OwnershipTable['check']>[1],
+      cursors: ReadonlyMap<string, bigint>,
+    ): void {
       owners.check(clusterId, ownership)
       const { id } = epochs.current(clusterId, epoch)
       const known = readOf(id)

@@ -119,6 +119,15 @@ export function lazy<S extends Shape>(shape: S): Column<() => RowOf<S>> {
   return { expressions, isBig, read: (row, at) => () => read(row, at) }
 }
 
+/** Parses a JSON cell that may have been tampered with. Returns null if it does not match the schema. */
+export function parseStored<T>(schema: { parse(value: unknown): T }, cell: Cell | undefined): T | null {
+  try {
+    return schema.parse(JSON.parse(textOf(cell)))
+  } catch {
+    return null
+  }
+}
+
 /** Checked conversions of cells. A mismatch means a wrong statement or a corrupt row, so they throw. */
 export function numberOf(cell: Cell | undefined): number {
   if (typeof cell === 'number') return cell

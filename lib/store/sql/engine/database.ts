@@ -81,6 +81,7 @@ export interface Database {
   usage(): StoreUsage
   /** The server's clock, which is the same for all its clients. Null for SQLite. */
   serverMs(): number | null
+  /** It is idempotent. */
   close(): void
 }
 

@@ -108,26 +108,22 @@ function checksumOf(content: string | Buffer): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
-/** Applies the pending migrations and returns their names. It is safe to run in two processes at once. */
-export function migrate(db: Database, path: string, migrations: readonly Migration[], nowMs: () => number): string[] {
+/** Applies the pending migrations. It is safe to run in two processes at once. */
+export function migrate(db: Database, path: string, migrations: readonly Migration[], nowMs: () => number): void {
   const isSqlite = db.engine === 'sqlite'
   const time = isSqlite ? '?' : 'to_timestamp(?::float8 / 1000)'
   const applied = appliedMigrations(db)
   checkCompatible(path, applied, migrations)
-  const done: string[] = []
   for (const migration of pendingMigrations(applied, migrations)) {
-    const isNew = db.writeTransaction(() => {
+    db.writeTransaction(() => {
       db.exec(bookkeeping(isSqlite ? 'DATETIME' : 'TIMESTAMPTZ'))
-      if (appliedMigrations(db).some(({ name }) => name === migration.name)) return false
+      if (appliedMigrations(db).some(({ name }) => name === migration.name)) return
       const startedAt = nowMs()
       db.exec(migration.sql)
       db.prepare(
         `INSERT INTO _prisma_migrations (id, checksum, finished_at, migration_name, started_at, applied_steps_count)
          VALUES (?, ?, ${time}, ?, ${time}, 1)`,
       ).run(randomUUID(), migration.checksum, BigInt(nowMs()), migration.name, BigInt(startedAt))
-      return true
     })
-    if (isNew) done.push(migration.name)
   }
-  return done
 }

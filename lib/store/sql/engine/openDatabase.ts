@@ -82,32 +82,28 @@ const probeBytes = 64 * 1024
 
 /** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */
 export async function probeWrite(path: string): Promise<string | null> {
-  if (isPostgres(path)) return probeServerWrite(path)
-  const probe = join(dirname(path), `.probe-${process.pid}-${++probes}`)
   try {
-    await writeFile(probe, Buffer.alloc(probeBytes, 1), { flush: true })
+    await (isPostgres(path) ? probeServer(path) : probeDisk(path))
     return null
   } catch (error) {
     const cause = storeError(path, error)
     return cause instanceof Error ? cause.message : String(cause)
-  } finally {
-    await rm(probe, { force: true }).catch(() => undefined)
   }
 }
 
-function probeServerWrite(url: string): string | null {
+function probeDisk(path: string): Promise<void> {
+  const probe = join(dirname(path), `.probe-${process.pid}-${++probes}`)
+  const written = writeFile(probe, Buffer.alloc(probeBytes, 1), { flush: true })
+  return written.finally(() => rm(probe, { force: true }).catch(() => undefined))
+}
+
+function probeServer(url: string): void {
+  const db = openPostgres(url, { busyTimeoutMs })
   try {
-    const db = openPostgres(url, { busyTimeoutMs })
-    try {
-      // This fails on a standby and without write permission, and it changes nothing.
-      db.exec('DELETE FROM upkeep WHERE false')
-      return null
-    } finally {
-      db.close()
-    }
-  } catch (error) {
-    const cause = storeError(url, error)
-    return cause instanceof Error ? cause.message : String(cause)
+    // This fails on a standby and without write permission, and it changes nothing.
+    db.exec('DELETE FROM upkeep WHERE false')
+  } finally {
+    db.close()
   }
 }
 
@@ -147,25 +143,15 @@ export function storeError(location: string, error: unknown): unknown {
   const path = displayLocation(location)
   if (error instanceof ScopeError || !(error instanceof Error)) return error
   const code = databaseErrorKindOf(error) ?? ('code' in error ? String(error.code) : '')
+  const unwritable = (message: string) => new ScopeError('STORE_UNWRITABLE', message, { cause: error })
   if (code === 'corrupt') {
-    return new ScopeError(
-      'STORE_UNWRITABLE',
-      `The database ${path} is corrupt or is not a SQLite file. Restore a backup, or move the file aside to start with an empty database.`,
-      { cause: error },
-    )
+    const advice = 'Restore a backup, or move the file aside to start with an empty database.'
+    return unwritable(`The database ${path} is corrupt or is not a SQLite file. ${advice}`)
   }
-  if (code === 'full' || code === 'ENOSPC' || code === 'EDQUOT') {
-    return new ScopeError(
-      'STORE_UNWRITABLE',
-      `The disk that contains ${path} is full. Free up space or enlarge the volume.`,
-      { cause: error },
-    )
-  }
-  if (unwritableCodes.includes(code)) {
-    return new ScopeError('STORE_UNWRITABLE', `The database ${path} cannot be opened for writing: ${error.message}.`, {
-      cause: error,
-    })
-  }
+  if (code === 'full' || code === 'ENOSPC' || code === 'EDQUOT')
+    return unwritable(`The disk that contains ${path} is full. Free up space or enlarge the volume.`)
+  if (unwritableCodes.includes(code))
+    return unwritable(`The database ${path} cannot be opened for writing: ${error.message}.`)
   return error
 }
 

@@ -80,7 +80,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       return { databaseBytes: pages * bytes, usedBytes: (pages - free) * bytes }
     },
     serverMs: () => null,
-    close: () => db.close(),
+    close: () => void (db.isOpen && db.close()),
   }
 }
 

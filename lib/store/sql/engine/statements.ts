@@ -4,17 +4,19 @@ import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
 
 export type { Cell, Insert, Row } from './database'
 
-/** A prepared statement that returns rows of type `T`. A plain {@link Statement} is a `Select<Row>`. */
+/** A prepared statement that returns rows of type `T`. */
 export interface Select<T> {
   get(...values: unknown[]): T | undefined
   all(...values: unknown[]): T[]
   iterate(...values: unknown[]): IterableIterator<T>
-  /** Absent for a plain statement. */
-  readonly source?: { readonly statement: Statement; decode(row: Row): T }
+  readonly source: { readonly statement: Statement; decode(row: Row): T }
 }
 
 /** A statement and a value for each of its placeholders. */
 export type Query<T = Row> = readonly [select: Select<T>, ...values: unknown[]]
+/** Writes one row. `run` takes a value for each column. `save` takes the fields that are named after them in camel case. */
+type RowWrite = Pick<Statement, 'run'> & { save(row: object): ReturnType<Statement['run']> }
+
 type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends Query<infer T> ? T[] : never }
 
 /** Prepares each statement once and keeps it for the life of the connection. */
@@ -41,8 +43,10 @@ export interface Statements {
   batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
   /** For statements that return no rows. */
   run(sql: string): Statement
+  /** Inserts a row with these comma-separated columns. `onConflict` follows the VALUES clause. */
+  insert(table: string, columns: string, onConflict?: string): RowWrite
   /** Inserts a row, or updates the one with the same key. Both are comma-separated columns, bound with `key` first. */
-  upsert(table: string, key: string, others: string): Statement
+  upsert(table: string, key: string, others: string): RowWrite
 }
 
 /** Filters produce only a few distinct statements. The limit is a safeguard. */
@@ -79,12 +83,18 @@ export function createStatements(db: Database): Statements {
 
   function* stream<T>(queries: readonly Query<T>[]): Generator<T[]> {
     let at = 0
-    const plain = queries.map(
-      ([select, ...values]) => [select.source?.statement ?? (select as unknown as Statement), ...values] as const,
-    )
-    for (const rows of db.batch(plain)) {
-      const source = queries[at++]?.[0].source
-      yield source === undefined ? (rows as T[]) : rows.map(source.decode)
+    for (const rows of db.batch(queries.map(([select, ...values]) => [select.source.statement, ...values]))) {
+      yield rows.map((queries[at++] as Query<T>)[0].source.decode)
+    }
+  }
+
+  function insert(table: string, columns: string, onConflict = ''): RowWrite {
+    const sql = `INSERT INTO ${table} (${columns}) VALUES (${columns.replace(/\w+/g, '?')}) ${onConflict}`
+    const statement = prepareCached(sql, false)
+    const fields = columns.replace(/_(\w)/g, (_, letter) => letter.toUpperCase()).split(/,\s*/)
+    return {
+      run: (...values) => statement.run(...values),
+      save: (row) => statement.run(...fields.map((field) => Reflect.get(row, field))),
     }
   }
 
@@ -105,11 +115,10 @@ export function createStatements(db: Database): Statements {
       return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]
     },
     run: (sql) => prepareCached(sql, false),
+    insert,
     upsert(table, key, others) {
-      const columns = `${key}, ${others}`
-      const update = `ON CONFLICT (${key}) DO UPDATE SET ${others.replace(/\w+/g, '$& = excluded.$&')}`
-      const placeholders = columns.replace(/\w+/g, '?')
-      return prepareCached(`INSERT INTO ${table} (${columns}) VALUES (${placeholders}) ${update}`, false)
+      const update = others.replace(/\w+/g, '$& = excluded.$&')
+      return insert(table, `${key}, ${others}`, `ON CONFLICT (${key}) DO UPDATE SET ${update}`)
     },
   }
 }

@@ -1,15 +1,13 @@
 /** Long reads yield to the event loop after blocking it for this long. */
 const maxBlockMs = 8
 
-export interface Yielder {
-  /** Yields to the event loop if `maxBlockMs` has passed since the last yield. Otherwise resolves immediately. */
-  next(): Promise<void>
-}
+export type Yielder = ReturnType<typeof createYielder>
 
-export function createYielder(): Yielder {
+export function createYielder() {
   let sinceMs = performance.now()
   return {
-    async next() {
+    /** Yields to the event loop if `maxBlockMs` has passed since the last yield. Otherwise resolves immediately. */
+    async next(): Promise<void> {
       if (performance.now() - sinceMs < maxBlockMs) return
       await new Promise(setImmediate)
       sinceMs = performance.now()

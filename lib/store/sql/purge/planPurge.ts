@@ -3,14 +3,7 @@ import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/l
 import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
 import type { PurgeOptions, Replacement } from '../../interfaces/purge'
 import { hashOf } from '../../value/encoding'
-import {
-  beforeAll,
-  type ChainPosition,
-  createChainRows,
-  positionOf,
-  rowsPerPage,
-  withReadAhead,
-} from '../chain/chainRows'
+import { beforeAll, type ChainPosition, createChainRows, pagesAfter, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
 import { blob, code, int, int64, ofTable, text } from '../engine/columns'
@@ -69,14 +62,11 @@ export async function* planPurge(
 
   function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange> {
     const link = { epochId, seq }
-    for (let after = through === null ? beforeAll : position; ; ) {
-      const page = through === null ? rows.late(link, after) : inOrder(link, after, through)
-      for (const row of page) {
-        after = positionOf(row)
-        yield rows.read(row, clusterId)
-      }
-      if (page.length < rowsPerPage) return
-    }
+    const pages =
+      through === null
+        ? pagesAfter(beforeAll, (after) => rows.late(link, after))
+        : pagesAfter(position, (after) => inOrder(link, after, through))
+    for (const page of pages) for (const row of page) yield rows.read(row, clusterId)
   }
 
   for (let page = links.all(clusterId, 0, head); page.length > 0; page = links.all(clusterId, seq, head)) {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { codeOf, linkCodes } from '../../codes'
-import { unchecked } from '../engine/columns'
+import { parseStored, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
 
 /**
@@ -18,23 +18,14 @@ export type PurgeEntry = z.infer<typeof entryShape>
 
 const pointerShape = z.object({ purgedBy: z.number().int() })
 
-function read<T>(shape: z.ZodType<T>, body: Cell | undefined): T | null {
-  if (typeof body !== 'string') return null
-  try {
-    return shape.safeParse(JSON.parse(body)).data ?? null
-  } catch {
-    return null
-  }
-}
-
-export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => read(entryShape, body)
+export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => parseStored(entryShape, body)
 
 /** Returns the digest that a purge stated for a link, or null if none did. */
 export function createPurgedDigests(statements: Statements, clusterId: number) {
   const select = statements.select(unchecked('body')).from('chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
   let last: { seq: number; entry: PurgeEntry | null } | null = null
   return ({ seq, body }: { readonly seq: number; readonly body: string | null }): string | null => {
-    const by = read(pointerShape, body)?.purgedBy
+    const by = parseStored(pointerShape, body)?.purgedBy
     if (by === undefined || by <= seq) return null
     if (last?.seq !== by) {
       last = { seq: by, entry: readPurgeEntry(select.get(clusterId, by, codeOf(linkCodes, 'purge'))) }

@@ -159,9 +159,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       while (!(await sweepValues(parts, { signal, pause: () => clock.sleep(1) })).isComplete) signal.throwIfAborted()
       return db.engine === 'sqlite' ? rewriteFile(db) : true
     },
-    async close() {
-      if (db.open) db.close()
-    },
+    close: async () => db.close(),
   }
 }
 

@@ -1,23 +1,22 @@
-/** A bitset of IDs. IDs above its bound are ignored. */
-export interface Bitset {
-  set(id: number): void
-  has(id: number): boolean
-}
+export type Bitset = ReturnType<typeof createBitset>
 
 const idsPerBlock = 65_536
 
-/** Allocates blocks on demand, because the IDs of a fleet pass 2^32 within months and most old ones are deleted. */
-export function createBitset(bound: number): Bitset {
+/**
+ * A bitset of IDs. IDs above its bound are ignored.
+ * Allocates blocks on demand, because the IDs of a fleet pass 2^32 within months and most old ones are deleted.
+ */
+export function createBitset(bound: number) {
   const blocks = new Map<number, Uint8Array>()
   return {
-    set(id) {
+    set(id: number): void {
       if (id > bound) return
       const [block, at] = [Math.floor(id / idsPerBlock), id % idsPerBlock]
       const bits = blocks.get(block) ?? new Uint8Array(idsPerBlock / 8)
       blocks.set(block, bits)
       bits[at >> 3] = (bits[at >> 3] ?? 0) | (1 << (at & 7))
     },
-    has(id) {
+    has(id: number): boolean {
       const at = id % idsPerBlock
       return ((blocks.get(Math.floor(id / idsPerBlock))?.[at >> 3] ?? 0) & (1 << (at & 7))) !== 0
     },

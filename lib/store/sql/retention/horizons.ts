@@ -22,9 +22,8 @@ export function readHorizons(statements: Statements, epochId: number): Horizon[]
 }
 
 export function writeHorizon(statements: Statements, epochId: number, horizon: Horizon): void {
-  const { revision, atMs, visitedSeq, revisitSeq } = horizon
   const upsert = statements.upsert('horizon', 'epoch_id, class', 'revision, at_ms, visited_seq, revisit_seq')
-  upsert.run(epochId, codeOf(classCodes, horizon.class), revision, atMs, visitedSeq, revisitSeq)
+  upsert.save({ ...horizon, epochId, class: codeOf(classCodes, horizon.class) })
 }
 
 /** The body of a `horizon` link. Verification rebuilds it from the table. */

@@ -44,14 +44,7 @@ const maxChangesToMerge = 250
 const covering = new Set(['append', 'resync', 'adopted', 'thinned'])
 const coveringCodes = [...covering].map((kind) => codeOf<string>(linkCodes, kind)).join(', ')
 
-export interface LinkRuns {
-  /** The epoch's next run after link `seq`, up to the link that contains revision `limit`. Null if there is none. */
-  next(clusterId: number, epochId: number, seq: number, limit: bigint): LinkRun | null
-  /** The epoch's last link that ends at or before revision `limit`, or 0 if there is none. */
-  lastSeq(clusterId: number, epochId: number, limit: bigint): number
-}
-
-export function createLinkRuns(statements: Statements): LinkRuns {
+export function createLinkRuns(statements: Statements) {
   const page = statements
     .select(columns)
     .from(`chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksPerRun}`)
@@ -64,6 +57,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     .select({ seq: int, epochId: int, throughRevision: int64 })
     .from(`chain_link WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`)
 
+  /** The epoch's next run after link `seq`, up to the link that contains revision `limit`. Null if there is none. */
   function next(clusterId: number, epochId: number, after: number, limit: bigint): LinkRun | null {
     for (let from = after; ; ) {
       const rows = page.all(clusterId, from)
@@ -130,7 +124,8 @@ export function createLinkRuns(statements: Statements): LinkRuns {
 
   return {
     next,
-    lastSeq(clusterId, epochId, limit) {
+    /** The epoch's last link that ends at or before revision `limit`, or 0 if there is none. */
+    lastSeq(clusterId: number, epochId: number, limit: bigint): number {
       let low = 0
       let high = newestSeq(statements, clusterId)
       // A binary search works because links that cover changes are ordered by epoch and revision.

@@ -5,22 +5,7 @@ import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type PrunedRangeRow, prunedRangeColumns } from './prunedRanges'
 
-/**
- * Determines whether a key's state at a revision is still known. The state is unknown within a pruned range.
- * It is also unknown if the revision is at or below the horizon and the key has no retained change up to that revision.
- * Revisions above all horizons need no extra queries.
- */
-export interface PrunedState {
-  /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
-  horizonOf(epochId: number): bigint
-  /**
-   * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether the key has a change at or
-   * below the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
-   */
-  throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void
-  /** Whether the revision is in a pruned range of the key. */
-  isUnknown(keyId: number, epochId: number, revision: bigint): boolean
-}
+export type PrunedState = ReturnType<typeof createPrunedState>
 
 interface EpochHorizon {
   readonly clusterId: number
@@ -32,7 +17,12 @@ interface EpochHorizon {
 export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
   WHERE r.key_id = k.id AND r.epoch_id = ? AND r.before_revision > ? AND r.first_revision <= ?)`
 
-export function createPrunedState(statements: Statements): PrunedState {
+/**
+ * Determines whether a key's state at a revision is still known. The state is unknown within a pruned range.
+ * It is also unknown if the revision is at or below the horizon and the key has no retained change up to that revision.
+ * Revisions above all horizons need no extra queries.
+ */
+export function createPrunedState(statements: Statements) {
   const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
   const nextRange = statements
     .select(prunedRangeColumns)
@@ -58,9 +48,15 @@ export function createPrunedState(statements: Statements): PrunedState {
   }
 
   return {
-    horizonOf: (epochId) => greatest.get(epochId) ?? -1n,
-    isUnknown: (keyId, epochId, revision) => prunedRangeAt(keyId, epochId, revision) !== null,
-    throwIfUnknown(epoch, key, revision, found) {
+    /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
+    horizonOf: (epochId: number) => greatest.get(epochId) ?? -1n,
+    /** Whether the revision is in a pruned range of the key. */
+    isUnknown: (keyId: number, epochId: number, revision: bigint) => prunedRangeAt(keyId, epochId, revision) !== null,
+    /**
+     * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether the key has a change at or
+     * below the revision. Look that change up before reading the horizon, or pruning in between would go unnoticed.
+     */
+    throwIfUnknown(epoch: EpochHorizon, key: Uint8Array, revision: bigint, found: boolean): void {
       const { clusterId, epochId } = epoch
       if (revision > epoch.horizon) return
       const row = keyOf.get(clusterId, key)

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { parseStored } from '../engine/columns'
 import type { Cell } from '../engine/statements'
 
 /**
@@ -8,7 +9,7 @@ import type { Cell } from '../engine/statements'
 const hex = z.string().regex(/^[0-9a-f]{64}$/)
 const digits = z.string().regex(/^-?\d{1,19}$/)
 
-export const retentionEntryShape = z.strictObject({
+const retentionEntryShape = z.strictObject({
   /** The first and last replaced link numbers. The `thinned` link takes the last number. */
   links: z.tuple([z.number().int(), z.number().int()]),
   before: hex,
@@ -28,27 +29,13 @@ export const retentionEntryShape = z.strictObject({
 export type RetentionEntry = z.infer<typeof retentionEntryShape>
 
 /** Returns null if the body is not a valid entry. */
-export function readRetentionEntry(body: Cell | undefined): RetentionEntry | null {
-  if (typeof body !== 'string') return null
-  try {
-    return retentionEntryShape.safeParse(JSON.parse(body)).data ?? null
-  } catch {
-    return null
-  }
-}
+export const readRetentionEntry = (body: Cell | undefined) => parseStored(retentionEntryShape, body)
 
 /** The body of a `thinned` link. `from` is the first link that it replaces, and `by` is its `retention` link. */
-export const prunedLinkShape = z.strictObject({
+const prunedLinkShape = z.strictObject({
   from: z.number().int(),
   by: z.number().int(),
   purgedBy: z.number().int().optional(),
 })
 
-export function readPrunedLink(body: Cell | undefined): z.infer<typeof prunedLinkShape> | null {
-  if (typeof body !== 'string') return null
-  try {
-    return prunedLinkShape.safeParse(JSON.parse(body)).data ?? null
-  } catch {
-    return null
-  }
-}
+export const readPrunedLink = (body: Cell | undefined) => parseStored(prunedLinkShape, body)

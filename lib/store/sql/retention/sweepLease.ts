@@ -1,18 +1,6 @@
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/**
- * A lease that lets one process at a time sweep (delete unused values) while others keep writing. Writers read its
- * state together with their cluster lease, to learn what may have been deleted. See `ValueWriter.applySweepState`.
- */
-export interface SweepLease {
-  /** Returns the sweep's number, or null while another process has the lease. All methods need a transaction. */
-  begin(through: number, nowMs: number): number | null
-  /** Throws if another process has taken the lease, which happens after a long stall. */
-  renew(sweepId: number, nowMs: number): void
-  end(sweepId: number): void
-}
-
 /** Tells a writer which of its cached rows a sweep or a purge may have deleted. */
 export interface SweepState {
   /** The sweep's number. It increases with each sweep. */
@@ -38,12 +26,17 @@ export function countPurge(statements: Statements): void {
     .run(purgesName)
 }
 
-export function createSweepLease(statements: Statements): SweepLease {
+/**
+ * A lease that lets one process at a time sweep (delete unused values) while others keep writing. Writers read its
+ * state together with their cluster lease, to learn what may have been deleted. See `ValueWriter.applySweepState`.
+ */
+export function createSweepLease(statements: Statements) {
   const select = statements.selectExpressions({ turn: counter(sweepIdName), untilMs: counter(untilName) })
   const upsert = statements.upsert('upkeep', 'name', 'value')
   const current = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {
-    begin(through, nowMs) {
+    /** Returns the sweep's number, or null while another process has the lease. All methods need a transaction. */
+    begin(through: number, nowMs: number): number | null {
       const { turn: sweepId, untilMs } = current()
       if (untilMs > nowMs) return null
       upsert.run(sweepIdName, sweepId + 1)
@@ -51,11 +44,12 @@ export function createSweepLease(statements: Statements): SweepLease {
       upsert.run(untilName, nowMs + leaseTtlMs)
       return sweepId + 1
     },
-    renew(sweepId, nowMs) {
+    /** Throws if another process has taken the lease, which happens after a long stall. */
+    renew(sweepId: number, nowMs: number): void {
       if (current().turn !== sweepId) throw new SweepEnded()
       upsert.run(untilName, nowMs + leaseTtlMs)
     },
-    end(sweepId) {
+    end(sweepId: number): void {
       if (current().turn !== sweepId) return
       upsert.run(throughName, 0)
       upsert.run(untilName, 0)

@@ -3,27 +3,19 @@ import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Writes member state intervals and leader changes, in the caller's transaction. */
-export interface MemberWriter {
-  observe(clusterId: number, members: readonly MemberStateInput[], atMs: number, pausedAfterMs: number): void
-  recordLeaderChange(clusterId: number, change: LeaderChangeInput): void
-  newestLeader(clusterId: number): { term: bigint; memberId: string; lastSeenMs: number } | null
-}
-
 const stateColumns = { id: int, state: text, term: int64.orNull, name: text, toMs: int }
 
-export function createMemberWriter(statements: Statements, counters: ChangeCounterWriter): MemberWriter {
+/** Writes member state intervals and leader changes, in the caller's transaction. */
+export function createMemberWriter(statements: Statements, counters: ChangeCounterWriter) {
   const open = statements
     .select(stateColumns)
     .from('member_state WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1')
   const extend = statements.run('UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id = ?')
-  const begin = statements.run(
-    'INSERT INTO member_state (cluster_id, member_id, name, state, term, from_ms, to_ms) VALUES (?, ?, ?, ?, ?, ?, ?)',
-  )
-  const insertChange = statements.run(
-    `INSERT INTO leader_change (cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name,
-       leaderless_ms, planned, elections, revision, transition) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
-     ON CONFLICT DO NOTHING`,
+  const begin = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
+  const insertChange = statements.insert(
+    'leader_change',
+    'cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision, transition',
+    'ON CONFLICT DO NOTHING',
   )
   const newestChange = statements
     .select({ term: int64, memberId: text('to_member_id'), lastSeenMs: int('at_ms') })
@@ -53,7 +45,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   }
 
   return {
-    observe(clusterId, members, atMs, pausedAfterMs) {
+    observe(clusterId: number, members: readonly MemberStateInput[], atMs: number, pausedAfterMs: number): void {
       let changed = false
       const newest = statements.each(members, ({ memberId }) => [open, clusterId, memberId])
       for (const [at, member] of members.entries()) {
@@ -61,25 +53,14 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
       }
       if (changed) counters.bump(clusterId, 'members')
     },
-    recordLeaderChange(clusterId, c) {
-      const { changes } = insertChange.run(
-        clusterId,
-        c.atMs,
-        // A change is stored once per term. An imported change has no term, so its negated time takes that place.
-        c.transition === 'prometheus' ? -c.atMs : c.term,
-        c.fromMemberId,
-        c.fromName,
-        c.toMemberId,
-        c.toName,
-        c.leaderlessMs,
-        c.planned ? 1 : 0,
-        c.elections,
-        c.revision,
-        c.transition ?? null,
-      )
+    recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
+      const { planned, transition = null } = c
+      // A change is stored once per term. An imported change has no term, so its negated time takes that place.
+      const term = transition === 'prometheus' ? -c.atMs : c.term
+      const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
       if (changes > 0) counters.bump(clusterId, 'leader')
     },
-    newestLeader(clusterId) {
+    newestLeader(clusterId: number): { term: bigint; memberId: string; lastSeenMs: number } | null {
       const leaders = [newestChange.get(clusterId), newestSeen.get(clusterId)].filter((row) => row !== undefined)
       return leaders.reduce<(typeof leaders)[number] | null>(
         (best, one) =>

@@ -18,9 +18,7 @@ export function createMetricImporter(parts: {
 }): MetricImporter {
   const { statements, samples, upkeep, counters, write } = parts
   const pages = createSamplePages(statements)
-  const insertState = statements.run(
-    'INSERT INTO member_state (cluster_id, member_id, name, state, term, from_ms, to_ms) VALUES (?, ?, ?, ?, ?, ?, ?)',
-  )
+  const insertState = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
   const extendState = statements.run(
     `UPDATE member_state SET from_ms = CASE WHEN from_ms < ? THEN from_ms ELSE ? END, to_ms = max(to_ms, ?)
      WHERE cluster_id = ? AND member_id = ? AND state = ? AND term IS NULL AND to_ms >= ? AND from_ms <= ?`,

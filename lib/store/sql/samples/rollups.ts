@@ -30,19 +30,12 @@ const rollupRows: Insert = {
   update: aggregateColumns.map((name) => `${name} = excluded.${name}`).join(),
 }
 
-export interface SampleMaintenance {
-  /** Rolls up, deletes and packs what is due, in its own short transactions. */
-  maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. It uses the caller's transaction. */
-  keepRaw(clusterId: number, throughMs: number): void
-  /** Recomputes one cluster's rollups for an imported range, which `maintain` has already passed. */
-  rollUpCluster(clusterId: number, fromMs: number, toMs: number): Promise<void>
-}
+export type SampleMaintenance = ReturnType<typeof createSampleMaintenance>
 
 /** The name of the `upkeep` row that `keepRaw` writes. */
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
-export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T): SampleMaintenance {
+export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T) {
   const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
   // A mark is an `upkeep` row that records progress. This never lowers one, as another collector may be ahead.
   const moveMark = statements.run(
@@ -149,7 +142,8 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
   }
 
   return {
-    async maintain(nowMs) {
+    /** Rolls up, deletes and packs what is due, in its own short transactions. */
+    async maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }> {
       // The coarse level is computed from the fine one, so it cannot be ahead of it.
       const rolledUp = (await rollUp(60, nowMs - settleMs)) + (await rollUp(600, mark('rolled:60') ?? 0))
       let dropped = 0
@@ -157,8 +151,10 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
       for (const level of sampleLevels) await pack(level)
       return { rolledUp, dropped }
     },
-    keepRaw: (clusterId, throughMs) => void moveMark.run(keptRawMark(clusterId), throughMs),
-    async rollUpCluster(clusterId, fromMs, toMs) {
+    /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. It uses the caller's transaction. */
+    keepRaw: (clusterId: number, throughMs: number) => void moveMark.run(keptRawMark(clusterId), throughMs),
+    /** Recomputes one cluster's rollups for an imported range, which `maintain` has already passed. */
+    async rollUpCluster(clusterId: number, fromMs: number, toMs: number): Promise<void> {
       const all = seriesOf(clusterId)
       for (let from = 0; from < all.length; from += seriesPerBatch.packed) {
         const ids = all.slice(from, from + seriesPerBatch.packed)

@@ -2,22 +2,6 @@ import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, real } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 
-/**
- * Stores samples and rollups. New ones are rows. After they have been rolled up, each series is packed into one page
- * per time interval. A sample that arrives late stays a row until its page is repacked.
- */
-export interface SamplePages {
-  /** The samples of each range in ascending order, in one round trip. */
-  samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][]
-  firstMs(seriesId: number, level: number): number | null
-  /** Stores imported raw samples, which must be in ascending order. */
-  put(seriesId: number, samples: readonly RawSample[]): void
-  /** Packs, or repacks, the page intervals that overlap the range. Returns false if there was nothing to pack. */
-  pack(seriesId: number, level: number, fromMs: number, toMs: number): boolean
-  /** Deletes the rows and pages that lie entirely between `afterMs` and `beforeMs`, and returns their number. */
-  drop(seriesIds: readonly number[], level: number, beforeMs: number, afterMs: number): number
-}
-
 /** Includes `fromMs` and excludes `toMs`. */
 export type SampleRange = [seriesId: number, level: number, fromMs: number, toMs: number]
 
@@ -45,7 +29,11 @@ export const unpackedRows = (level: number): string =>
 
 const pageStartOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
-export function createSamplePages(statements: Statements): SamplePages {
+/**
+ * Stores samples and rollups. New ones are rows. After they have been rolled up, each series is packed into one page
+ * per time interval. A sample that arrives late stays a row until its page is repacked.
+ */
+export function createSamplePages(statements: Statements) {
   const raw = statements
     .select(mapped(rawColumns, asBucket))
     .from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
@@ -63,6 +51,7 @@ export function createSamplePages(statements: Statements): SamplePages {
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
+  /** The samples of each range in ascending order, in one round trip. */
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
     // Rows are read before pages, so that rows that are packed in between are still found in their page.
     const [newer, stored] = statements.batchPair(ranges.map(loose), ranges.map(paged))
@@ -88,14 +77,15 @@ export function createSamplePages(statements: Statements): SamplePages {
 
   return {
     samplesOfEach,
-    firstMs(seriesId, level) {
+    firstMs(seriesId: number, level: number): number | null {
       const first = statements.select(int.orNull('min(t_ms)')).from(`${unpackedRows(level)} series_id = ?`)
       const looseMs = first.get(seriesId) ?? null
       const pageMs = firstPage.get(seriesId, level) ?? null
       const packed = pageMs === null ? undefined : rows(seriesId, level, pageMs, pageMs + pageSpanMs(level))[0]?.tMs
       return packed === undefined || (looseMs !== null && looseMs < packed) ? looseMs : packed
     },
-    put(seriesId, samples) {
+    /** Stores imported raw samples, which must be in ascending order. */
+    put(seriesId: number, samples: readonly RawSample[]): void {
       for (let from = 0; from < samples.length; ) {
         const start = pageStartOf(0, samples[from]?.tMs ?? 0)
         const end = samples.findIndex(({ tMs }, at) => at > from && tMs >= start + pageSpanMs(0))
@@ -104,7 +94,8 @@ export function createSamplePages(statements: Statements): SamplePages {
         from = until
       }
     },
-    pack(seriesId, level, fromMs, toMs) {
+    /** Packs, or repacks, the page intervals that overlap the range. Returns false if there was nothing to pack. */
+    pack(seriesId: number, level: number, fromMs: number, toMs: number): boolean {
       let isPacked = false
       for (let start = pageStartOf(level, fromMs); start < toMs; start += pageSpanMs(level)) {
         const [select, ...values] = loose([seriesId, level, start, start + pageSpanMs(level)])
@@ -114,7 +105,8 @@ export function createSamplePages(statements: Statements): SamplePages {
       }
       return isPacked
     },
-    drop(seriesIds, level, beforeMs, afterMs) {
+    /** Deletes the rows and pages that lie entirely between `afterMs` and `beforeMs`, and returns their number. */
+    drop(seriesIds: readonly number[], level: number, beforeMs: number, afterMs: number): number {
       const [among, ids] = [`series_id ${statements.dialect.inIntegers}`, JSON.stringify(seriesIds)]
       const ofRows = statements.run(`DELETE FROM ${unpackedRows(level)} ${among} AND t_ms < ? AND t_ms > ?`)
       const ofPages = statements.run(

@@ -6,13 +6,7 @@ import { int, numberOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { createSamplePages, type RawSample } from './samplePages'
 
-/** Writes scraped samples in the caller's transaction. */
-export interface SampleWriter {
-  write(clusterId: number, atMs: number, samples: readonly SampleInput[], shouldNotify?: boolean): void
-  /** Writes many historical scrapes, which must be in ascending order. */
-  writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void
-  forgetAll(): void
-}
+export type SampleWriter = ReturnType<typeof createSampleWriter>
 
 /** Series are normally bounded by members times metrics, but a hostile /metrics must not exhaust memory. */
 const maxCachedSeries = 50_000
@@ -27,7 +21,8 @@ function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSampl
   return { tMs, value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
 }
 
-export function createSampleWriter(statements: Statements, counters: ChangeCounterWriter): SampleWriter {
+/** Writes scraped samples in the caller's transaction. */
+export function createSampleWriter(statements: Statements, counters: ChangeCounterWriter) {
   const ids = new Map<string, number>()
   const select = statements
     .select(int('id'))
@@ -60,13 +55,14 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
   }
 
   return {
-    write(clusterId, atMs, samples, shouldNotify = true) {
+    write(clusterId: number, atMs: number, samples: readonly SampleInput[], shouldNotify = true): void {
       for (const [id, sample] of bySeriesId(clusterId, samples)) {
         insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
       }
       if (samples.length > 0 && shouldNotify) counters.bump(clusterId, 'metrics')
     },
-    writeAll(clusterId, scrapes) {
+    /** Writes many historical scrapes, which must be in ascending order. */
+    writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void {
       const bySeries = new Map<number, RawSample[]>()
       for (const { atMs, samples } of scrapes) {
         for (const [id, sample] of bySeriesId(clusterId, samples)) {

@@ -5,6 +5,7 @@ import { decodeHistogram } from '../../samples/histogram'
 import type { SeriesPoints, StoreReader } from '../../store'
 import { code, int, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { createYielder } from '../engine/yielder'
 import { type Agg, addRow, addSeries, aggregated, type Bucket, type Kind } from './buckets'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
@@ -18,8 +19,6 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
   counter: ['rate', 'sum'],
   histogram: ['p50', 'p90', 'p99', 'rate', 'avg'],
 }
-/** Reading yields to the event loop after this long. */
-const maxBlockMs = 8
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
 
@@ -96,7 +95,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
 
   /** Yields each series with the rows of its segments. Short series are read in batches. */
   async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
-    let yieldAtMs = performance.now() + maxBlockMs
+    const yielder = createYielder()
     for (let from = 0, count = minSeries; from < series.length; ) {
       const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(row.id) }))
       const found = pages.samplesOfEach(
@@ -110,9 +109,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       for (const { row, segments } of some) {
         yield { row, parts: segments.map(({ level }) => ({ level, rows: found.shift() ?? [] })) }
       }
-      if (performance.now() < yieldAtMs) continue
-      await new Promise(setImmediate)
-      yieldAtMs = performance.now() + maxBlockMs
+      await yielder.next()
     }
   }
 

@@ -3,12 +3,7 @@ import { type SummaryPage, unpackSummaries } from '../../summary/page'
 import { blob, int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Reads change summaries from the page that covers the revision, or from `summary_fresh` if there is none yet. */
-export interface SummaryReader {
-  /** Prefetches the summaries of many changes in one round trip, for later `textOf` calls. */
-  fetch(epochId: number, wanted: readonly WantedSummary[]): void
-  textOf(epochId: number, revision: bigint, id: number | null): string | null
-}
+export type SummaryReader = ReturnType<typeof createSummaryReader>
 
 interface WantedSummary {
   readonly revision: bigint
@@ -29,7 +24,8 @@ const maxCachedPages = 48
 export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
   WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)`)
 
-export function createSummaryReader(statements: Statements): SummaryReader {
+/** Reads change summaries from the page that covers the revision, or from `summary_fresh` if there is none yet. */
+export function createSummaryReader(statements: Statements) {
   const { dialect } = statements
   /** Most recently used first. */
   let cached: CachedPage[] = []
@@ -87,7 +83,8 @@ export function createSummaryReader(statements: Statements): SummaryReader {
   }
 
   return {
-    fetch(epochId, wanted) {
+    /** Prefetches the summaries of many changes in one round trip, for later `textOf` calls. */
+    fetch(epochId: number, wanted: readonly WantedSummary[]): void {
       try {
         fetched = read(epochId, wanted)
       } catch (error) {
@@ -95,7 +92,7 @@ export function createSummaryReader(statements: Statements): SummaryReader {
         if (!(error instanceof ScopeError && error.code === 'INTERNAL')) throw error
       }
     },
-    textOf(epochId, revision, id) {
+    textOf(epochId: number, revision: bigint, id: number | null): string | null {
       if (id === null) return null
       const name = cacheKey(epochId, revision, id)
       return fetched.get(name) ?? read(epochId, [{ revision, id }]).get(name) ?? null

@@ -5,24 +5,7 @@ import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { type FilteredChange, filteredColumns, putFilter } from './summaryFilters'
 
-/**
- * Stores change summaries without duplicates. New summaries are rows in `summary_fresh`. Every few hundred changes,
- * those rows are sealed, which means that one deflated page replaces them. Only retention and a purge modify a page.
- * All methods run in the transaction that writes the changes.
- */
-export interface SummaryWriter {
-  /**
-   * Call first in each transaction, because another process may have written the epoch since. `appended` is the number
-   * of changes that will be added in order before `advance` is called.
-   */
-  begin(epochId: number, cursor: bigint, appended?: number): void
-  /** Returns the summary's ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
-  add(epochId: number, change: ChangeInput, keyId: number, key: string): number | null
-  /** Counts changes that were appended up to `through`, and seals pages once there are enough. */
-  advance(epochId: number, through: bigint, changes: number): void
-  /** Clears the caches after a rollback. */
-  forgetAll(): void
-}
+export type SummaryWriter = ReturnType<typeof createSummaryWriter>
 
 /** Larger pages compress better but are slower to read. A page of this size unpacks in 0.1 ms. */
 export const changesPerSummaryPage = 800
@@ -48,7 +31,12 @@ interface EpochSummaries {
   unsealed: number
 }
 
-export function createSummaryWriter(statements: Statements): SummaryWriter {
+/**
+ * Stores change summaries without duplicates. New summaries are rows in `summary_fresh`. Every few hundred changes,
+ * those rows are sealed, which means that one deflated page replaces them. Only retention and a purge modify a page.
+ * All methods run in the transaction that writes the changes.
+ */
+export function createSummaryWriter(statements: Statements) {
   const epochs = new Map<number, EpochSummaries>()
   const insertFresh = statements.inserter(freshRows)
   const insertPage = statements.run(
@@ -144,12 +132,17 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   }
 
   return {
-    begin(epochId, cursor, appended = 0) {
+    /**
+     * Call first in each transaction, because another process may have written the epoch since. `appended` is the number
+     * of changes that will be added in order before `advance` is called.
+     */
+    begin(epochId: number, cursor: bigint, appended = 0): void {
       if (epochs.get(epochId)?.cursor !== cursor) epochs.set(epochId, load(epochId, cursor))
       const epoch = stateOf(epochId)
       epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
-    add(epochId, { revision, summary, significance }, keyId, key) {
+    /** Returns the summary's ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
+    add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
       const { keys, buffered } = stateOf(epochId)
       const id = idOf(epochId, revision, summary)
       if (keys.size >= maxPagesPerTransaction * maxChangesPerPage) keys.clear()
@@ -157,7 +150,8 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       buffered?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
       return id
     },
-    advance(epochId, through, changes) {
+    /** Counts changes that were appended up to `through`, and seals pages once there are enough. */
+    advance(epochId: number, through: bigint, changes: number): void {
       const epoch = stateOf(epochId)
       epoch.cursor = through
       epoch.unsealed += changes
@@ -173,6 +167,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       epoch.nextId = 1
       epoch.unsealed = 0
     },
+    /** Clears the caches after a rollback. */
     forgetAll: () => epochs.clear(),
   }
 }

@@ -1,30 +1,16 @@
 import { errorMessage, ScopeError } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
 import type { StoreReader, ValueRow } from '../../store'
-import {
-  changeColumns,
-  changeOfRow,
-  type StoredChange,
-  type StringReaders,
-  withSummaries,
-  withValue,
-} from '../changes/changeColumns'
+import type { ReadParts } from '../changes/changeColumns'
+import { changeColumns, changeOfRow, type StoredChange, withSummaries, withValue } from '../changes/changeColumns'
 import { batchCalls } from '../engine/batchCalls'
 import { int, int64 } from '../engine/columns'
-import type { Statements } from '../engine/statements'
-import type { PrunedState } from '../retention/prunedState'
-import type { ValueReader } from './valueReader'
 
 const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 
 /** Reads a key's value at a revision. Rejects with NOT_COVERED if retention has pruned that state. */
-export function createValueAt(parts: {
-  statements: Statements
-  strings: StringReaders
-  values: ValueReader
-  pruned: PrunedState
-}): StoreReader['valueAt'] {
-  const { statements, strings, values, pruned } = parts
+export function createValueAt(parts: ReadParts): StoreReader['valueAt'] {
+  const { statements, values, pruned } = parts
   const { dialect } = statements
   // Looks up the key's ID first. With a join, PostgreSQL would read and sort all changes of the key.
   const select = statements
@@ -44,7 +30,7 @@ export function createValueAt(parts: {
     const [found, epochRows] = statements.batchPair(changes, [...epochs.values()])
     const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, epochRows[at]?.[0]]))
     const rows = found.flat()
-    if (epochs.size === 1) withSummaries(rows, strings)
+    if (epochs.size === 1) withSummaries(rows, parts)
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
     return (at, cluster, epoch, key, revision) => {
       const [row, own] = [found[at]?.[0], boundsOf.get(`${cluster.id} ${epoch}`)]
@@ -55,7 +41,7 @@ export function createValueAt(parts: {
   })
 
   function versionOf(row: StoredChange, epoch: number): ValueRow {
-    const change = changeOfRow(row, epoch, strings)
+    const change = changeOfRow(row, epoch, parts)
     const { valueId } = row
     if (valueId === null) return withValue(change, null)
     try {

@@ -13,12 +13,7 @@ export interface StoredValue {
   readonly depth: number
 }
 
-export interface ValueReader {
-  /** Prefetches these values and their sources in two round trips. Does nothing on SQLite. */
-  fetch(ids: readonly number[]): void
-  /** Decodes a value and checks its hash. Throws INTERNAL if it is corrupt. */
-  read(id: number): StoredValue
-}
+export type ValueReader = ReturnType<typeof createValueReader>
 
 /** The maximum number of prefetched rows. */
 const fetchLimit = 10_000
@@ -28,7 +23,7 @@ const fetchedBytes = 8 * 1024
 const valueColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
 type ValueRecord = RowOf<typeof valueColumns>
 
-export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
+export function createValueReader(statements: Statements, cacheBytes: number) {
   const { dialect } = statements
   const cache = createBoundedCache<number, StoredValue>(cacheBytes)
   const select = statements.select(valueColumns).from('value WHERE id = ?')
@@ -108,8 +103,10 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
 
   return {
     // Fetches the values' own rows first. When reading in revision order, nearly all sources are already cached.
-    fetch: (ids) => void fetchWith(closure, fetchWith(own, ids).flatMap(sourcesOf)),
-    read(id) {
+    /** Prefetches these values and their sources in two round trips. Does nothing on SQLite. */
+    fetch: (ids: readonly number[]) => void fetchWith(closure, fetchWith(own, ids).flatMap(sourcesOf)),
+    /** Decodes a value and checks its hash. Throws INTERNAL if it is corrupt. */
+    read(id: number): StoredValue {
       try {
         return readOnce(id)
       } catch {

@@ -104,13 +104,13 @@ export function createDerivationReader(parts: {
    * The recorded gaps that affect the filter's resources. If a gap covers only some resources, its time is capped at
    * the time of the next stored change.
    */
-  function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): ResourceGap[] {
+  function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): DerivationGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
     return statements
       .select(gapWithTimes)
       .from('gap AS g WHERE epoch_id = ? ORDER BY from_revision')
       .all(epochId)
-      .flatMap(({ keyPrefixes, afterMs, ...gap }): ResourceGap[] => {
+      .flatMap(({ keyPrefixes, afterMs, ...gap }): DerivationGap[] => {
         if (keyPrefixes === null) return [{ ...gap, resources: null }]
         const lost = keyPrefixes.flatMap((prefix) => resourceUnder(clusterId, prefix) ?? [])
         const own = lost.filter((resource) => wanted.has(resource))
@@ -138,7 +138,7 @@ export function createDerivationReader(parts: {
   }
 
   /** Adds a gap for changes that retention pruned before they were derived. The state after the horizon is exact. */
-  function gapsOf(epochId: number, through: bigint, declared: readonly ResourceGap[]): ResourceGap[] {
+  function gapsOf(epochId: number, through: bigint, declared: readonly DerivationGap[]): DerivationGap[] {
     const removed = statements
       .select({
         toRevision: int64('revision'),
@@ -194,7 +194,7 @@ export function createDerivationReader(parts: {
     epochId: number,
     seq: number,
     filter: ObjectFilter,
-    gaps: readonly ResourceGap[],
+    gaps: readonly DerivationGap[],
   ): bigint | null {
     const starts = JSON.stringify(gaps.map(({ fromRevision }) => String(fromRevision)))
     const row = statements
@@ -349,15 +349,10 @@ export function createDerivationReader(parts: {
   }
 }
 
-/** A gap that covers some resources, or all keys if `resources` is null. */
-interface ResourceGap extends DerivationGap {
-  readonly resources: readonly string[] | null
-}
-
 const byStart = (a: DerivationGap, b: DerivationGap) => (a.fromRevision < b.fromRevision ? -1 : 1)
 
 /** Merges overlapping gaps that cover all keys, because the state is only complete after the last one ends. */
-function joinedGaps(gaps: readonly ResourceGap[], next: ResourceGap): ResourceGap[] {
+function joinedGaps(gaps: readonly DerivationGap[], next: DerivationGap): DerivationGap[] {
   const last = gaps.at(-1)
   if (last === undefined || next.fromRevision > last.toRevision) return [...gaps, next]
   const end = next.toRevision > last.toRevision ? next : last

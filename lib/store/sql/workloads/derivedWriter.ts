@@ -30,8 +30,8 @@ export function writeDerivedInTransaction(
     'kind_id, group_id, first_revision, ended_revision',
   )
   for (const one of batch.tracked) {
-    const [kind, group] = [labels.idOf(one.kind), labels.idOf(one.group)]
-    track.run(epochId, codeOf(roleCodes, one.role), one.keyId, kind, group, one.firstRevision, one.endedRevision)
+    const [kindId, groupId] = [labels.idOf(one.kind), labels.idOf(one.group)]
+    track.save({ ...one, epochId, role: codeOf(roleCodes, one.role), kindId, groupId })
   }
   const step = statements.upsert(
     'workload_step',
@@ -39,25 +39,17 @@ export function writeDerivedInTransaction(
     'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id, health, health_since, health_reason_id',
   )
   for (const one of batch.steps) {
-    step.run(
-      one.keyId,
+    step.save({
+      ...one,
       epochId,
-      one.revision,
-      one.atMs,
-      codeOf(stepStatusCodes, one.status),
-      one.atMs - one.sinceMs,
-      one.generation,
-      one.observedGeneration,
-      one.desired,
-      one.current,
-      one.updated,
-      one.ready,
-      one.available,
-      labels.idOf(one.reason),
-      codeOf(healthCodes, one.health),
-      one.atMs - one.healthSinceMs,
-      labels.idOf(one.healthReason),
-    )
+      status: codeOf(stepStatusCodes, one.status),
+      since: one.atMs - one.sinceMs,
+      observed: one.observedGeneration,
+      reasonId: labels.idOf(one.reason),
+      health: codeOf(healthCodes, one.health),
+      healthSince: one.atMs - one.healthSinceMs,
+      healthReasonId: labels.idOf(one.healthReason),
+    })
   }
   const insight = statements.upsert('workload_insight', stepKey, 'insights')
   const before = statements
@@ -73,7 +65,7 @@ export function writeDerivedInTransaction(
   const podStep = statements.upsert('pod_step', stepKey, 'at_ms, phase, status, restarts, reason_id')
   for (const one of batch.podSteps) {
     const [phase, status] = [codeOf(podPhaseCodes, one.phase), codeOf(stepStatusCodes, one.status)]
-    podStep.run(one.keyId, epochId, one.revision, one.atMs, phase, status, one.restarts, labels.idOf(one.reason))
+    podStep.save({ ...one, epochId, phase, status, reasonId: labels.idOf(one.reason) })
   }
   const rollout = statements.upsert(
     'rollout',
@@ -81,32 +73,22 @@ export function writeDerivedInTransaction(
     'generation, started_ms, cause, outcome, ended_revision, ended_ms, converged_ms, replaced, template, failures, replaced_at',
   )
   for (const one of batch.rollouts) {
-    rollout.run(
-      one.keyId,
+    rollout.save({
+      ...one,
       epochId,
-      one.fromRevision,
-      one.generation,
-      one.startedMs,
-      codeOf(causeCodes, one.cause),
-      codeOf(outcomeCodes, one.outcome),
-      one.endedRevision,
-      one.endedMs,
-      one.convergedMs,
-      one.replacedAt.length,
-      one.template,
-      textOfFailures(one.failures),
-      textOfReplaced(one.replacedAt),
-    )
+      cause: codeOf(causeCodes, one.cause),
+      outcome: codeOf(outcomeCodes, one.outcome),
+      replaced: one.replacedAt.length,
+      failures: textOfFailures(one.failures),
+      replacedAt: textOfReplaced(one.replacedAt),
+    })
   }
   const owned = statements.upsert(
     'owned_object',
     'owner_id, epoch_id, key_id, from_revision',
     'from_ms, to_revision, to_ms, node_id',
   )
-  for (const one of batch.owned) {
-    const { ownerId, keyId, fromRevision, fromMs, toRevision, toMs } = one
-    owned.run(ownerId, epochId, keyId, fromRevision, fromMs, toRevision, toMs, labels.idOf(one.node))
-  }
+  for (const one of batch.owned) owned.save({ ...one, epochId, nodeId: labels.idOf(one.node) })
   statements
     .upsert('derivation', 'epoch_id', 'through, late_seq, rules')
     .run(epochId, batch.through, batch.chainSeq, batch.rules)

@@ -10,13 +10,12 @@ import type {
   WorkloadReader,
 } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
+import type { ReadParts } from '../changes/changeColumns'
 import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
-import type { LabelReader } from '../clusters/labels'
 import { batchCalls } from '../engine/batchCalls'
 import { code, int, int64, mapped, type RowOf } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
-import type { ValueReader } from '../values/valueReader'
+import type { Query } from '../engine/statements'
 import {
   healthColumns,
   insightsAt,
@@ -32,12 +31,7 @@ const batchSize = 2_000
 /** A lane is one object's status over time. Each can have thousands of transitions, so these batches are smaller. */
 const lanesPerBatch = 100
 
-export function createWorkloadReader(parts: {
-  statements: Statements
-  labels: LabelReader
-  values: ValueReader
-}): WorkloadReader {
-  const { statements, labels, values } = parts
+export function createWorkloadReader({ statements, labels, values }: ReadParts): WorkloadReader {
   const { dialect } = statements
   const keyName = keyNameColumns(labels)
   const keyById = statements.select(keyName).from('key AS k WHERE k.id = ?')

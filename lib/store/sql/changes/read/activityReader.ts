@@ -9,10 +9,8 @@ import {
   significanceCodes,
 } from '../../../codes'
 import type { ActivityBy, ClusterRef, StoreReader } from '../../../store'
-import type { EpochReader } from '../../clusters/epochReader'
-import type { LabelReader } from '../../clusters/labels'
 import { blob, int, optional } from '../../engine/columns'
-import type { Statements } from '../../engine/statements'
+import type { ReadParts } from '../changeColumns'
 import { activityWidths, NO_LABEL } from '../write/activityWriter'
 
 /**
@@ -30,12 +28,7 @@ const maxFineRangeMs = 6 * 60 * 60 * 1000
 
 type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
 
-export function createActivityReader(parts: {
-  statements: Statements
-  epochs: EpochReader
-  labels: LabelReader
-}): ActivityReader {
-  const { statements, epochs, labels } = parts
+export function createActivityReader({ statements, epochs, labels }: ReadParts): ActivityReader {
   const { dialect } = statements
 
   async function* rolledUp(

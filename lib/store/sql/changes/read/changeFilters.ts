@@ -117,22 +117,18 @@ export function filterSql(
   return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly }
 }
 
-interface Terms {
-  add(sql: string, ...values: unknown[]): void
-  in(column: string, values: readonly number[]): void
-  done(): Condition
-}
+type Terms = ReturnType<typeof conditions>
 
-function conditions(dialect: Dialect): Terms {
+function conditions(dialect: Dialect) {
   const terms: string[] = []
   const bound: unknown[] = []
   return {
-    add(sql, ...values) {
+    add(sql: string, ...values: unknown[]): void {
       terms.push(`AND ${sql}`)
       bound.push(...values)
     },
-    in: (column, values) => void terms.push(`AND ${column} ${dialect.inLiterals(values)}`),
-    done: () => ({ sql: terms.join(' '), values: bound }),
+    in: (column: string, values: readonly number[]) => void terms.push(`AND ${column} ${dialect.inLiterals(values)}`),
+    done: (): Condition => ({ sql: terms.join(' '), values: bound }),
   }
 }
 

@@ -1,9 +1,10 @@
-import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef } from '../../../store'
-import type { EpochBounds, EpochReader } from '../../clusters/epochReader'
+import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../../store'
+import type { EpochBounds } from '../../clusters/epochReader'
 import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
-import { changeColumns, changeOfRow, type StoredChange, type StringReaders, withSummaries } from '../changeColumns'
+import type { ReadParts } from '../changeColumns'
+import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRange, keyBatches, NO_END } from '../keyRange'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { searchChanges } from './textSearch'
@@ -14,13 +15,7 @@ type Order = 'asc' | 'desc'
  * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
  * histories of a few keys, or scans the range in short batches that do not block the event loop.
  */
-export interface ChangesReader {
-  changes(
-    cluster: ClusterRef,
-    filter: ChangeFilter,
-    page: { order: Order; limit: number; after: ChangePosition | null },
-  ): Promise<ChangeRow[]>
-}
+export type ChangesReader = Pick<StoreReader, 'changes'>
 
 /** If a filter matches at most this many keys, their histories are merged. With more, scanning revisions is faster. */
 const maxMergedKeys = 200
@@ -38,12 +33,8 @@ interface Span {
   readonly after: ChangePosition | null
 }
 
-export function createChangesReader(parts: {
-  statements: Statements
-  epochs: EpochReader
-  strings: StringReaders
-}): ChangesReader {
-  const { statements, epochs, strings } = parts
+export function createChangesReader(parts: ReadParts): ChangesReader {
+  const { statements, epochs } = parts
 
   function spansOf(cluster: ClusterRef, filter: ChangeFilter, order: Order, after: ChangePosition | null): Span[] {
     const spans: Span[] = []
@@ -115,14 +106,14 @@ export function createChangesReader(parts: {
 
   return {
     async changes(cluster, filter, { order, limit, after }) {
-      const sql = filterSql(statements, cluster.id, filter, strings.labels)
+      const sql = filterSql(statements, cluster.id, filter, parts.labels)
       const found: ChangeRow[] = []
       if (sql.impossible || limit <= 0) return found
       const keyIds = await fewKeys(cluster, filter, sql)
       const yielder = createYielder()
       for (const span of spansOf(cluster, filter, order, after)) {
         for await (const rows of rowsOf(span, sql, keyIds, order, limit - found.length)) {
-          for (const change of withSummaries(rows, strings).map((row) => changeOfRow(row, span.epoch.epoch, strings))) {
+          for (const change of withSummaries(rows, parts).map((row) => changeOfRow(row, span.epoch.epoch, parts))) {
             if (sql.text === null || hasText(change, sql.text)) found.push(change)
             if (found.length >= limit) return found
           }

@@ -1,18 +1,9 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeRow, ClusterRef, DifferenceRow, RevisionAt, StoreReader } from '../../../store'
-import type { EpochReader } from '../../clusters/epochReader'
 import { blob, int, int64, type RowOf } from '../../engine/columns'
-import type { Statements } from '../../engine/statements'
-import { type PrunedState, unknownSql } from '../../retention/prunedState'
-import type { ValueReader } from '../../values/valueReader'
-import {
-  changeColumns,
-  changeOfKeyAt,
-  changeOfRow,
-  revisionOfKeyAt,
-  type StringReaders,
-  withSummaries,
-} from '../changeColumns'
+import { unknownSql } from '../../retention/prunedState'
+import type { ReadParts } from '../changeColumns'
+import { changeColumns, changeOfKeyAt, changeOfRow, revisionOfKeyAt, withSummaries } from '../changeColumns'
 import { type KeyRange, keyBatches, keysWithin } from '../keyRange'
 
 /**
@@ -49,14 +40,10 @@ interface KeyState {
 
 const absent: KeyState = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
-export function createCompareReader(parts: {
-  statements: Statements
-  epochs: EpochReader
-  strings: StringReaders
-  values: ValueReader
-  pruned: PrunedState
-}): Pick<StoreReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
-  const { statements, epochs, strings, values, pruned } = parts
+export function createCompareReader(
+  parts: ReadParts,
+): Pick<StoreReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
+  const { statements, epochs, values, pruned } = parts
   const { dialect } = statements
   const newest = statements
     .select({
@@ -94,8 +81,8 @@ export function createCompareReader(parts: {
   function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
     const found = new Map<number, KeyState>()
     const rows = newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds)
-    for (const row of withSummaries(rows, strings)) {
-      const change = changeOfRow(row, side.epoch, strings)
+    for (const row of withSummaries(rows, parts)) {
+      const change = changeOfRow(row, side.epoch, parts)
       const { keyId, valueId, hash, between } = row
       valueIds.set(change, valueId)
       found.set(keyId, { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne: between === 1 })

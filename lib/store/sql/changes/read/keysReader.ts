@@ -1,11 +1,10 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../../codes'
 import type { ClusterRef, FoundKey, KeyAtRow, StoreReader } from '../../../store'
-import type { EpochBounds, EpochReader } from '../../clusters/epochReader'
-import type { LabelReader } from '../../clusters/labels'
+import type { EpochBounds } from '../../clusters/epochReader'
 import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '../../engine/columns'
-import type { Statements } from '../../engine/statements'
-import { type PrunedState, unknownSql } from '../../retention/prunedState'
+import { unknownSql } from '../../retention/prunedState'
+import type { ReadParts } from '../changeColumns'
 import { changeOfKeyAt, leaseColumn } from '../changeColumns'
 import { byKey, justAfter, type KeyRange, keyBatches, keysWithin, NO_END, prefixEnd } from '../keyRange'
 import { describeKey, keyColumns } from '../keys'
@@ -22,13 +21,7 @@ interface Branch {
   valueBytes: number
 }
 
-export function createKeysReader(parts: {
-  statements: Statements
-  epochs: EpochReader
-  labels: LabelReader
-  pruned: PrunedState
-}): KeysReader {
-  const { statements, epochs, labels, pruned } = parts
+export function createKeysReader({ statements, epochs, labels, pruned }: ReadParts): KeysReader {
   const { dialect } = statements
 
   /** A key's value size at a revision, or null if it does not exist then. Binds: epoch, revision. */

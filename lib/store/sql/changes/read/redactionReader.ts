@@ -1,10 +1,8 @@
 import { OP_DELETE } from '../../../codes'
 import type { KeySelection, RedactionReader, StoredValues } from '../../../interfaces/redaction'
-import { createEpochReader } from '../../clusters/epochReader'
-import { createLabelReader } from '../../clusters/labels'
 import { blob, flag, int, text } from '../../engine/columns'
-import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
+import type { ReadParts } from '../changeColumns'
 import { keyPages, prefixEnd } from '../keyRange'
 
 const keysPerBatch = 2_000
@@ -14,10 +12,8 @@ const maxVersions = 500_000
 const maxVersionsPerKey = 5_000
 const maxExamples = 100
 
-export function createRedactionReader(statements: Statements): RedactionReader {
+export function createRedactionReader({ statements, labels, epochs }: ReadParts): RedactionReader {
   const { dialect } = statements
-  const labels = createLabelReader(statements)
-  const epochs = createEpochReader(statements)
   const resources = statements
     .select(
       text('text'),

@@ -16,11 +16,7 @@ export interface CountedChange {
   readonly valueBytes: number
 }
 
-/** Counts the changes of one transaction in memory and adds them to the roll-up in the same transaction. */
-export interface ActivityTally {
-  count(change: CountedChange): void
-  write(clusterId: number): void
-}
+export type ActivityTally = ReturnType<typeof createActivityTally>
 
 interface Sum {
   changes: number
@@ -35,7 +31,8 @@ const activityRows: Insert = {
     meaningless = activity.meaningless + excluded.meaningless`,
 }
 
-export function createActivityTally(statements: Statements): ActivityTally {
+/** Counts the changes of one transaction in memory and adds them to the roll-up in the same transaction. */
+export function createActivityTally(statements: Statements) {
   const upsert = statements.inserter(activityRows)
   // width -> bucket -> label * dimensions + dimension -> sum
   const widths = activityWidths.map((seconds) => ({ seconds, buckets: new Map<number, Map<number, Sum>>() }))
@@ -53,7 +50,7 @@ export function createActivityTally(statements: Statements): ActivityTally {
   }
 
   return {
-    count(change) {
+    count(change: CountedChange): void {
       for (const { seconds, buckets } of widths) {
         const number = Math.floor(change.atMs / (seconds * 1000))
         let bucket = buckets.get(number)
@@ -68,7 +65,7 @@ export function createActivityTally(statements: Statements): ActivityTally {
         add(bucket, change.significance * dimensions + 4, change)
       }
     },
-    write(clusterId) {
+    write(clusterId: number): void {
       for (const { seconds, buckets } of widths) {
         for (const [number, bucket] of buckets) {
           for (const [slot, sum] of bucket) {

@@ -9,16 +9,7 @@ import type { ValueWriter } from '../../values/valueWriter'
 import type { Keyed, KeyWriter } from '../keys'
 import type { ActivityTally } from './activityWriter'
 
-/** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
-export interface ChangeRowWriter {
-  /** Prefetches the keys, labels and values for `insert`. One query per change would cost more than the insert. */
-  prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
-  /** Returns the fields that the hash chain covers. */
-  insert(
-    place: { clusterId: number; epochId: number; atMs: number; ordinal: number },
-    prepared: Keyed<ChangeInput>,
-  ): ChainedChange
-}
+export type ChangeRowWriter = ReturnType<typeof createChangeRowWriter>
 
 /** Heartbeats and status updates contain timestamps, so their values never repeat and need no deduplication index. */
 const mayRepeat = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
@@ -34,10 +25,11 @@ const changeRows: Insert = {
   ],
 }
 
+/** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
 export function createChangeRowWriter(
   statements: Statements,
   parts: { keys: KeyWriter; labels: LabelWriter; summaries: SummaryWriter; values: ValueWriter; tally: ActivityTally },
-): ChangeRowWriter {
+) {
   const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
@@ -82,12 +74,17 @@ export function createChangeRowWriter(
   }
 
   return {
-    *prepare(clusterId, epochId, changes) {
+    /** Prefetches the keys, labels and values for `insert`. One query per change would cost more than the insert. */
+    *prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>> {
       for (let from = 0; from < changes.length; from += prefetchBatchSize) {
         yield* prepare(clusterId, epochId, changes.slice(from, from + prefetchBatchSize))
       }
     },
-    insert({ clusterId, epochId, atMs, ordinal }, { item: change, key }) {
+    /** Returns the fields that the hash chain covers. */
+    insert(
+      { clusterId, epochId, atMs, ordinal }: { clusterId: number; epochId: number; atMs: number; ordinal: number },
+      { item: change, key }: Keyed<ChangeInput>,
+    ): ChainedChange {
       const isNew = key.id === null
       const keyId = keys.idOf(clusterId, key, change)
       const op = codeOf(opCodes, change.op)
