@@ -10,6 +10,7 @@ import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import { releases } from '@/lib/query/delivery/releases'
 import { commitUrl } from '@/lib/query/delivery/syncs'
+import { explain } from '@/lib/query/explain/explain'
 import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
 import { createDeriver } from '@/lib/workloads/deriver'
@@ -348,7 +349,7 @@ describe('health from a script', () => {
       undecided: { verdict: 'none', phase: 'Ready' },
       broken: { verdict: 'Healthy', phase: 'Ready', readyReplicas: 1 },
     })
-    const { list, alerting } = await recorded(changes, [rule], scripts)
+    const { list, alerting, scope } = await recorded(changes, [rule], scripts)
     expect(byName(await list())).toEqual({
       ruled: ['Healthy', null, null],
       ignored: ['Healthy', null, null],
@@ -363,6 +364,10 @@ describe('health from a script', () => {
       ],
     })
     expect(JSON.stringify(await alerting())).toContain('Shard 2')
+    const { key } = (await list()).find(({ name }) => name === 'degraded')
+    expect((await explain(scope, { cluster: 'prod', key, at: '7' })).symptom?.summary).toBe(
+      'Widget degraded is degraded: Shard 2',
+    )
   })
 
   it('does not apply to an object that is being deleted', async () => {

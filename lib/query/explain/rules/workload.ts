@@ -140,9 +140,14 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   }
   if (step === undefined || !needsAttention(step.health)) return null
   const isStalled = step.health === 'Degraded'
-  const detail = objectsIn(workload.object, 'status.conditions').find(
-    ({ reason }) => reason === step.healthReason,
-  )?.message
+  // A health script's message is stored as an insight, and `steps` contains no insights.
+  const { scope, cluster, now } = history
+  const stored = workload.resource.includes('.')
+    ? await scope.reader.trackedStep(cluster, now.epoch, step.keyId, at)
+    : null
+  const detail =
+    stored?.insights.find(({ kind }) => kind === 'HealthCheck')?.detail ??
+    objectsIn(workload.object, 'status.conditions').find(({ reason }) => reason === step.healthReason)?.message
   const summary = `is ${step.health.toLowerCase()}: ${typeof detail === 'string' && detail !== '' ? detail : step.healthReason}`
   const cause = () =>
     firstRooted(
