@@ -21,19 +21,20 @@ export function templateText(value: TemplateValue | undefined): string {
 /** Formats a number as Go's `%g` does. A precision of null selects the shortest exact digits. */
 export function generalNumber(value: number, precision: number | null): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf'
-  const rounded = precision === null ? value : Number(tieToEven(value, (one) => one.toPrecision(precision)))
-  const exponent = Number(rounded.toExponential().split('e')[1])
-  return exponent < -4 || exponent >= (precision ?? 6) ? twoDigitExponent(rounded.toExponential()) : String(rounded)
+  const shown = precision === null ? value : Number(rounded(value, 'toPrecision', precision))
+  const exponent = Number(shown.toExponential().split('e')[1])
+  return exponent < -4 || exponent >= (precision ?? 6) ? twoDigitExponent(shown.toExponential()) : String(shown)
 }
 
 const twoDigitExponent = (text: string) => text.replace(/e([+-])(\d)$/, 'e$10$2')
 
+const significantDigits = (text: string) => text.replace(/e.*|[-.]/g, '').replace(/^0+|0+$/g, '')
+
 /** Go rounds an exact tie, such as 2.5, to the even digit. JavaScript rounds it away from zero. */
-function tieToEven(value: number, format: (value: number) => string): string {
-  const away = format(value)
-  const towardZero = format(value * (1 - Number.EPSILON))
-  const isTie = away !== towardZero && /50{60}/.test(value.toExponential(99))
-  return isTie && /[13579](e|$)/.test(away) ? towardZero : away
+function rounded(value: number, method: 'toFixed' | 'toPrecision' | 'toExponential', digits: number): string {
+  const [text, longer] = [value[method](digits), value[method](digits + 1)]
+  const isTie = /^[^e]*5(e|$)/.test(longer) && significantDigits(longer) === significantDigits(value.toExponential(99))
+  return isTie && /^[^e]*[13579](e|$)/.test(text) ? (value * (1 - Number.EPSILON))[method](digits) : text
 }
 
 const fourDigits = (value: number) => generalNumber(value, 4)
@@ -74,8 +75,8 @@ function printf([format, ...args]: readonly TemplateValue[]): string {
     if (letter === undefined) return '%'
     const value = args.shift()
     if (typeof value !== 'number' || !Number.isFinite(value)) return templateText(value)
-    if (letter === 'f') return tieToEven(value, (one) => one.toFixed(Number(digits ?? 6)))
-    if (letter === 'e') return twoDigitExponent(tieToEven(value, (one) => one.toExponential(Number(digits ?? 6))))
+    if (letter === 'f') return rounded(value, 'toFixed', Number(digits ?? 6))
+    if (letter === 'e') return twoDigitExponent(rounded(value, 'toExponential', Number(digits ?? 6)))
     return generalNumber(value, digits === undefined ? null : Math.max(1, Number(digits)))
   })
 }

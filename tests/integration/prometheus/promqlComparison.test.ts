@@ -70,10 +70,13 @@ async function inEtcdscope(history: FakeHistory, expr: string, nowMs: number): P
   }
 }
 
-async function inPrometheus(url: string, query: string, nowMs: number): Promise<Result> {
+async function inPrometheus(url: string, query: string, nowMs: number): Promise<Result | 'collision'> {
   const response = await fetch(`${url}/api/v1/query?${new URLSearchParams({ query, time: String(nowMs / 1000) })}`)
-  const { data } = (await response.json()) as { data?: { result: { metric: Labels; value: [number, string] }[] } }
-  if (data === undefined) return 'error'
+  const { data, error } = (await response.json()) as {
+    error?: string
+    data?: { result: { metric: Labels; value: [number, string] }[] }
+  }
+  if (data === undefined) return error?.includes('same labelset') ? 'collision' : 'error'
   return Object.fromEntries(
     data.result.map(({ metric, value }) => [keyOf(metric), Number(value[1].replace('Inf', 'Infinity'))]),
   )
@@ -116,8 +119,11 @@ it('gives the results of Prometheus for random expressions', { timeout: byRun(60
         inEtcdscope(history, expr, nowMs),
         inPrometheus(prometheus.url, expr, nowMs),
       ])
-      if (!agree(ours, theirs)) differences.push({ expr, nowMs, ours, theirs })
-      if (theirs !== 'error' && Object.keys(theirs).length > 0) withSeries++
+      // The guide lists this difference. etcdscope's series have no metric name, so it cannot make them collide.
+      const isNameCollision = theirs === 'collision' && / or .*:\w*\]/.test(expr)
+      if (!isNameCollision && !agree(ours, theirs === 'collision' ? 'error' : theirs))
+        differences.push({ expr, nowMs, ours, theirs })
+      if (typeof theirs === 'object' && Object.keys(theirs).length > 0) withSeries++
     }
   } finally {
     await prometheus.stop()

@@ -69,7 +69,7 @@ export function randomScrapes(seed: number): Exposure[] {
         ...peers.flatMap((id) => histogram('etcd_network_peer_round_trip_time_seconds', `To="${id}"`)),
       ].join('\n')
       if (random() > 0.05)
-        scrapes.push({ member, text, atMs: historyStartMs + offsetMs + 1_100 * index + 1 + below(998) })
+        scrapes.push({ member, text, atMs: historyStartMs + offsetMs + 1_000 * index + 1 + below(998) })
     }
     return scrapes
   })
