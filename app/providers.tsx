@@ -3,12 +3,12 @@
 import { MutationCache, QueryCache, QueryClient, QueryClientProvider } from '@tanstack/react-query'
 import { setNonce } from 'get-nonce'
 import { Tooltip } from 'radix-ui'
-import { type ReactNode, Suspense, useState } from 'react'
+import { type ReactNode, Suspense, useEffect, useState } from 'react'
 import { withoutBasePath } from '@/lib/core/basePath'
 import { ApiProblem, isRetryable } from './_client/apiProblem'
+import { guardBidi } from './_client/guardBidi'
 import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
-import { useBidiGuard } from './_client/useBidiGuard'
 import { signInHref } from './sign-in/signInParams'
 
 // Radix menus read the CSP nonce from here for the style elements that they add.
@@ -46,7 +46,7 @@ function signInAgain(error: unknown): void {
 
 export function Providers({ streamPosition, children }: { streamPosition: string; children: ReactNode }) {
   const [client] = useState(makeClient)
-  useBidiGuard()
+  useEffect(guardBidi, [])
   return (
     <QueryClientProvider client={client}>
       <Suspense>

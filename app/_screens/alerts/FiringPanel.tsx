@@ -10,7 +10,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
-import { formatCount, formatRoundedDuration, plural } from '@/lib/format/units'
+import { formatCount, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
 import { deliveryText } from './deliveryText'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
@@ -71,13 +71,19 @@ function FiringGroup({ group }: { group: AlertGroup }) {
             {only === undefined && <span className="alert-count">{formatCount(alerts.length)}</span>}
           </b>
           <span className="visually-hidden">{group.severity}</span>
-          <time dateTime={group.since}>{formatRoundedDuration(nowMs - Date.parse(group.since))}</time>
+          <time dateTime={group.since}>{alertDurationText({ startsAt: group.since, endsAt: null }, nowMs)}</time>
         </div>
-        {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{alertSummaryText(only)}</p>}
+        {only === undefined ? <GroupRows alerts={alerts} /> : <p className="alert-summary">{findingOf(only)}</p>}
         <AlertActions alerts={alerts} />
       </div>
     </li>
   )
+}
+
+/** A generated summary starts with the rule's name, which the entry already shows. */
+function findingOf(alert: Alert): string {
+  const prefix = `${alert.cluster}: ${alert.rule}: `
+  return alert.summary.startsWith(prefix) ? alert.summary.slice(prefix.length) : alertSummaryText(alert)
 }
 
 function AlertLink({ alert, children }: { alert: Alert; children: React.ReactNode }) {
@@ -94,7 +100,7 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
     <ul className="alert-places">
       {shown.map((alert) => (
         <li key={alert.id}>
-          <AlertLink alert={alert}>{alertSummaryText(alert)}</AlertLink>
+          <AlertLink alert={alert}>{findingOf(alert)}</AlertLink>
           {statusesDiffer && <span className="alert-delivery">{deliveryText(alert, nowMs)}</span>}
           <time dateTime={alert.startsAt}>{alertDurationText(alert, nowMs)}</time>
         </li>
