@@ -63,7 +63,12 @@ export async function findTargets(
     )
     if (series !== null) for (const [atMs, value] of samples) detector.note(series, atMs, value)
   }
-  const several = detector.found()
+  // The detector compares groups of peers, so it misses a cluster with a single member.
+  const linked = new Set(links.flatMap(({ labels }) => [labels.Local, labels.Remote]))
+  const alone = members === null && linked.size > 0 && reported.find(({ labels }) => !linked.has(labels.server_id))
+  const several =
+    detector.found() ??
+    (alone ? { by: `${alone.labels.instance} is not a peer of the others`, match: 'job=kube-etcd' } : null)
   if (several !== null || reported.length > maxTargets) {
     const found = several === null ? `${reported.length} matching targets` : `several matching clusters: ${several.by}`
     const advice = `Select one cluster with the match setting${several === null ? '' : `, such as ${several.match}`}`
