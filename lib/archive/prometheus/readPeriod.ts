@@ -16,6 +16,7 @@ import { type ClusterIdentity, findTargets, intervalsOf, peersMetric, type Targe
 
 /** A response with this many scrapes has about 3 MB. A larger one would block the thread that polls the members. */
 const maxScrapes = 240
+const scrapesPerSlice = 30
 const baselineScrapes = 4
 /** After a gap in the samples, the previous leader is searched in this many scrape intervals. */
 const leaderSearchScrapes = 2_880
@@ -87,7 +88,7 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
         .samplesOf(scrape)
         .filter(({ metric, spanMs }) => (metric === 'up' ? isNewState : lacksMetrics(target.id, atMs - spanMs, atMs)))
       if (isInside(scrape) && kept.length > 0) own.push({ atMs, samples: kept })
-      await new Promise(setImmediate)
+      await pause()
     }
     samples.push(own)
     states.push(...lane.intervals.filter((interval) => interval.toMs > fromMs))
@@ -108,12 +109,16 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
   }
 }
 
+let converted = 0
+/** Lets other work run after every few scrapes. A pause after each one would starve the backfill in a busy process. */
+const pause = () => (++converted % scrapesPerSlice === 0 ? new Promise(setImmediate) : undefined)
+
 /** Lets other work run between the items. */
 async function inSlices<T>(items: Iterable<T>): Promise<T[]> {
   const all: T[] = []
   for (const item of items) {
     all.push(item)
-    await new Promise(setImmediate)
+    await pause()
   }
   return all
 }
