@@ -21,7 +21,7 @@ import { startTracing } from './startTracing'
 runChild(async (child) => {
   openLog('alerts', logFormat(process.env))
   const { owner, storePort }: AlertThreadData = workerData
-  // The store thread has failed. Exiting ends only this thread, which is then restarted with a new port.
+  // The port closes when the database thread fails. `exit` ends only this thread, which restarts with a new port.
   storePort.once('close', () => process.exit(1))
   const received = await receiveSettings(child)
   if (received === null) return

@@ -12,9 +12,9 @@ export interface ChildContext {
 }
 
 /**
- * Runs the main of a child process or thread. A process ends with its parent: SIGTERM or a closed IPC channel (the parent died, even
- * by SIGKILL) aborts the signal. SIGINT and SIGHUP can reach the whole process group. The parent handles them, and
- * stops or reconfigures its children. A thread gets no signals, so it stops on the message `stop`.
+ * Runs the main function of a child process or thread. In a process, `signal` aborts on SIGTERM or when the IPC channel
+ * closes, which happens even if the parent is killed. SIGINT and SIGHUP can reach the whole process group, and are left
+ * to the parent. A thread gets no signals, so it stops on the message `stop`.
  */
 export function runChild(main: (context: ChildContext) => Promise<void>): void {
   const abort = new AbortController()

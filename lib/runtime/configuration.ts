@@ -123,7 +123,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   }
 }
 
-/** Fills `input` with the files and DNS records that it reads. If DNS fails, the records in `known` are used. */
+/** Loads the settings and saves the files and DNS records used in `input`. If DNS fails, `known` is used. */
 async function load(input: SettingsInput, known: SettingsInput['srvRecords']): Promise<Settings> {
   const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
   checkSettingsRules(settings)

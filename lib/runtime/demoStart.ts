@@ -5,7 +5,7 @@ import { snapshotOf } from '../query/common/recordedSnapshot'
 import type { StoreReader } from '../store'
 import { loadFingerprintKey } from './dataFolder'
 
-/** Asks the demo to generate its history, unless that would overlap the recording of an earlier run. */
+/** Builds the demo's start message. It requests generated history unless that would overlap an earlier run's. */
 export async function demoMessageFor(settings: Settings, reader: StoreReader, clock: Clock): Promise<DemoMessage> {
   if (!settings.demo) return {}
   const row = await reader.cluster(demoClusterName)

@@ -74,7 +74,7 @@ function withFailureLogging(exporter: SpanExporter): SpanExporter {
 
 function runAndEndSpan<T>(span: Span, work: () => T): T {
   const fail = (error: unknown) => {
-    // Error messages may quote stored or transmitted data. The type is enough to find the log line.
+    // Record only the error's type, because its message may quote stored or transmitted data.
     const type = error instanceof ScopeError ? error.code : error instanceof Error ? error.name : typeof error
     span.setAttribute('error.type', type).setStatus({ code: SpanStatusCode.ERROR }).end()
   }

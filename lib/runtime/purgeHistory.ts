@@ -48,7 +48,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
-      // Alerts are purged first, because the text that they quote is found through the changes' unpurged summaries.
+      // Purge alerts first. The text to remove from them is looked up in the changes' original summaries.
       if (apply) await purgeAlerts(reader, purger, cluster, masker)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
     }

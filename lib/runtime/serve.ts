@@ -71,7 +71,7 @@ export async function serve(options: ServeOptions): Promise<Service> {
     loadFingerprintKey(settings)
     // Opening a writer creates and migrates the database.
     await (await openWriter({ databaseUrl: settings.databaseUrl, clock })).close()
-    // Without a collector of its own, this instance learns of every change by polling.
+    // The `web` role has no local collector to announce commits, so it polls the database more often.
     const pollMs = settings.role === 'web' ? 250 : 1_000
     const stores = await openServerStores({ databaseUrl: settings.databaseUrl, pollMs })
     closers.push(stores.close)
@@ -84,7 +84,7 @@ export async function serve(options: ServeOptions): Promise<Service> {
     const demo: Demo = { endpoints: null, message: await demoMessageFor(settings, stores.reader, clock) }
     if (settings.role !== 'web') {
       const checks = { configuration, reader: stores.reader, clock, log }
-      // In the demo, the engine starts after the generated history, whose alerts it continues.
+      // In the demo, the alert engine starts once the history is generated, and takes over the generated alerts.
       let stopAlerts = settings.demo ? null : startAlerts(options, stores)
       const onDemoReady = () => {
         stopAlerts ??= startAlerts(options, stores)
@@ -237,7 +237,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   if (isDemoStarting) {
     void untilDemoIsRecorded(() => demo.endpoints !== null, reader, clock, stopped.signal).then(() => {
       isDemoStarting = false
-      // The new reader discards results that were computed from a part of the history.
+      // Replace the reader to discard query results that were cached while the demo's history was incomplete.
       if (!stopped.signal.aborted) updateServerContext(reloadable(configuration.settings))
     })
   }

@@ -6,11 +6,11 @@ const checkEveryMs = 4_000
 /** A process that uses less than this share of a core is idle. */
 const idleShare = 0.08
 
-/** Sets the V8 flags of all threads of this process, which must end with `process.exit`. ADR 0033 gives the reasons. */
+/** Sets V8 flags for all threads of this process. The process must then end with `process.exit` (see ADR 0033). */
 export function tuneV8(): void {
-  // Both reduce the work of V8's background threads, which costs more than it saves at our allocation rates.
+  // These flags reduce V8's background work, which costs more CPU than it saves at this allocation rate.
   setFlagsFromString('--no-parallel-scavenge --max-inlined-bytecode-size-cumulative=150')
-  // This V8 optimizes functions that run only a few times per second. Later versions have no such flag.
+  // V8 11 spends CPU on optimizing rarely called functions. This flag delays that. Later versions lack the flag.
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000')
   let before = process.cpuUsage()
   let wasIdle = false

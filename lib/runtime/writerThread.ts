@@ -5,12 +5,12 @@ import { openAuditStore } from '../store/sql/smallStores'
 import { serveStores } from '../store/threads/serveStores'
 import { openThreadWriter } from '../store/threads/threadWriter'
 
-/** The program of the collector's threads. */
+/** The entry point of the collector's database threads. */
 serveStores({
   writer: openThreadWriter,
   reader: openReader,
   audit: openAuditStore,
-  // Ingest calls none of the methods whose arguments the thread's writer adapts.
+  // The cast is safe. `openThreadWriter` changes the arguments of some methods, but ingest calls none of those.
   ingest: async ({ clock }, open) => ({
     ...createIngest((await open('writer')) as StoreWriter, clock),
     close: async () => {},

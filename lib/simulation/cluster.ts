@@ -100,7 +100,7 @@ export class Cluster {
     await this.#waitForLeader(member)
     const outcome = await new Promise<Outcome>((resolve) => this.#commit(run, { member, resolve }))
     if ('error' in outcome) throw outcome.error
-    // The response was returned by `run`, so it is a T.
+    // The cast is safe, because `run` produced the response.
     return outcome.response as T
   }
 

@@ -4,7 +4,7 @@ import type { Scope } from '../common/scope'
 import { explainAt } from '../explain/explain'
 import type { ChangeTails } from './changeTails'
 
-/** A source lists candidates with a few cheap reads. Examining a candidate is expensive, so the result is cached. */
+/** Problems are found in two phases. Cheap reads list suspect objects (candidates), which are then examined. */
 
 export interface Search {
   readonly scope: Scope
@@ -19,7 +19,7 @@ export interface Finding extends Pick<Explanation, 'causes' | 'evidence'> {
 
 export interface Candidate {
   readonly id: string
-  /** Changes when the candidate is known to have changed, which discards the cached result. */
+  /** Examining is expensive, so its result is cached. A different marker discards the cached result. */
   readonly marker: string
   /** Resolves to null if the candidate has no problem. */
   examine(): Promise<Finding | null>
@@ -28,7 +28,7 @@ export interface Candidate {
 /** Returns the most recent candidates first. */
 export type CandidateSource = (search: Search) => Promise<Candidate[]>
 
-/** The symptoms that the explanation engine reports for objects other than workloads. */
+/** Maps the reason of a symptom to its problem type, for objects other than workloads. */
 const typesByReason: Readonly<Record<string, ProblemSymptom['type']>> = {
   NoEndpoints: 'service',
   WebhookUnavailable: 'webhook',
@@ -37,7 +37,7 @@ const typesByReason: Readonly<Record<string, ProblemSymptom['type']>> = {
   RunawayReplicaSets: 'runaway',
 }
 
-/** An object that the explanation engine examines. A symptom with another reason is ignored, unless it has a `type`. */
+/** Builds a candidate for an object. `otherType` is the problem type for reasons that `typesByReason` lacks. */
 export function objectCandidate(
   { scope, cluster, point }: Search,
   keyBytes: Uint8Array,

@@ -1,13 +1,13 @@
 import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 
-/** A filter that is followed over time. Rows that are older than `windowMs` are dropped. */
+/** Selects the changes that match `filter` and are at most `windowMs` old. */
 export interface Tail {
   readonly filter: ChangeFilter
   readonly windowMs: number
 }
 
 const maxKeys = 5_000
-/** Each read overlaps the previous one, because the API server source can store a change after newer ones. */
+/** Reads overlap by this much, because a change from an API server watch can be stored after newer changes. */
 const overlapMs = 60_000
 
 /** Keeps the newest matching change of each key, so that a search reads only what was stored since the last one. */

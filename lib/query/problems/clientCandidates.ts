@@ -4,8 +4,8 @@ import { explainDenial } from '../explain/explain'
 import type { Candidate, CandidateSource } from './candidate'
 
 /**
- * Finds clients that lost a permission. Every cluster has clients that never had the permission that they ask for, so a
- * denial is a problem only if a change explains it. A caller who cannot see that change does not see the denial either.
+ * Finds clients that lost a permission. Some clients are always denied, so a denial counts as a problem only if a
+ * recorded change caused it. Users who may not see that change are not shown the problem.
  */
 
 const windowMs = 5 * 60_000
@@ -33,7 +33,7 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
       const name = newest.actingAs || newest.user
       const summary = `${name} can no longer ${verb} ${resource || detail}${namespace && ` in ${namespace}`}`
       const subject = { key: null, kind: 'User', namespace: namespace || null, name }
-      // The window hides the first denials of an older problem. The permission was lost with the last step.
+      // The first denial may be older than `windowMs`, so the problem is dated from the last change that caused it.
       const since = causes.at(-1)?.at ?? timeOf(newest.atMs)
       return { symptom: { type: 'client', ...subject, summary, since } as const, causes, evidence }
     }

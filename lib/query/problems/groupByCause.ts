@@ -22,7 +22,7 @@ export function groupByCause(findings: readonly Finding[], epoch: number): Kuber
   return [...problems.values()].sort((a, b) => b.since.localeCompare(a.since))
 }
 
-/** All changes of one Helm operation are one cause. Without a cause, the deepest known failure is the common link. */
+/** Findings with the same ID are merged. The ID names the Helm release, root change or failing object behind them. */
 function idOf({ symptom, causes: [root], evidence: [deepest] }: Finding, epoch: number): string {
   if (root?.release) return `release/${root.release.namespace}/${root.release.name}/${root.release.version}`
   if (root !== undefined) return `change/${epoch}/${root.revision}`

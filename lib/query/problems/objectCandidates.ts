@@ -3,14 +3,14 @@ import { releasePrefix, releaseStatusOf } from '../delivery/releases'
 import { type CandidateSource, objectCandidate } from './candidate'
 import type { Tail } from './changeTails'
 
-/** Finds the objects that are worth an explanation. None of these reads grows with the number of Pods. */
+/** Selects the objects that may have a problem. The cost of these reads does not grow with the number of Pods. */
 
 const dayMs = 86_400_000
 /** A workload that has been progressing for less than this is assumed to be in a normal rollout. */
 const rolloutMs = 30_000
 /** A Service that has had no endpoints for longer than this is assumed to be unused. */
 const unusedServiceMs = 7 * dayMs
-/** A Service's last endpoint is expected within this many transitions. */
+/** How many recent transitions of an empty Service are searched to see whether it once had a ready endpoint. */
 const stepsPerService = 50
 const maxWebhookConfigurations = 100
 
@@ -44,7 +44,7 @@ export const serviceCandidates: CandidateSource = async (search) => {
   const servicesMarker = `${services.length} ${empty.map(({ keyId }) => keyId).sort()}`
   return [
     ...lost.map(({ key, step }) => objectCandidate(search, key, String(step.revision))),
-    // A caller who is limited to namespaces gets empty keys.
+    // For a user who may see only some namespaces, these cluster-wide objects have empty keys. Skip them.
     ...webhooks.filter(({ key }) => key.length > 0).map(({ key }) => objectCandidate(search, key, servicesMarker)),
   ]
 }

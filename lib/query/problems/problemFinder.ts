@@ -28,7 +28,7 @@ export interface FoundProblems {
   readonly items: KubernetesProblem[]
   /** True if a source had too many candidates. */
   readonly isTruncated: boolean
-  /** True if the limit of examinations left new candidates for the next search. */
+  /** True if the search reached `maxExaminations` before it had examined every new candidate. */
   readonly isUnfinished: boolean
 }
 
@@ -39,13 +39,13 @@ interface Examined {
   readonly recheckMs: number
 }
 
-/** Finds the problems of one epoch at advancing points in time. It reuses the work of its earlier searches. */
+/** Finds the problems of a cluster. It caches results between searches, so these must move forward in one epoch. */
 export class ProblemFinder {
   readonly #tails: ChangeTails
   readonly #sources: readonly CandidateSource[]
   #examined = new Map<string, Examined>()
 
-  /** With a `type`, problems of other types can be missing. */
+  /** If `type` is given, only the sources for that type are searched, so other problems can be missing. */
   constructor(reader: Scope['reader'], cluster: ClusterRow, type?: ProblemSymptom['type']) {
     this.#tails = new ChangeTails(reader, cluster)
     this.#sources = type === undefined ? [...new Set(Object.values(sourcesByType).flat())] : sourcesByType[type]

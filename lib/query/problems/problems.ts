@@ -13,11 +13,11 @@ export async function problems(scope: Scope, input: InputOf<'problems'>): Promis
   return { items, truncated: isTruncated || isUnfinished }
 }
 
-/** These limit how long a search can delay its caller. Later searches of the present examine the rest. */
+/** These limits keep a search short. For current problems, the next search examines the remaining candidates. */
 const examinationsPerSearch = 50
 const examinationsInThePast = 200
 const reuseMs = 15_000
-/** Alert rules run even if no page is open, so they accept a result for this much longer. */
+/** Alert rules reuse a result for this much longer, because they search constantly, even if no page is open. */
 const extraReuseMs = 15_000
 
 async function pastProblems(scope: Scope, cluster: ClusterRow, at: string): Promise<FoundProblems> {
@@ -40,8 +40,8 @@ interface LastSearch {
 const lastSearches = new WeakMap<StoreReader, Map<number, LastSearch>>()
 
 /**
- * Returns the problems at the end of the history. All pages and rules that use one reader share one search. With
- * `withoutWaiting`, the previous result is returned while a search runs, so that it delays no other alert rule.
+ * Returns the current problems. Callers that use the same reader share one search. With `withoutWaiting`, the previous
+ * result is returned while a search runs, so that a slow search does not delay other alert rules.
  */
 export async function currentProblems(
   caller: Scope,
@@ -59,7 +59,7 @@ export async function currentProblems(
   const searches = lastSearches.get(reader) ?? new Map<number, LastSearch>()
   lastSearches.set(reader, searches)
   const last = searches.get(cluster.id)
-  // Concurrent callers read the clock at slightly different times. Only a larger step back starts a new search.
+  // Concurrent callers read slightly different times, so the clock may go back by `reuseMs` without a new search.
   const isCurrent = last?.epoch === epoch && nowMs > last.fromMs - reuseMs
   const resultOf = ({ known, result }: LastSearch) => (withoutWaiting ? (known ?? result) : result)
   const extraMs = withoutWaiting && !last?.known?.isUnfinished ? extraReuseMs : 0

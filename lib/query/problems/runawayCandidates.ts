@@ -4,8 +4,8 @@ import type { Candidate, CandidateSource } from './candidate'
 import type { Tail } from './changeTails'
 
 /**
- * Finds objects of any kind that pile up under one generated name. The count alone would also match a large
- * installation, so the creations must continue through most of the window.
+ * Finds objects that pile up with names that differ only in a generated suffix. A large installation also creates many
+ * objects at once, so the creations must continue through most of the time window.
  */
 
 const minuteMs = 60_000

@@ -8,7 +8,7 @@ import type { Scope } from '../common/scope'
 
 type RangeCoverage = NonNullable<VerifyResponse['range']>
 
-/** The collector's latest snapshot can be this old, so more recent times do not count as missing. */
+/** The collector's last status update can be this old, so the end of a range is not reported as missing. */
 const slackMs = 10_000
 
 /** Lists the intervals of a time range in which not every change is recorded, with the reasons. */
@@ -33,7 +33,7 @@ export async function checkRangeCoverage(
   for (const [index, covered] of coveredRanges.entries()) {
     if (covered.toMs < fromMs) continue
     if (covered.fromMs >= toMs) break
-    // Revisions are missing between two covered ranges, even if no time passed between them.
+    // Report a break between two recorded ranges even if no time passed, because revisions are missing there.
     const isBreak = index > 0 && covered.fromMs >= fromMs
     if (isBreak || covered.fromMs > knownToMs) {
       missing.push(missingOf(knownToMs, covered.fromMs, reasonBefore(cluster, covered, covered === coveredRanges[0])))

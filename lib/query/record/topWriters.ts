@@ -27,7 +27,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
   return { items, nextCursor: null }
 }
 
-/** Returns the bytes written by all writers. There are only three operations, so `top: 3` includes every write. */
+/** Returns the total bytes written. Writes are grouped by create, update and delete, so `top: 3` includes them all. */
 async function bytesWritten(scope: Scope, cluster: ClusterRow, fromMs: number, toMs: number): Promise<number> {
   const grid = timeGrid({ fromMs, toMs }, undefined, {
     points: 10,

@@ -57,7 +57,7 @@ export function maskedReader(
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       for (const row of rows) {
         const masked = await maskChange(cluster, row, covers(row.key))
-        // Match the search against the masked summary again, so that a hit cannot confirm a guess of the hidden text.
+        // Search the masked summary again. Otherwise, a user could guess the hidden text and confirm it with a search.
         const text = masked === row ? needle : `${Buffer.from(row.key)}\n${masked.summary}`.toLowerCase()
         if (text.includes(needle)) found.push(masked)
       }
@@ -113,8 +113,8 @@ export function maskedReader(
 }
 
 /**
- * Whether both sides have equal fingerprints after masking.
- * The store cannot detect this equality if only one side was stored redacted.
+ * Whether both versions have the same fingerprint after masking. The database reports them as different if one was
+ * stored redacted and the other in clear text.
  */
 function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
   const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))

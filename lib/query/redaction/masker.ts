@@ -4,7 +4,7 @@ import { ScopeError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../store'
 
-/** Computes how a change would be stored under the current rules. Reads return the result, and a purge stores it. */
+/** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
 export interface Masker {
   /** Null if the change stays as it is. */
   mask(change: StoredChange): Promise<Replacement | null>
@@ -75,7 +75,7 @@ export function createMasker(
       const previous =
         stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
       const now = describe(key, value, leaseId, previous, change.op === 'create')
-      // Keep the stored mark of a write that bypassed the API server. It could only be detected during recording.
+      // Keep the "written outside the apiserver" prefix. Such a write can be detected only while it is recorded.
       const wasOutside = change.summary?.startsWith(outsideWritePrefix) && !now.summary?.startsWith(outsideWritePrefix)
       const summary = wasOutside ? `${outsideWritePrefix}: ${now.summary}` : now.summary
       if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }

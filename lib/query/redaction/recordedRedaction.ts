@@ -7,7 +7,7 @@ import type { StoreReader } from '../../store'
 
 const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])
 
-/** The collector stores these settings with its status. They are not in the contract, so no response contains them. */
+/** The collector stores these settings with its status. The API schema lacks them, so no response exposes them. */
 const recorded = clusterSnapshot.pick({ profiles: true }).extend({
   kubernetesPrefixes: z.array(z.string()),
   redact: z

@@ -31,7 +31,7 @@ export function createMask(known: Readonly<Record<string, readonly string[]>>): 
   }
   for (const [kind, names] of Object.entries(known)) for (const name of names) if (name !== '') labelOf(kind, name)
   const names = [...labels.keys()].sort((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'))
-  // A known name that starts a host name, as in "m1.example.com", is left to the address pattern.
+  // A known name inside a host name, such as "m1" in "m1.example.com", is masked as part of that host name.
   const knownName = names.length === 0 ? '(?!)' : String.raw`(?<![\w.-])(?:${names.join('|')})(?![\w-]|\.\w|(?<=/)\w)`
   const kinds = Object.entries({ name: knownName, ...patterns })
   const expression = new RegExp(kinds.map(([, pattern]) => `(${pattern})`).join('|'), 'gi')

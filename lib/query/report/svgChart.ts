@@ -14,7 +14,7 @@ const roundTripJoinedMs = 75_000
 
 export interface ChartFrame {
   readonly span: Span
-  /** These periods are shaded. */
+  /** The periods to shade in the chart. */
   readonly incidents: readonly Span[]
   /** Member names in the order that assigns their colours. */
   readonly members: readonly string[]

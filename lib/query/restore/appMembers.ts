@@ -11,8 +11,8 @@ import { isOfApp, recordedObject } from './recordedObject'
 export type AppMembers = ReadonlySet<string> | null
 
 /**
- * Collects the objects that belong to the application and the Secrets, ConfigMaps, service accounts and claims that
- * they reference. The namespace is included if it was deleted. `owned` includes objects that a controller re-creates.
+ * Collects the application's objects and the Secrets, ConfigMaps, service accounts and claims that they reference. The
+ * namespace is included if it was deleted. If `owned` is true, objects that a controller re-creates are included.
  */
 export async function appMembersOf(scope: Scope, target: ExportTarget, owned: boolean): Promise<AppMembers> {
   const { app } = target
@@ -38,7 +38,7 @@ export async function appMembersOf(scope: Scope, target: ExportTarget, owned: bo
 
 const idOf = ({ resource, name }: Pick<ValueRow, 'resource' | 'name'>) => `${resource}/${name}`
 
-/** Whether a version that was listed for a key selection belongs in the export. */
+/** Whether the object belongs in the export. A volume belongs in it if its claim does. */
 export function isSelected(row: ValueRow, { volumesOf }: ExportSelection, members: AppMembers): boolean {
   if (volumesOf === undefined) return isMember(row, members)
   const spec = recordedObject(row)?.spec

@@ -6,8 +6,8 @@ import { type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportT
 import { isOfApp } from './recordedObject'
 
 /**
- * Finds the deleted CustomResourceDefinitions and Namespaces without which exported objects cannot be created. One that
- * still exists is never added, because replacing it would affect objects outside the export.
+ * Finds the deleted CustomResourceDefinitions and Namespaces that must exist before the exported objects can be
+ * created. Those that still exist are left out, because replacing them would affect objects outside the export.
  */
 
 const definitionsFolder = 'apiextensions.k8s.io/customresourcedefinitions/'
@@ -36,7 +36,7 @@ export async function deletedVersionOf(scope: Scope, target: ExportTarget, keyTe
   const key = Buffer.from(keyText)
   let row = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
   if (row === null) {
-    // An object can be older than the first recorded version of its definition.
+    // The definition may have been first recorded after the export's revision. Use that first version.
     const later = { key, epoch: point.epoch, fromRevision: point.revision }
     const [first] = await scope.reader.changes(cluster, later, { order: 'asc', limit: 1, after: null })
     row = first === undefined ? null : await scope.reader.valueAt(cluster, point.epoch, key, first.revision)

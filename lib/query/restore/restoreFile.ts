@@ -16,7 +16,7 @@ import { isOfApp } from './recordedObject'
 /** The maximum number of objects listed as created after the target revision. */
 const maxLaterObjects = 500
 
-/** A key in the file, with either its loaded version or the listing entry from which the version is read later. */
+/** A key to export. Either its value is already loaded (`row`), or it is loaded later from `entry`. */
 type Listed = { readonly key: Uint8Array } & (
   | { readonly row: ValueRow }
   | { readonly entry: KeyAtRow; readonly selection: ExportSelection }

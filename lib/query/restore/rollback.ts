@@ -47,7 +47,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   const helmRollback = helmRollbackOf(change)
   if (helmRollback !== null) return helmRollback
 
-  // A terminating object is not worth restoring, so a deletion is undone from its first request.
+  // Restore the object from before its deletion was requested, because later versions are already terminating.
   const first = (await deletionRequestOf(scope.reader, cluster, change)) ?? change
   const previous = await latestUpTo(first.revision - 1n)
   if (previous === undefined || previous.op === 'delete') {
@@ -80,7 +80,7 @@ async function isEditedAfter(scope: Scope, cluster: ClusterRow, change: ChangeRo
   }
   if (await hasLater('spec')) return true
   if (!(await hasLater('metadata'))) return false
-  // Controllers also write metadata, but only what is part of a manifest is reverted.
+  // Controllers also write metadata. Ignore such writes if the rollback manifest would be the same.
   const row = await scope.reader.valueAt(cluster, epoch, key, revision)
   const [then, { object: live }] = [row && recordedObject(row), await latestStateOf(scope, { cluster }, change)]
   return then === null || live === null || manifestOf(then) !== manifestOf(live)
@@ -144,7 +144,7 @@ async function restore(
   }
   const { text, changed, unchanged, notes, toFillIn, definitions } = await readFile(scope, target)
   const listed = changed.slice(0, maxObjects)
-  // The export endpoint chooses the name of a file that is downloaded from it.
+  // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
   const needs = (isThere: boolean) => text === null || [...changed, ...toFillIn].some((one) => one.isThere === isThere)
   const create = `kubectl create -f ${shellQuote(name)}`
@@ -230,7 +230,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
   return found
 }
 
-/** Prints a live object as a rollback manifest would, so that only the effect of the rollback differs. */
+/** Prints a live object in the format of a rollback manifest, so that a diff shows only what the rollback changes. */
 const manifestOf = (live: JsonObject) => printYaml(restorableObject(live, live)?.object ?? live)
 
 function previewOf(live: JsonObject | null, document: JsonObject | null): Preview {

@@ -51,7 +51,7 @@ function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly st
     .join('')
 }
 
-/** Formats the input for `etcdctl txn`. It allows no comments, so the notes come last, where it has stopped reading. */
+/** Formats the input for `etcdctl txn`. The format has no comments, so the notes follow the part that etcdctl reads. */
 export function txnFile(plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   if (batches.length > 1) {

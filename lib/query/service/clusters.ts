@@ -16,7 +16,6 @@ import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
 import { quotaForecast } from '../members/quota'
 
-/** Lists all clusters, sorted by name. */
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
   const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.isDemoStarting))
   const items = await Promise.all(rows.map((row) => clusterItem(scope, row)))
@@ -89,7 +88,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   }
 }
 
-/** If the database is not writable, that is why the snapshot is stale, so this returns the write error instead. */
+/** A stale collector status can be caused by an unwritable database. In that case, returns the write error. */
 async function preferWriteError({ reader }: Scope, staleness: string | null): Promise<string | null> {
   return staleness === null ? null : ((await reader.writeError()) ?? staleness)
 }

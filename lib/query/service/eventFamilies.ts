@@ -43,7 +43,7 @@ async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow
     labels: { cluster: cluster.name, term: String(term), leader: toName || toMemberId, planned: String(planned) },
     value: atMs / 1000,
   }))
-  // A restored cluster can repeat a term, and imported changes have none. A series must not appear twice.
+  // Remove duplicate series. A Raft term can repeat after a restore, and imported leader changes have no term.
   const byLabels = new Map(samples.map((sample) => [JSON.stringify(sample.labels), sample]))
   return [...byLabels.values()].sort((a, b) => b.value - a.value).slice(0, maxEvents)
 }

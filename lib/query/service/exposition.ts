@@ -43,7 +43,7 @@ export async function exposedFamilies(scope: Scope, context: ServerContext): Pro
   ]
 }
 
-/** Bounds the number of `ALERTS` series. More alerts indicate a single large incident, for which a subset suffices. */
+/** Limits the number of `ALERTS` series. So many alerts usually come from one incident, so a subset is enough. */
 const alertsLimit = 5_000
 
 /** Mirrors `ALERTS` in https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */

@@ -31,7 +31,7 @@ export interface ServerContextInput {
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
-    /** For display. Credentials are removed. */
+    /** The URL for display, without credentials. */
     readonly databaseUrl: string
     readonly clusters: readonly ConfiguredClusterInfo[]
     /** The grants in the configuration file. */
@@ -47,7 +47,7 @@ export interface ServerContextInput {
 /** The parts of a cluster's configuration that are safe to show to users. */
 export interface ConfiguredClusterInfo extends RedactedCluster {
   readonly name: string
-  /** Credentials are removed. */
+  /** The endpoint URLs, without credentials. */
   readonly endpoints: readonly string[]
   /** The retention policy from the configuration file, if it sets one. */
   readonly retention?: RetentionPolicy | undefined

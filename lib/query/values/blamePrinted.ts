@@ -11,7 +11,7 @@ export interface PrintedLine<Origin> {
   readonly line: LineBlame<Origin> | null
 }
 
-/** Parsing costs about ten times as much as printing. The lines of longer texts are returned without paths. */
+/** Longer texts are not parsed, so their lines get no field paths. Parsing is ten times slower than printing. */
 const parsedLimitChars = 1024 * 1024
 
 /**

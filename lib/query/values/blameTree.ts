@@ -2,9 +2,9 @@ import { lineLimit, matchLines, textLines } from './blameText'
 import { element, identityOf, isFields, join, ownField } from './structuralDiff'
 
 /**
- * Tracks which version last changed each part of a value. The newest version is built as a tree and compared with older
- * versions, newest first. A part that differs or is missing in an older version is attributed to the next newer one.
- * Invariant: a part without an origin is the same in every version compared so far.
+ * Tracks which version last changed each part of a value. That version is the part's `origin`. The newest version is
+ * built as a tree and compared with older ones, newest first. If a part differs in version N, its origin is version N +
+ * 1. A part without an origin is the same in every version compared so far.
  */
 export interface BlameNode<Origin> {
   readonly path: string

@@ -46,8 +46,8 @@ const resourcePrefixOf = (key: Uint8Array = new Uint8Array()) =>
   resourcePrefixPattern.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
 /**
- * Yields the objects to examine.
- * A skipped key that belongs to no resource yields null, so that it still counts towards `maxObjects`.
+ * Yields the objects to examine. A skipped key outside any Kubernetes resource is yielded with a null row, so that the
+ * caller still counts it towards `maxObjects`.
  */
 async function* objectsOf(
   { reader, signal }: Scope,

@@ -60,7 +60,6 @@ function keyItemOf(row: Branch | KeyAtRow): KeyItem {
   }
 }
 
-/** Gives a branch a display name even if it is not valid UTF-8. */
 function lossyText(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes)
 }

@@ -88,7 +88,7 @@ function idOf(item: unknown, fields: readonly string[]): string | null {
   if (!isFields(item)) return null
   const [first, ...rest] = fields.map((field) => ownField(item, field))
   if (typeof first !== 'string' && typeof first !== 'number') return null
-  // Objects are left out, because `join` would throw for one that has a field named `toString`.
+  // Objects are replaced by '', because converting one to a string throws if it has a field named `toString`.
   return [first, ...rest.map((part) => (typeof part === 'object' ? '' : (part ?? '')))].join(',')
 }
 

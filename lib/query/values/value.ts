@@ -63,7 +63,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       encoding: 'binary',
       redacted: { fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) },
       truncated: false,
-      // A Secret is reported as ready, because kstatus checks only its deletionTimestamp, which is not stored.
+      // A Secret is always reported as ready. Its status depends only on deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
       note: row.isMasked
         ? 'A redaction rule hides this value. It stays in the database until etcdscope purge removes it.'

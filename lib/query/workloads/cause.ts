@@ -10,7 +10,7 @@ import { keyTextOf } from '../explain/objectHistory'
 import { identityOf } from './items'
 import type { Span } from './span'
 
-/** Reduces a workload's explanation to the `cause` field, which API clients used before there were explanations. */
+/** Converts a workload's explanation to the simpler `cause` field, which older API clients use. */
 export async function causeOf(
   scope: Scope,
   cluster: ClusterRow,

@@ -30,7 +30,7 @@ export async function workloadConfig(
   return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(aggregate)
 }
 
-/** Reports Pods with outdated configuration. Only the detail page does so, as a list would have to read every Pod. */
+/** Reports Pods with outdated configuration. The workload list omits this, because it would have to read every Pod. */
 export function staleConfig(config: readonly ConfigItem[]): Insight[] {
   const stale = config.filter((item) => item.stale === true)
   const [first] = stale
@@ -53,7 +53,7 @@ function namespaceOf(key: string): string | null {
 }
 
 function aggregate(items: readonly PodConfigItem[]): ConfigItem[] {
-  // A container can use one source in several ways. The first stale use provides the reason.
+  // A container can use the same ConfigMap or Secret in several ways. Report an outdated use if there is one.
   const first = items.find(({ stale }) => stale === true) ?? items[0]
   if (first === undefined) return []
   const { container, kind, name, key, currentRevision, reason } = first

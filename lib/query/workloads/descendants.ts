@@ -15,7 +15,7 @@ const maxListedPods = 500
 /** The limit per ownership level. A Deployment keeps about ten ReplicaSets, but a busy CronJob creates many Jobs. */
 const maxOwners = 2_000
 const maxOwnedObjects = 20_000
-/** Covers CronJob, Job and Pod, plus one level for a custom resource that owns them. */
+/** The number of ownership levels to follow. It is enough for custom resource → CronJob → Job → Pod. */
 const maxOwnerDepth = 4
 
 export async function descendantsOf(

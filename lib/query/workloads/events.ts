@@ -15,7 +15,7 @@ import type { Span, SpanSource } from './span'
 type EventItem = WorkloadResponse['events'][number]
 
 const maxEvents = 200
-/** Limits the owned objects whose names do not start with the workload's name, because each needs its own query. */
+/** Limits the extra Event queries. One is needed per owned object whose name does not start with the workload's. */
 const maxOtherNames = 40
 
 export async function eventsAbout(

@@ -126,7 +126,7 @@ function healthMessageOf(
   if (cause !== undefined) return insightMessage(cause)
   const builtIn = factsOf(resource ?? '', object, atMs, null)?.health
   if (builtIn?.health === health && builtIn.reason === healthReason) return builtIn.message
-  // The health came from a rule in the configuration file.
+  // The built-in check disagrees, so the health came from a rule in the configuration file.
   const status = objectAt(object, 'status')
   const condition = statusConditions(status).find(
     ({ type, reason }) => reason === healthReason || type === healthReason,

@@ -3,7 +3,7 @@ import type { StatusLane } from '../../store/interfaces/workloads'
 import type { Span } from './span'
 import { type Delta, steppedPoints } from './steppedPoints'
 
-/** The kinds that are summed. Others run to completion, or own one of these and would count its replicas twice. */
+/** Other kinds are not summed. They either run to completion, or own one of these kinds and would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
 /**

@@ -67,7 +67,7 @@ const causes: Readonly<Record<RolloutRow['cause'], string>> = {
   run: '',
 }
 
-/** Returns the field manager and summary of the rollout's change. Falls back to the cause if retention removed it. */
+/** Returns who started the rollout and a summary. If retention removed that change, a generic summary is used. */
 async function changeOf(
   { reader }: Scope,
   cluster: ClusterRow,

@@ -10,7 +10,7 @@ export function rolloutsAsOf(rows: readonly RolloutRow[], revision: bigint): Rol
   return rows.filter((row) => isRollout(row) && row.fromRevision <= revision).map((row) => asOf(row, revision))
 }
 
-/** Edits that replace no Pod, such as a pause, are not rollouts. Earlier etcdscope releases stored them as `other`. */
+/** Edits that replace no Pod, such as a pause, are not rollouts. Older databases list them with the cause `other`. */
 function isRollout({ cause, template }: RolloutRow): boolean {
   return cause !== 'baseline' && cause !== 'run' && !(cause === 'other' && template !== null)
 }
@@ -61,7 +61,7 @@ export function spanOfRollout(row: RolloutRow): RolloutSpan {
     endedAt: timeOrNull(row.endedMs),
     convergedMs: row.convergedMs,
     outcome: row.outcome,
-    // Rows with these causes are not rollouts, and `isRollout` has already removed them.
+    // This only narrows the type. `isRollout` has already removed the rows with these causes.
     cause: row.cause === 'baseline' || row.cause === 'run' ? 'other' : row.cause,
   }
 }

@@ -35,7 +35,7 @@ export async function workloadServices(source: SpanSource, workload: KeyName): P
       name: service.name ?? '',
       key: Buffer.from(service.key).toString('utf8'),
       type: textAt(spec, 'type') ?? 'ClusterIP',
-      // A step has no endpoint counts if no EndpointSlices were recorded, and is then left out.
+      // Leave out transitions without endpoint counts, which occur if no EndpointSlices were recorded.
       steps: steps
         .filter(({ ready, status }) => ready !== null || status === 'gone')
         .map(({ atMs, revision, current, ready }) => ({

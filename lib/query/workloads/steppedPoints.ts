@@ -21,7 +21,7 @@ export function steppedPoints(
   }
   if (points.length <= maxPoints) return points
 
-  // Each interval gets its extreme and then its final value, which lasts until the next change.
+  // Each interval produces two points: its minimum or maximum, and its last value.
   const widthMs = Math.ceil((2 * (toMs - fromMs + 1)) / maxPoints)
   const intervals = new Map<number, { extreme: number; last: [number, number] }>()
   let previous = points[0]?.[1] ?? 0
