@@ -45,7 +45,7 @@ export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
   }, [data, members])
   if (query.isError) {
     return (
-      <p className="form-error" role="alert">
+      <p className="explore-error" role="alert">
         {query.error.message.replace('measure.expr: at', 'At')}
       </p>
     )

@@ -6,6 +6,7 @@ import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { describeImport, type RuleImportResult } from './describeImport'
+import './rules.css'
 
 /** Imports rules from an export or a configuration file. It previews the changes before it applies them. */
 export function ImportRules() {
