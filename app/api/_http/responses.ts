@@ -6,11 +6,9 @@ import { problemOf, retryAfterOf } from '@/lib/http/problem'
 const noStore = { 'cache-control': 'no-store' }
 
 export function jsonResponse(body: unknown, headers = new Headers()): Response {
-  const text = stringifyExactJson(body)
-  // Without the length, Next.js compresses even the smallest response.
-  const own = { ...noStore, 'content-type': 'application/json', 'content-length': String(Buffer.byteLength(text)) }
-  for (const [name, value] of Object.entries(own)) headers.set(name, value)
-  return new Response(text, { headers })
+  for (const [name, value] of Object.entries({ ...noStore, 'content-type': 'application/json' }))
+    headers.set(name, value)
+  return new Response(stringifyExactJson(body), { headers })
 }
 
 export function textResponse(text: string, status = 200, contentType = 'text/plain; charset=utf-8'): Response {
