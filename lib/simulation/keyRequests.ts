@@ -138,7 +138,6 @@ function signOf(difference: bigint): number {
   return difference < 0n ? -1 : difference > 0n ? 1 : 0
 }
 
-/** The commit and the response of one request. */
 export interface WriteResult<Response> {
   readonly commit: Commit | null
   readonly response: Response
@@ -170,7 +169,7 @@ export function writeDelete(keyspace: Keyspace, request: DeleteRequest): WriteRe
   return { commit, response: { ...response, header: { revision: keyspace.revision } } }
 }
 
-/** The branches that the comparisons select. All are evaluated before anything is written. */
+/** The branch that a transaction and each nested one will run. All branches are chosen before anything is written. */
 interface Plan {
   readonly succeeded: boolean
   readonly steps: readonly { readonly op: RequestOp; readonly inner: Plan | null }[]

@@ -146,7 +146,7 @@ export class Keyspace {
       let keep = versions.findIndex((version) => version.modRevision > revision)
       if (keep === -1) keep = versions.length
       const current = versions[keep - 1]
-      // The version that is current at the compact revision stays readable.
+      // Keep the version that is current at the compact revision, because reads at that revision must still work.
       if (current?.type === 'put') keep--
       if (keep === 0) continue
       for (const version of versions.slice(0, keep)) this.#valueBytes -= sizeOf(version)

@@ -2,7 +2,6 @@ import type { Clock } from '../core/clock'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 
-/** Access to the current leader. */
 interface LeaderAccess {
   /** Null while there is no leader. */
   keyspace(): Keyspace | null
@@ -61,7 +60,7 @@ export class Leases {
         continue
       }
       this.#expiresMs.delete(id)
-      // This fails if a client has just revoked the lease, or the leader was lost. A new leader restarts the TTL.
+      // Errors are ignored. Either a client has already revoked the lease, or a new leader will restart its TTL.
       await this.#leader.revoke(id).catch(() => undefined)
     }
     this.#isExpiring = false

@@ -34,7 +34,7 @@ const commitEveryMs = 100
 const logBytesKept = 1024 * 1024
 /** The number of commits per write when the state file is rewritten. */
 const commitsPerWrite = 200
-/** Each entry starts with its length and checksum, which detect a torn write. */
+/** Each entry starts with its length and checksum, so that a partly written entry can be detected. */
 const headerBytes = 8
 
 export class MemberDisk {
@@ -201,7 +201,7 @@ async function readMember(folder: string): Promise<SavedState | null> {
   const { compactRevision = 0n } = entries[0] ?? {}
   for (const entry of entriesOf(log)) {
     const reached = entries.at(-1)?.index ?? 0n
-    // Entries that the state file already has are skipped. Reading stops at a hole in the log, which remains if the
+    // Skip entries that the state file already has, and stop at the first missing index. An index is missing if the
     // member was killed while installing a snapshot.
     if (entry.index > reached + 1n) break
     if (entry.index > reached) entries.push(entry)

@@ -4,8 +4,8 @@ import { textOfKey, type Version } from './keyspace'
 import type { Member } from './member'
 
 /**
- * The watchers of one member. Synced watchers receive each revision as it is applied. As in etcd, unsynced watchers
- * catch up in batches of limited size, with the head revision in the header.
+ * The watchers of one member. Synced watchers receive each revision as it is applied. As in etcd, the others catch up
+ * in batches of limited size.
  */
 
 export interface Watcher {
@@ -13,7 +13,7 @@ export interface Watcher {
   readonly rangeEnd: Uint8Array
   /** 0n starts after the current revision. */
   readonly startRevision: bigint
-  /** `revision` is for the header. While catching up, it is the head and not the revision of the last event. */
+  /** `revision` goes into the response header. While catching up, it is the newest revision, not the last event's. */
   send(events: readonly Version[], revision: bigint): void
   compacted(compactRevision: bigint, revision: bigint): void
 }

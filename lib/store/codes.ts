@@ -120,11 +120,11 @@ export const CLASS_EVENTS = 1
 export const eventsResource = 'events'
 
 export const OP_DELETE = 2
-/** Status codes from this one on (gone, unrecorded) mean that the object has no status. */
+/** This status code and all higher ones (`gone`, `unrecorded`) mean that the object has no status. */
 export const FIRST_NO_STATUS = 5
 export const ORIGIN_WATCH = 0
 export const ORIGIN_RESYNC = 1
-/** Significance codes from this one on (heartbeat, none) mark changes with no meaningful effect. */
+/** This significance code and all higher ones (`heartbeat`, `none`) mark changes with no meaningful effect. */
 export const FIRST_INSIGNIFICANT = 3
 
 export function codeOf<T extends string>(values: readonly T[], value: T): number {

@@ -9,14 +9,14 @@ import type { StreamTopic } from '../contract'
 const channelName = 'etcdscope commits'
 const pending = new Set<StreamTopic>()
 
-/** A synchronous transaction may call this before it commits, because the message is sent afterwards. */
+/** Safe to call inside a synchronous transaction, because the message is sent asynchronously, after it ends. */
 export function announceCommit(topics: readonly StreamTopic[]): void {
   if (pending.size === 0 && topics.length > 0) queueMicrotask(sendPending)
   for (const topic of topics) pending.add(topic)
 }
 
 function sendPending(): void {
-  // An open channel would wake this thread for the commits of all other threads.
+  // The channel is not kept open, because this thread would then wake up for every other thread's commits.
   const channel = new BroadcastChannel(channelName)
   channel.postMessage([...pending])
   channel.close()

@@ -15,7 +15,7 @@ import {
 } from '../wire/messages'
 import { grpcErrorOf, headerOf, type Method, type Node, propose, unary } from './node'
 
-/** The Lease service. `leases.ts` tracks expiry, and revokes an expired lease as a client would. */
+/** The Lease service. Expiry is handled in `../leases.ts`. */
 
 const longestTtlSeconds = 9_000_000_000n
 

@@ -21,7 +21,7 @@ export interface Node {
   readonly version: string
   /** Watch responses above this size are fragmented, for watchers that requested it. */
   readonly fragmentBytes: number
-  /** Returns lines for `/metrics` about what the simulation lacks, such as disk latency and network traffic. */
+  /** Returns extra `/metrics` lines for things that are not simulated, such as disk latency and network traffic. */
   readonly moreMetrics?: ((member: Member, cluster: Cluster, startedMs: number) => string[]) | undefined
 }
 
@@ -51,7 +51,7 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
   const handle = (call: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const work = async () => {
       await node.faults.beforeCall(path)
-      // Copies the request, so that stored values do not retain a buffer that is shared with other requests.
+      // Copy the request. Otherwise, a stored value would keep a buffer alive that other requests share.
       const requestCopy = Uint8Array.from(call.request)
       const result = await handler(decode(request, requestCopy), callerOf(node, call.metadata))
       const encoded = encode(response, { ...result, header: headerOf(node, revisionOf(result)) })

@@ -23,7 +23,7 @@ export function watchService(node: Node): readonly Method[] {
 }
 
 interface OpenWatcher extends Watcher {
-  /** Events were sent since the last progress interval. */
+  /** Whether events were sent in the current progress interval. */
   sentEvents: boolean
   readonly wantsProgress: boolean
 }

@@ -91,7 +91,7 @@ export function decode<S extends Shape>(shape: S, bytes: Uint8Array): Message<S>
       reader.leave(outer)
     } else list.push(readValue(reader, kind))
   }
-  // Every field of the shape was set above to a value of its type.
+  // The cast is safe, because the code above set every field of the shape.
   return message as Message<S>
 }
 

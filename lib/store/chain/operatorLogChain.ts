@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly after: string | null
 }
 
-/** Log entries are hashed like chain links of this kind. No cluster's chain uses it, so the two cannot be confused. */
+/** Log entries are hashed as chain links of this kind. No other link uses it, so an entry cannot pass for history. */
 const linkKind = 255
 const hasher = createLinkHasher()
 

@@ -152,7 +152,7 @@ export interface AlertShare {
   readonly leases: readonly AlertLease[]
   /** The IDs of the clusters that the configuration of at least one running process lists. */
   readonly configured: readonly number[]
-  /** The reports of the other processes that hold leases. */
+  /** The reports of the other processes that are evaluating at least one cluster. */
   readonly others: readonly EvaluationReport[]
 }
 
@@ -162,8 +162,8 @@ export interface AlertWriter {
   acquireAlerts(owner: string, ttlMs: number, isGone?: (owner: string) => boolean): Promise<Ownership | null>
   releaseAlerts(ownership: Ownership): Promise<void>
   /**
-   * Offers to evaluate these clusters for `ttlMs`, and returns the leases that this process gets. Each cluster goes to
-   * one of the processes that offer it. An empty list gives up all leases.
+   * Registers this process as able to evaluate these clusters for `ttlMs`. Each cluster is assigned to one of the
+   * registered processes. Returns the leases assigned to this process. An empty list releases all of them.
    */
   shareAlerts(
     owner: string,
@@ -179,7 +179,7 @@ export interface AlertWriter {
     outcome: {
       alerts: readonly AlertInput[]
       steps: readonly AlertTransitionInput[]
-      /** Replaces the rule errors of the leased cluster, or of all clusters for the coordinator. Null keeps them. */
+      /** Replaces the leased cluster's rule errors (every cluster's, if the coordinator writes). Null keeps them. */
       faults: readonly RuleError[] | null
     },
   ): Promise<void>

@@ -33,7 +33,7 @@ export interface AuditRequest {
   readonly reason: string
   /** The path of a non-resource request, or the command that was executed in a container. */
   readonly detail: string
-  /** What the audit event reveals about the written revision (see lib/audit/claim.ts). Empty if nothing. */
+  /** Which revision the request wrote, if known, such as `=1234` (see lib/audit/claim.ts). Otherwise empty. */
   readonly claim: string
   /** The field manager that the API server records for this write. Empty if unknown. */
   readonly manager: string
@@ -54,11 +54,11 @@ export interface StoredRequest {
 export interface Attribution {
   readonly revision: bigint
   readonly certainty: AuditCertainty
-  /** One request per user who can have made the change. Empty if the author is unknown. */
+  /** The requests that may have made the change, one per user. Empty if the author is unknown. */
   readonly candidates: readonly StoredRequest[]
 }
 
-/** A page is a batch of requests that were stored together. It is open until their changes have been attributed. */
+/** A page is a batch of requests stored together. It is open until its requests have been matched to changes. */
 export interface OpenPage {
   readonly id: number
   /** The end times of the page's first and last request. */
@@ -86,7 +86,7 @@ export interface AuditStore extends LogWriter {
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Empties the pages that end before `beforeMs` and returns their number. The other pages stay verifiable. */
+  /** Deletes the requests of pages that end before `beforeMs`, but keeps the hash chain. Returns the page count. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
 }

@@ -30,7 +30,7 @@ export interface LogSourceId {
 }
 
 export interface LogSourceUpdate extends LogSourceId {
-  /** The counts of a push are added to the stored ones. Those of other sources replace them. */
+  /** For lines pushed to etcdscope, this is added to the stored count. For other sources, it replaces the count. */
   readonly lines: number
   readonly unrecognized: number
   readonly lastLineMs: number | null
@@ -40,7 +40,7 @@ export interface LogSourceUpdate extends LogSourceId {
 export type LogSourceRow = LogSourceUpdate & { readonly updatedMs: number }
 
 export interface LogWriter {
-  /** Stores the entries that are new and within the flood limits. They may arrive in any order. */
+  /** Stores the entries, except duplicates and those over the rate limits. They may arrive in any order. */
   appendLog(
     cluster: ClusterRef,
     entries: readonly LogEntry[],
@@ -68,7 +68,7 @@ export interface LogCount {
   readonly member: string
   readonly kind: LogKind
   readonly stored: number
-  /** A lower bound for the lines that the flood limits or the size limit removed. */
+  /** The minimum number of lines that were dropped because of the rate limits or the size limit. */
   readonly dropped: number
 }
 

@@ -41,7 +41,7 @@ export interface ChannelHealthRow {
   readonly nextTryMs: number | null
 }
 
-/** What a channel was last notified of for one alert group. lib/alerts/notify defines the document. */
+/** The last notified state of one alert group on one channel. lib/alerts/notify defines the document. */
 export interface NotifyGroupRow {
   readonly channelId: string
   readonly groupKey: string
@@ -81,7 +81,7 @@ export interface NotifyReader {
   channelHealth(): Promise<ChannelHealthRow[]>
   /** Counts each channel's waiting notifications, and its abandoned ones that are still retained. */
   outboxCounts(): Promise<{ channelId: string; waiting: number; failed: number }[]>
-  /** The newest notification of each channel about each of these alerts. */
+  /** For each of these alerts, the newest notification on each channel. */
   notifiedOf(
     alertIds: readonly string[],
   ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
@@ -111,7 +111,7 @@ export interface NotifyWriter {
   /** The earliest time at which a group of these channels is due. Null if none is scheduled. */
   nextDueMs(channelIds: readonly string[]): Promise<number | null>
   commitPlan(plan: NotifyPlan): Promise<void>
-  /** For each group of the channel, the oldest waiting notification and the least attempted one. Oldest first. */
+  /** Returns up to two waiting notifications per alert group: the oldest and the least attempted. Oldest first. */
   waiting(channelId: string, limit: number): Promise<NotificationRow[]>
   waitingGroups(channelId: string): Promise<{ groups: ReadonlySet<string>; notifications: number }>
   /** Records a successful delivery, and abandons older notifications of the same group. */

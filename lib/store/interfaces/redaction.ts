@@ -13,7 +13,7 @@ export interface StoredValues {
   readonly examples: readonly Uint8Array[]
   /** The number of versions whose value is fully or partly stored, including those of deleted keys. */
   readonly versions: number
-  /** The number of unredacted versions of keys whose newest version is partly redacted. */
+  /** Among keys whose newest version is partly redacted, the number of versions that are stored unredacted. */
   readonly unredacted: number
   /** Whether counting stopped at its limit. */
   readonly more: boolean

@@ -36,7 +36,7 @@ export interface HorizonRow {
 
 /** The size of the database and the part of it that is in use. */
 export interface StoreUsage {
-  /** False if `usedBytes` still includes freed space. Pruning then cannot bring it below a size limit. */
+  /** False if deleting rows does not lower `usedBytes`. A size limit then cannot be enforced by pruning. */
   readonly tellsFreed?: boolean
   readonly databaseBytes: number
   readonly usedBytes: number
@@ -50,7 +50,7 @@ export interface RetentionWriter {
   usage(): Promise<StoreUsage>
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
-  /** The time of each class's oldest change after its horizon. Null if there is none. */
+  /** For each class, the time of the oldest change above the revision it is pruned up to. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>

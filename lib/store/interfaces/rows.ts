@@ -88,7 +88,7 @@ export interface ChangeFilter {
   readonly resources?: readonly string[]
   /** Resources to exclude, even if the other conditions match. */
   readonly notResources?: readonly string[]
-  /** If true, updates of Kubernetes objects that have no field manager match even outside `resources`. */
+  /** Also matches Kubernetes object updates that have no field manager, even if `resources` excludes them. */
   readonly orUnnamedWriter?: boolean
   readonly namespaces?: readonly string[]
   readonly name?: string

@@ -10,8 +10,8 @@ import type {
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Derivation computes workload transitions (steps), rollouts and object ownership from the stored changes, and has got
- * as far as the revision `derivedThrough`. The changes are the source of truth, so these rows can be derived again.
+ * Workload transitions (steps), rollouts and object ownership are derived from the stored changes. `derivedThrough` is
+ * the last revision processed. The changes are the source of truth, so these rows can always be derived again.
  */
 
 /** Why an object is tracked. Workloads are listed, while Services and Nodes are tracked for their state over time. */
@@ -20,7 +20,7 @@ export type TrackedRole = 'workload' | 'service' | 'node'
 /** `gone` means deleted. `unrecorded` means that a gap in the history starts here. */
 export type StepStatus = WorkloadStatus | 'gone' | 'unrecorded'
 
-/** An insight (a finding in the UI), as codes and key IDs without its message. It applies during [fromMs, untilMs). */
+/** A problem found in a workload, stored as codes and key IDs without a message. It applies in [fromMs, untilMs). */
 export interface StoredInsight {
   readonly kind: InsightKind
   readonly fromMs: number | null
@@ -173,13 +173,13 @@ export interface DerivationEpoch {
   /** In ascending order. Overlapping gaps are merged. */
   readonly gaps: readonly DerivationGap[]
   /**
-   * The lowest revision at which a resync has added a late change or a gap since the last derivation, or null.
-   * A late change has a revision that the history had already passed.
+   * A resync can add a change or gap at a revision that the history had already passed, which is called late. This is
+   * the lowest such revision since the last derivation, or null.
    */
   readonly lateFrom: bigint | null
   /** True if the epoch was derived with other health rules. `lateFrom` is then where derivation must restart. */
   readonly isOutdated: boolean
-  /** The number of the cluster's newest hash chain link. `lateFrom` accounts for the late changes up to that link. */
+  /** The number of the newest hash chain link. `lateFrom` covers the late changes recorded up to that link. */
   readonly chainSeq: number
 }
 
@@ -208,7 +208,7 @@ export interface DerivedBatch {
   readonly epoch: number
   readonly ownership: Ownership
   readonly through: bigint
-  /** A hash chain link number. Late changes up to that link are either reflected in these rows or above `through`. */
+  /** The last hash chain link checked for late changes. Those at or below `through` are included in these rows. */
   readonly chainSeq: number
   readonly rules: string
   readonly tracked: readonly TrackedInput[]
@@ -298,7 +298,7 @@ export interface WorkloadReader {
     epoch: number,
     wanted: { kind: string; group: string | null; namespace: string | null; name: string },
   ): Promise<(KeyName & { readonly kind: string; readonly group: string }) | null>
-  /** The transition in effect at `from` and all later ones up to `to`, oldest first. Keeps the newest `limit`. */
+  /** The transitions from the one in effect at `from` up to `to`, oldest first. `limit` drops the oldest ones. */
   workloadSteps(
     cluster: ClusterRef,
     epoch: number,
@@ -316,7 +316,7 @@ export interface WorkloadReader {
   rolloutsWithin(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<RolloutRow[]>
   /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
   rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
-  /** The objects that these owners had during the range, sorted by when ownership began. Keeps the newest `limit`. */
+  /** The objects that these owners had during the range, in order of acquisition. `limit` drops the oldest ones. */
   ownedBy(
     cluster: ClusterRef,
     epoch: number,

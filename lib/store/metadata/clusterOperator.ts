@@ -24,9 +24,7 @@ async function checkExists(db: Models, { id, name }: ClusterRef) {
   throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
 }
 
-/**
- * Throws if an instance uses the cluster. A standby is detected too, because it lists its clusters in `alert_lease`.
- */
+/** Throws if a running instance lists the cluster. Standby instances are found through their `alert_lease` rows. */
 async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Promise<void> {
   await checkExists(db, cluster)
   const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }
@@ -92,12 +90,12 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
       change(clusterSubject(cluster.id), async (db, announce) => {
         const { id, name } = cluster
         await checkUnused(db, cluster, clock.nowMs())
-        // A colon is not valid in a cluster name, so nothing can refer to this one.
+        // Free the old name. The new name contains a colon, so it cannot collide with a valid cluster name.
         await db.cluster.update({ where: { id }, data: { name: `deleted:${id}`, deleted: true, renamedFrom: null } })
         await revokeLease(db, id)
         await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
         await invalidate(db, announce)
-        // The name stays in rules and grants. Removing it could make a rule match all clusters, or a grant invalid.
+        // Rules and grants keep the name. Without it, a rule could match all clusters, and a grant could be invalid.
         const granted = await grantsNaming(db, [], name, null)
         if (granted.length === 0) return []
         return [`Access to a future cluster named "${name}" is still granted to ${granted.join(', ')}.`]

@@ -101,9 +101,9 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
-/** Null if this release cannot parse the stored matchers, because a silence without them would match everything. */
+/** Returns null if the matchers cannot be parsed. Ignoring them instead would silence every alert. */
 async function silenceOf(row: Silence): Promise<SilenceRow | null> {
-  // The import is lazy, because the threads that read history need no schemas.
+  // The import is lazy, so that threads that only read history do not have to load the schemas.
   const { labelMatcher } = await import('@/lib/contract/alerts/alertExpression')
   const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
   return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null

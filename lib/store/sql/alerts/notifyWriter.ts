@@ -69,7 +69,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         if (notifications.length > 0) announce()
       }),
 
-    // Includes the least attempted notification, so that one failing message is not mistaken for a failing channel.
+    // Retrying only the oldest notification would make one undeliverable message look like a broken channel.
     waiting: async (channelId, limit) =>
       statements
         .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })

@@ -86,7 +86,8 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
         const stored = new Map(
           rows.map((row) => [row.revision, [row.page, row.place, row.certainty, row.alternatives].join()]),
         )
-        // Unchanged results are not written. A change is attributed many times while its requests arrive.
+        // Skip unchanged results. A change is matched again whenever more audit events arrive, often with no
+        // difference.
         const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
         if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))
         await new Promise(setImmediate)

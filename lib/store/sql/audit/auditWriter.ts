@@ -130,7 +130,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   }
 }
 
-/** Recognizes requests that are already stored, from the pages that cover their time. */
+/** Detects duplicate requests by looking them up in the stored pages that cover their time. */
 class KnownIds {
   readonly #statements: Statements
   readonly #pageOf: PageReader

@@ -62,7 +62,7 @@ export function clientOf(text: string) {
   return { user, agent, verb, resource, everywhere: everywhere === '*' }
 }
 
-/** The text that the user filter searches. Unlike a `clientText` in the same table, it never contains a newline. */
+/** The text that the user filter searches. It has no newline, unlike the `clientText` strings in the same table. */
 export function authorText({ user, actingAs, agent, from }: AuditRequest): string {
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }

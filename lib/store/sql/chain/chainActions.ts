@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
-/** Action links record epochs, gaps and the like. Their bodies come from rows, so verification can rebuild them. */
+/** Builds the hash chain links for events such as a new epoch or a gap. Verification rebuilds them from the tables. */
 
 /** The field order is part of the hashed link body. */
 export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }

@@ -11,7 +11,7 @@ import { createValueReader } from '../values/valueReader'
 
 export type ChainRows = ReturnType<typeof createChainRows>
 
-/** The link being read. A key's description (resource, namespace and name) is read as it was at link `seq`. */
+/** Identifies the link whose changes are read. Each key gets the resource, namespace and name that it had then. */
 export interface LinkOfRows {
   readonly epochId: number
   readonly seq: number
@@ -41,9 +41,9 @@ export function* pagesAfter(start: ChainPosition, read: (after: ChainPosition) =
 /** The key to name in a finding, or null if the row has none. */
 export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Uint8Array ? bytesOf(key) : null)
 
-/** The key's description at the time of the link. */
+/** Selects the resource, namespace or name that the key had when the link was written. */
 const asLinked = (column: string) => `CASE WHEN b.key_id IS NULL THEN k.${column} ELSE b.${column} END`
-/** Loading a page checks only revisions and ordinals. Any other corrupt cell fails `read` for its row alone. */
+/** Only revisions and ordinals are checked on loading. Other corrupt cells make `read` fail for just that row. */
 const columns = {
   ...ofTable('c', { revision: int64, ordinal: int, valueId: unchecked, summaryId: unchecked }),
   ...ofTable('k', { clusterId: unchecked, key: unchecked }),
@@ -98,7 +98,7 @@ export function createChainRows(statements: Statements) {
     /** One page of an epoch's changes after `after` and up to `through`, excluding those that `late` returns. */
     inOrder: ({ epochId, seq }: LinkOfRows, after: ChainPosition, through: ChainPosition): ChainRow[] =>
       prefetched(epochId, inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal)),
-    /** One page of the link's late changes after `after`. A resync stored them at revisions already passed. */
+    /** One page of the link's late changes, which a resync stored at revisions that the history had already passed. */
     late: ({ epochId, seq }: LinkOfRows, after: ChainPosition): ChainRow[] =>
       prefetched(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
     /** Throws if a cell has the wrong type or the value cannot be decoded. */

@@ -148,7 +148,7 @@ export function createChainWriter(statements: Statements) {
         links.push(built)
         open = nextLink(own, open, built.hash)
       }
-      // The current key descriptions apply, because a description never changes without a new link.
+      // Use each key's current resource, namespace and name. Any change to them would have added a link.
       const now = { epochId: epoch.id, seq: afterSeq + 1 }
       let index = 0
       for (const page of pagesAfter(after, (from) => rows.inOrder(now, from, endOfRevision(through)))) {
@@ -169,7 +169,7 @@ export function createChainWriter(statements: Statements) {
       for (const [at, one] of built.links.entries()) put({ ...built, seq: built.afterSeq + 1 + at }, one)
       return true
     },
-    /** Marks a change that a resync stored below the cursor, so that the link from {@link coverLate} covers it. */
+    /** Marks a change that a resync stored at an already recorded revision, so that {@link coverLate} hashes it. */
     markLate(clusterId: number, epoch: LinkEpoch, { revision, ordinal }: ChainPosition): void {
       insertLate.run(epoch.id, revision, ordinal, nextSeq(clusterId))
     },

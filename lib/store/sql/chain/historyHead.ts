@@ -23,7 +23,7 @@ export interface EpochFacts {
   readonly gaps: ReadonlyMap<string, string>
   /** The revision of a change that a resync stored below the cursor and whose link is missing. Null if none. */
   readonly strayLate: bigint | null
-  /** The stored horizons and the checksum of the pruned ranges, in the form that retention links use. */
+  /** How far each class is pruned, and the checksum of the pruned ranges, in the form that the chain stores. */
   readonly horizons: string
   readonly prunedRangesSum: bigint
 }
