@@ -98,7 +98,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
     return to.prepare(`SELECT ${key} FROM "${table}" ${where} ORDER BY ${order} LIMIT 1`, true)
   }
   if (primaryKey.includes('epoch_id')) {
-    // Each epoch may have grown independently since the interrupted copy.
+    // Resume each epoch separately, because any of them may have grown since the interrupted copy.
     const ofEpoch = newest('WHERE epoch_id = ?')
     for (const [epoch = null] of from.prepare('SELECT id FROM epoch ORDER BY id', true).all()) {
       copyAfter(ofEpoch.get(epoch), { sql: 'epoch_id = ?', value: epoch })
@@ -110,7 +110,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
   copyMissing()
   copyAfter([through])
 
-  /** Recopies ID ranges whose row counts differ. PostgreSQL writers reserve IDs, so a new row can have a low ID. */
+  /** Copies ID ranges again if their row counts differ. On PostgreSQL, a new row can have a lower ID than old rows. */
   function copyMissing(): void {
     const within = `FROM "${table}" WHERE ${key} > ? AND ${key} <= ?`
     const counts = [from, to].map((db) => db.prepare(`SELECT count(*) ${within}`))

@@ -73,7 +73,7 @@ async function checkRows(
   return null
 }
 
-/** Finds a change above the cursor. Only the rows of an unfinished resync are allowed there. */
+/** Finds a change above the last recorded revision (the cursor). Only an unfinished resync may leave such rows. */
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
     .select({ revision: int64('c.revision'), cursor: int64('e.cursor_revision') })

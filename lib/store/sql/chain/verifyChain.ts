@@ -61,7 +61,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
     for (const row of page) {
       seq++
       const [found, of] = [row.seq, progressByEpoch.get(row.epochId)]
-      // A `thinned` link replaces all links from its `from` number up to its own.
+      // Link numbers are consecutive, except that one `thinned` link replaces all links since its `from` number.
       if (found !== seq && readPrunedLink(row.body)?.from !== seq)
         return broken(progress, `hash chain link ${seq} is missing`)
       seq = found
@@ -121,7 +121,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     const from = progress.through
     hasher.begin(previous)
     let changes = 0
-    /** The digest to check if retention or a purge changed this link's rows. It is stored in a later link. */
+    /** If retention or a purge changed this link's rows, a later link stores their new digest. This is that digest. */
     let statedDigest: string | null = null
     let lastPrunedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {
@@ -218,7 +218,7 @@ function kindCovers(kind: LinkKind | undefined): boolean {
   return kind === 'append' || kind === 'resync' || kind === 'adopted' || kind === 'thinned'
 }
 
-/** Checks that ordinals of watched changes count up from 0 and that times never decrease, even in adopted history. */
+/** Checks that the watched changes of a revision are numbered from 0 without holes, and that times never decrease. */
 function checkOrder(
   before: ChainPosition,
   change: ChainedChange,

@@ -65,7 +65,7 @@ function checkVersion(previous: Version | null, row: Version, range: PrunedRange
   const created = row.createRevision === row.revision
   if (created) return version === 1n ? null : `a newly created key has version ${version} instead of 1`
   if (previous.op === OP_DELETE) return `an update (version ${version}) follows a delete`
-  // An API server does not report versions, so 0 is stored unless the key was watched since its creation.
+  // An API server does not report etcd's version counter. An unknown version is stored as 0 and is not checked.
   if (version === 0n || previous.version === 0n) return null
   const expected = previous.version + 1n
   return version === expected ? null : `version ${version} of a key follows version ${expected - 1n}`

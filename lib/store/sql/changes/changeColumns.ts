@@ -13,7 +13,7 @@ import { describeKey, keyColumns } from './keys'
 /** NULL stands for no lease. */
 export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
 
-/** A change `c` with its key `k`. Merging histories reads many rows that it never returns, so most fields are lazy. */
+/** The columns of a change `c` and its key `k`. Most are decoded lazily, because many rows are read but not used. */
 export const changeColumns = {
   ...ofTable('c', { epochId: int, revision: int64, ordinal: int }),
   ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
@@ -49,7 +49,7 @@ export interface StringReaders {
   readonly summaries: SummaryReader
 }
 
-/** The dependencies that all reads of changes share. They belong to one connection. */
+/** The dependencies of all code that reads changes. Each database connection has its own set. */
 export interface ReadParts extends StringReaders {
   readonly statements: Statements
   readonly epochs: EpochReader

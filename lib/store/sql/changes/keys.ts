@@ -34,8 +34,8 @@ const keyRows: Insert = {
 }
 
 /**
- * Maps key bytes to small IDs, and stores the resource, namespace and name of each key.
- * `keepDescription` is called before a key's resource, namespace or name changes, to keep old links verifiable.
+ * Maps key bytes to small IDs, and stores the resource, namespace and name of each key. `keepDescription` is called
+ * before one of those changes, because the hash chain needs the old values for verification.
  */
 export function createKeyWriter(
   statements: Statements,
@@ -132,7 +132,7 @@ function hexList(texts: readonly string[]): string {
   return `["${each.join('","')}"]`
 }
 
-/** The name's length in bytes if the key ends with it. The name then does not have to be stored separately. */
+/** If the key ends with the name, returns the name's length in bytes, which is stored instead of the name. */
 function tailOf(key: string, name: string | null): number | null {
   if (name === null || name === '') return null
   const bytes = /^[ -~]*$/.test(name) ? name : byteText(Buffer.from(name))

@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 
 export type ChangeCounterWriter = ReturnType<typeof createChangeCounterWriter>
 
-/** A statement that announces a write to one cluster or to all. The caller must hold the `pulses` lock. */
+/** The SQL that increments a topic's change counter for one cluster or all. The caller must hold the `pulses` lock. */
 export function announceSql(topic: StreamTopic, clusterId?: number): string {
   return `INSERT INTO pulse (cluster_id, topic, seq, cursor)
     SELECT id, '${topic}', seq, CAST(seq AS TEXT)
@@ -28,12 +28,12 @@ export function createChangeCounterWriter(statements: Statements) {
      * blocks other writers. `cursor` defaults to the counter's value.
      */
     bump(clusterId: number, topic: StreamTopic, cursor?: string): void {
-      // The lock makes the numbers commit in order. Readers rely on that, as they track only the highest one seen.
+      // The lock makes counters commit in increasing order. Readers would miss a lower number that committed later.
       statements.lock('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
       announceCommit([topic])
     },
-    /** Increments the topic's counter for every cluster, for rules, silences and channels, which belong to none. */
+    /** Increments the topic's counter for every cluster. Used for rules, silences and channels, which are global. */
     bumpAll(topic: StreamTopic): void {
       statements.lock('pulses')
       statements.run(announceSql(topic)).run()

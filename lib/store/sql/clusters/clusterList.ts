@@ -24,7 +24,7 @@ export function applyClusterList(
   const listed = all.filter(({ name }) => names.has(name))
   const awaitingName = all.filter(({ name, renamedFrom }) => !names.has(name) && names.has(renamedFrom ?? ''))
   const own = [...listed, ...awaitingName]
-  // SQLite has one configuration. On PostgreSQL, unlisted clusters may belong to another instance and must stay.
+  // Only one configuration uses an SQLite file. On PostgreSQL, an unlisted cluster may belong to another instance.
   const wasOwn = statements.isRemote ? earlierLists(own, list, previousId) : null
   const removed = all.filter((cluster) => !own.includes(cluster) && (wasOwn?.has(cluster.listId) ?? true))
 
@@ -41,9 +41,7 @@ export function applyClusterList(
   return own.length >= names.size
 }
 
-/**
- * The IDs of the cluster lists that `list` replaces. At startup, these are the lists that its clusters were last in.
- */
+/** The IDs of the cluster lists that `list` replaces. At startup, they are read from the stored clusters. */
 function earlierLists(own: readonly Stored[], list: ClusterList, previousId: string | null): Set<string | null> {
   if (previousId !== null) return new Set([previousId])
   const lists = new Set(own.map(({ listId }) => listId))

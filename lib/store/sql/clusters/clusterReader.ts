@@ -41,7 +41,7 @@ const clusterColumns = {
 const leaderChangeColumns = mapped(
   {
     atMs: int,
-    // An imported change has no term, and is stored with a negative number.
+    // An imported leader change has no term. A negative number is stored in its place, and is read as 0.
     term: mapped(int64, (term) => (term < 0n ? 0n : term)),
     fromMemberId: text.orNull,
     fromName: text.orNull,

@@ -63,7 +63,7 @@ export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): 
     const erase = createEraser(parts, cluster, pacing)
     for (const table of clusterTables) await erase(table, JSON.stringify([cluster.id]))
   }
-  // Clusters share equal values, so only a sweep knows which are now unused.
+  // Values are shared between clusters, so they cannot be deleted by cluster. A sweep deletes the unused ones.
   if (pacing.signal.aborted || !(await parts.sweepValues(pacing)).isComplete) return 0
   const remove = statements.run(`DELETE FROM cluster WHERE id ${statements.dialect.inIntegers}`)
   return write(() => remove.run(JSON.stringify(deleted.map(({ id }) => id))).changes)

@@ -15,7 +15,7 @@ const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { turn
 
 /**
  * The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected.
- * Each successful `check` tells `onSweep` which unused values another process may have deleted (see sweepLease.ts).
+ * `check` also calls `onSweep`, so that the writer learns which values another process may delete (see sweepLease.ts).
  */
 export function createOwnershipTable(statements: Statements, onSweep: (sweep: SweepState) => void) {
   const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')

@@ -2,9 +2,9 @@ import { fromCode } from '../../codes'
 import type { Cell, Row } from './database'
 
 /**
- * Declares the result of a query: each field's name, SQL expression and decoder stand together, and the row type is
- * inferred. In `{ owner: text, expiresMs: int, seq: int('max(seq)') }`, a field without an expression reads the column
- * with its name in snake case. Placeholders in expressions are bound in field order, before those of the FROM clause.
+ * Declares the result of a query: the name, SQL expression and decoder of each field. The row type is inferred. For
+ * example, `{ expiresMs: int, seq: int('max(seq)') }` selects `expires_ms, max(seq)`. Placeholders in expressions are
+ * bound in field order, before those of the FROM clause.
  */
 
 /** Reads one value from one or more adjacent cells. */
@@ -113,7 +113,7 @@ export function optional<S extends Shape>(shape: S): Column<RowOf<S> | null> {
   return { expressions, isBig, read: (row, at) => (row[at] === null ? null : read(row, at)) }
 }
 
-/** Decodes on demand, so that a skipped row costs nothing and a corrupt row fails alone. */
+/** Decodes a row only when it is used. Skipped rows then cost nothing, and a corrupt row does not fail the query. */
 export function lazy<S extends Shape>(shape: S): Column<() => RowOf<S>> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => () => read(row, at) }

@@ -6,13 +6,15 @@ import type { StoreUsage } from '../../interfaces/retention'
 export type SharedLock = 'words' | 'pulses'
 
 /**
- * The scope for the heartbeats of processes. A scope names the rows that a write transaction may touch, and PostgreSQL
- * runs transactions of different scopes at the same time. The scope of a cluster's history is the cluster's ID.
+ * The scope for process heartbeats. A scope is a number that identifies the rows that a transaction may write.
+ * PostgreSQL runs transactions of different scopes concurrently. A cluster's history uses the cluster ID as its scope.
  */
 export const HEARTBEAT_SCOPE = 0
 /** The scope for users, rules, alerts, notifications and the operator log. */
 export const METADATA_SCOPE = -1
-/** The scope for a cluster's lease renewal, member states and samples, which must not wait for its history. */
+/**
+ * The scope for a cluster's lease, member states and samples. It is separate so that history writes cannot delay it.
+ */
 export const statusScope = (clusterId: number): number => -1 - clusterId
 
 /** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */
@@ -56,8 +58,8 @@ export interface Database {
   /** Returns the rows of each query. PostgreSQL runs all in one round trip, and SQLite runs each on demand. */
   batch(queries: readonly Query[]): Iterable<Row[]>
   /**
-   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, it may write only rows of that
-   * scope and what {@link lock} guards. Without one, no other write transaction runs at the same time.
+   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, `work` may write only that scope's
+   * rows and data locked with {@link lock}. Without a scope, all other write transactions wait.
    */
   writeTransaction<T>(work: () => T, scope?: number): T
   /** Wraps many small reads, so that SQLite locks the file only once. Locking is half the cost of a small read. */

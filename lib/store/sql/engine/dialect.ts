@@ -28,9 +28,11 @@ export interface Dialect {
   readonly keyOrder: string
   /** Sorts as the key index does. On PostgreSQL, long keys with the same start are adjacent but not sorted. */
   readonly keyIndexOrder: string
-  /** Ends a query so that it selects at least the `count` lowest keys, skipping none, in {@link keyIndexOrder}. */
+  /**
+   * The ORDER BY and limit that select the `count` lowest keys. Extra keys that the index treats as equal may follow.
+   */
   firstKeys(count: number | '?'): string
-  /** Ends a query that looks up one `key` for each row of another table. */
+  /** The condition and ORDER BY for a subquery that finds the `key` equal to `bytes`. */
   keyLookup(bytes: string): string
 }
 

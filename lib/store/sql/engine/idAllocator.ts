@@ -53,7 +53,7 @@ function sequenceIds(statements: Statements): IdAllocator {
     reserved = [...reserved, ...found.map(Number)].sort((a, b) => b - a)
   }
   return {
-    // After a large transaction, reserve IDs in advance. Fetching them later would wait for all pipelined writes.
+    // After a large transaction, reserve IDs now. A request during the next one would wait for its queued writes.
     begin() {
       wanted = Math.min(maxReserved, Math.max(minReserved, 4 * used))
       if (used > minReserved && reserved.length < 2 * used) fetch()

@@ -77,7 +77,7 @@ export function openForReading(path: string): Database {
   })
 }
 
-/** The size of the probe file. It exceeds both a small transaction and the slack in partly used disk blocks. */
+/** The probe file must be larger than a small transaction, and too large to fit into a partly used disk block. */
 const probeBytes = 64 * 1024
 
 /** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */

@@ -9,12 +9,15 @@ import type { LogEntry } from '../../interfaces/logs'
 export const windowMs = 10_000
 export const windowOf = (atMs: number): number => Math.floor(atMs / windowMs) * windowMs
 
-/** A start writes about 80 lines that have no kind of their own. */
+/** Kind `other` gets a higher limit, because etcd logs about 80 such lines at startup. */
 export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 : 20)
 
 const sizeTiers = [100_000, 1_000_000, 10_000_000]
 
-/** Large requests have their own tiers, because the many small requests that they delay would use up a shared limit. */
+/**
+ * A tier is a log level or a request size class. Each has its own limit, so that the many small requests that a large
+ * one delays cannot crowd it out.
+ */
 export function tierOf({ kind, level, fields }: LogEntry): number {
   if (kind === 'other') return logLevels.indexOf(level)
   const bytes = Math.max(fields.responseBytes ?? 0, fields.requestBytes ?? 0)

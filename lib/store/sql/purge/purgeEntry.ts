@@ -4,8 +4,8 @@ import { parseStored, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
 
 /**
- * A purged link keeps its hash, so the chain and saved heads stay valid. Its body points to a later `purge` link, which
- * states the digest that the link's changes have now.
+ * A purge does not change a link's hash, so the chain and any saved hashes stay valid. Instead, the link points to a
+ * later `purge` link, which stores the digest of the redacted changes.
  */
 
 const entryShape = z.strictObject({

@@ -152,7 +152,8 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       })
     },
     async erase(signal) {
-      // The sweep never deletes the newest value. Store a dummy value, so that every real value can be deleted.
+      // Deleting unused values always spares the newest one. Store a dummy value, so that every real one can be
+      // deleted.
       write(() => store(randomBytes(8), 0))
       const nowMs = () => db.serverMs() ?? clock.nowMs()
       const parts = { statements, values, write, nowMs }

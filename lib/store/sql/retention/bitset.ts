@@ -3,8 +3,8 @@ export type Bitset = ReturnType<typeof createBitset>
 const idsPerBlock = 65_536
 
 /**
- * A bitset of IDs. IDs above its bound are ignored.
- * Allocates blocks on demand, because the IDs of a fleet pass 2^32 within months and most old ones are deleted.
+ * A set of IDs up to `bound`. Higher IDs are ignored. Memory is allocated in blocks on demand, because with many
+ * clusters the IDs pass 2^32 within months, and most old IDs are no longer in use.
  */
 export function createBitset(bound: number) {
   const blocks = new Map<number, Uint8Array>()

@@ -18,9 +18,9 @@ const columns = {
 type Candidate = RowOf<typeof columns>
 
 /**
- * Chooses the changes to prune. A change qualifies if it and the key's next change are both at or below the horizon of
- * its class, so the state from the horizon on stays complete. A key's final delete qualifies once no other change of
- * the key remains. `horizons` has a revision for each class code, or null if the class is not pruned.
+ * Chooses the changes to prune. A horizon is the revision up to which a class of changes is pruned. `horizons` has one
+ * per class code, or null. A change is pruned only if the key's next change is also at or below the horizon, so the
+ * state from the horizon on stays complete. A key's final delete is pruned once no other change of the key remains.
  */
 export function choosePrunable(
   statements: Statements,

@@ -3,7 +3,7 @@ import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource }
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** The revision up to which a class of an epoch is pruned. The `…Seq` fields bound the links that retention scans. */
+/** The revision up to which one class of changes is pruned. The `…Seq` fields track which chain links to scan. */
 export interface Horizon {
   readonly class: RetentionClass
   readonly revision: bigint

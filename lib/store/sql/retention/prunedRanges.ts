@@ -4,9 +4,9 @@ import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 
 /**
- * The ranges of a key's changes that were pruned between two retained changes. The chain stores their checksum, which
- * is the sum of each range's hash modulo 2^512, so retention can update it incrementally. A sum of hashes is easier to
- * forge than a single hash, but the chain has no secret, so this gives an attacker no advantage.
+ * The ranges of a key's changes that were pruned between two retained changes. The hash chain stores their checksum:
+ * the sum of the ranges' hashes modulo 2^512, which retention can update incrementally. A sum is easier to forge than a
+ * hash. That does not matter, because the chain has no secret and an attacker could recompute it anyway.
  */
 export const prunedRangeColumns = {
   before: int64('before_revision'),
@@ -22,7 +22,9 @@ export interface PrunedKey {
   readonly key: Uint8Array
   /** The pruned revisions, in ascending order. */
   readonly removed: readonly bigint[]
-  /** The retained revisions among the pruned ones, and the next one after. Empty if the key has no changes left. */
+  /**
+   * The retained revisions between the pruned ones, plus the first after them. Empty if the key has no changes left.
+   */
   readonly kept: readonly bigint[]
 }
 

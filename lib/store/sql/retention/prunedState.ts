@@ -39,7 +39,7 @@ export function createPrunedState(statements: Statements) {
     return row !== undefined && row.first <= revision ? row : null
   }
 
-  /** The revision up to which a key's history may have been pruned, for a key with no change up to `revision`. */
+  /** For a key with no change up to `revision`, returns the revision up to which its changes may have been pruned. */
   function lostBelow(keyId: number, resourceId: number | null, epoch: EpochHorizon, revision: bigint): bigint {
     const { epochId, horizon } = epoch
     const significance = following.get(keyId, epochId, revision)

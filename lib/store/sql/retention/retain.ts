@@ -92,7 +92,7 @@ function declareHorizons(
     chain.recordAction(cluster.id, epoch, 'horizon', horizonBody(now))
     counters.bump(cluster.id, 'state')
   })
-  // The scan restarts where the previous run began, because changes that were current then may be prunable now.
+  // Rescan the links of the previous run. A change that was kept as its key's newest may have been replaced since.
   return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
 }
 
@@ -160,7 +160,7 @@ function membership(removed: readonly PrunableChange[]): (position: ChainPositio
   return ({ revision, ordinal }) => positions.has(`${revision}.${ordinal}`)
 }
 
-/** The checksum of the pruned ranges. It comes from the newest `retention` link, as the table may be tampered with. */
+/** Reads the checksum of the pruned ranges from the newest `retention` link. The table itself could be forged. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
   const body = statements
     .select(unchecked('body'))

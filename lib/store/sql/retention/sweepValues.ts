@@ -7,10 +7,10 @@ import { type Bitset, createBitset } from './bitset'
 import { createSweepLease, SweepEnded } from './sweepLease'
 
 /**
- * Mark-and-sweep for values that no change refers to. Values are stored as deltas against older values, their sources.
- * A value with an unused source is re-encoded before that source is deleted. Writing continues during a sweep: this
- * process marks the values that it uses, other processes avoid values from before the sweep, and newer values are
- * ignored. The newest value is always kept, so that no ID is reused.
+ * Deletes values that no change refers to, by mark and sweep. Values are stored as deltas against older values, so a
+ * value is re-encoded before its source is deleted. Writing continues during a sweep. This process marks the values
+ * that it uses, other processes avoid values from before the sweep, and newer values are never deleted. The newest
+ * value is always kept, so that its ID is not reused.
  */
 
 const changesPerPage = 4_000
@@ -42,7 +42,7 @@ interface Sweep extends SweepParts, SweepOptions {
   readonly used: Bitset
 }
 
-/** Waits for another process's sweep instead of skipping, or size-based retention would think nothing was freed. */
+/** Waits for any sweep in another process. If it returned at once, the size limit check would see no freed space. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,

@@ -6,8 +6,8 @@ import { emptyRangesSum, sumOf } from './prunedRanges'
 import { type RetentionEntry, readPrunedLink, readRetentionEntry } from './retentionEntry'
 
 /**
- * What the links verified so far say about retention. It is compared with the tables after the last link. A `thinned`
- * link is verified through its `retention` link, which is hashed like any other and so is protected by the chain.
+ * The retention state according to the links verified so far. At the end, it is compared with the tables. A `thinned`
+ * link replaces pruned links, and is verified through the `retention` link that describes it.
  */
 export interface PruningProgress {
   /** The `retention` links seen so far, in order. */

@@ -55,7 +55,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
     },
     recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
       const { planned, transition = null } = c
-      // A change is stored once per term. An imported change has no term, so its negated time takes that place.
+      // Leader changes are unique per term. An imported one has no term, so its negated time is stored as the term.
       const term = transition === 'prometheus' ? -c.atMs : c.term
       const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
       if (changes > 0) counters.bump(clusterId, 'leader')

@@ -37,7 +37,7 @@ export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
 export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T) {
   const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
-  // A mark is an `upkeep` row that records progress. This never lowers one, as another collector may be ahead.
+  // Advances a progress marker in the `upkeep` table. It never moves back, because another collector may be ahead.
   const moveMark = statements.run(
     'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )

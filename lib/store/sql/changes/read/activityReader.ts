@@ -14,9 +14,9 @@ import type { ReadParts } from '../changeColumns'
 import { activityWidths, NO_LABEL } from '../write/activityWriter'
 
 /**
- * Reads write activity from the rollup (precomputed sums) if the step is a multiple of one of its bucket widths, and
- * otherwise from the changes. Ranges are widened to whole steps, so that both sources agree. Resync rows are not
- * counted, because they reconstruct missed state and are not writes at that time.
+ * Reads write activity from precomputed sums if the chart's step is a multiple of their bucket width, and otherwise
+ * from the changes. Ranges are widened to whole steps, so that both methods give the same result. Rows from a resync
+ * are not counted, because they record missed state and not a write at that time.
  */
 export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
 

@@ -31,8 +31,8 @@ const indexedSignificances: readonly string[] = ['spec', 'metadata']
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
 /**
- * The condition for keys of these resources. A top-level path such as `/apisix` also selects the application keys below
- * it. Returns null if no resource is a path with keys, so that the caller can use a simpler, indexed condition.
+ * Builds the condition for a resource filter that contains key paths, such as `/apisix`, which selects all keys below
+ * it. Returns null if no such path has keys. The caller then uses a simpler condition that has an index.
  */
 function withPaths(
   statements: Statements,

@@ -125,7 +125,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
   }
 }
 
-/** Excludes rows up to `after` within its revision. The span's bounds already exclude other revisions. */
+/** The condition that skips the rows of earlier pages, which end at `span.after`. */
 function afterSql(span: Span, order: Order): { sql: string; values: unknown[] } {
   if (span.after === null) return { sql: '', values: [] }
   const beyond = order === 'desc' ? '<' : '>'

@@ -7,8 +7,8 @@ import { changeColumns, changeOfKeyAt, changeOfRow, revisionOfKeyAt, withSummari
 import { type KeyRange, keyBatches, keysWithin } from '../keyRange'
 
 /**
- * Compares the keyspace at two revisions. Candidate keys come from whichever is smaller: the keys in the range (two
- * index seeks each) or the changes between the revisions. Only candidates are read in full, and values only if needed.
+ * Compares the keyspace at two revisions. Keys that may differ (candidates) are found by scanning either the keys in
+ * the range or the changes between the revisions, whichever are fewer. Only candidates are read in full.
  */
 
 /** With more changes than this, candidates come from the keys in the range instead. */
@@ -77,7 +77,9 @@ export function createCompareReader(
     return Buffer.compare(valueFingerprintOf(before.change), valueFingerprintOf(after.change)) === 0
   }
 
-  /** The newest change of each key on one side. `isOnlyOne` counts the changes after `afterRevision`. */
+  /**
+   * Returns each key's newest change at the revision of `side`, and whether it is the only one after `afterRevision`.
+   */
   function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
     const found = new Map<number, KeyState>()
     const rows = newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds)
@@ -190,8 +192,8 @@ export function createCompareReader(
 const yieldToEventLoop = () => new Promise(setImmediate)
 
 /**
- * Only these leading bytes of a fingerprint are compared. They are the fingerprint of the entire value.
- * Older rows store nothing after them.
+ * The first bytes of a stored fingerprint cover the entire value. Only these are compared, because older rows have no
+ * others.
  */
 const wholeFingerprintBytes = 16
 const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>

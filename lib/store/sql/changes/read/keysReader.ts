@@ -131,8 +131,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const at = liveAt && boundsOf(cluster, liveAt.epoch, liveAt.revision)
       if (at === null) return []
       const named = 'cluster_id = ? AND resource_id = ? AND (name_tail IS NOT NULL OR name IS NOT NULL)'
-      // Only the newest keys are checked, because each lock acquisition adds a key.
-      // Keys in a namespace are skipped, because application keys have none.
+      // Check only the newest keys, because applications add a key each time they acquire a lock. Keys with a namespace
+      // are Kubernetes objects and are skipped.
       const live = `(SELECT id, key, resource_id FROM key WHERE ${named} AND namespace_id IS NULL
         ORDER BY id DESC LIMIT 20000) AS newest WHERE ${sizeSql} IS NOT NULL`
       const select = statements

@@ -163,8 +163,7 @@ function opened(
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
   return rows.map(({ through, after, hasLate }) => {
     const packed = textsOf.get(through)
-    // All changes are candidates if the page lacks summaries that a resync added later, or if retention just deleted
-    // it.
+    // Scan all changes in the range if the page is incomplete (a resync added summaries) or was just deleted.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
     const summaryIds = unpackSummaryPage(packed, through).find(needle)
     const sql = `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`

@@ -10,7 +10,7 @@ import type { SummaryWriter } from '../../summaries/summaryWriter'
 import type { ActivityTally } from './activityWriter'
 import type { ChangeRowWriter } from './changeRowWriter'
 
-/** The dependencies that all writes of changes share. They belong to one connection. */
+/** The dependencies of all code that writes changes. Each database connection has its own set. */
 export interface WriteParts {
   readonly statements: Statements
   readonly rows: ChangeRowWriter
@@ -93,8 +93,8 @@ function rejectBatch(why: string): never {
 }
 
 /**
- * Deletes the rows that an interrupted resync stored above the cursor. They were never part of the history. This is
- * called when the watch delivers those revisions after all, or when a new epoch starts.
+ * Deletes the rows that an interrupted resync stored above the cursor. They were never part of the history. It is
+ * called when the watch resumes and delivers those revisions, or when a new epoch starts.
  */
 export function dropStagedRows({ statements, epochs }: WriteParts, state: EpochState): void {
   statements.run('DELETE FROM change WHERE epoch_id = ? AND revision > ?').run(state.id, state.cursor)

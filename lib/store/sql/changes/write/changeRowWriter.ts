@@ -43,7 +43,7 @@ export function createChangeRowWriter(
         WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
     })
     .from(`key AS k WHERE k.id ${dialect.inIntegers}`)
-  /** The prefetched ID of each key's value before these changes. */
+  /** Maps a key ID to the ID of the value that the key had before these changes. */
   const previous = new Map<number, number | null>()
   function previousValue(keyId: number, epochId: number): number | null {
     const known = previous.get(keyId)

@@ -10,9 +10,9 @@ import type { WriteParts } from './append'
 import { readStagedRows } from './stagedRows'
 
 /**
- * Makes the rows that a resync staged above the cursor part of the history. One transaction stores their times, records
- * the gap and advances the cursor. The rows are read and hashed beforehand in small batches, because there can be
- * gigabytes and members must still be polled. An interruption at any point leaves the staged rows unchanged.
+ * Makes the rows that a resync stored above the cursor part of the history. One transaction stores their times, records
+ * the gap and advances the cursor. The rows can total gigabytes, so they are first hashed in small batches, which lets
+ * member polling continue. An interruption leaves the rows unchanged.
  */
 
 export interface ResyncEnd {
@@ -57,7 +57,7 @@ export async function finishResync(
         recordGap(parts, cluster.id, state, end.gap)
       }
       summaries.begin(state.id, state.cursor)
-      // Packs the first of these rows' summaries into pages. Later appends pack the rest.
+      // Pack only the first summaries into pages here. Later appends pack the rest.
       summaries.advance(state.id, end.through, changesPerSummaryPage)
       epochs.moveCursor(state.id, end.through, staged.first, staged.lastMs)
       counters.bump(cluster.id, 'changes', `${epoch}:${end.through}`)

@@ -6,8 +6,8 @@ import type { WriteParts } from './append'
 import { newestRows } from './liveKeys'
 
 /**
- * Stores one page of a resync, which reads the keyspace again. Rows above the cursor are only staged until
- * `finishResync`. A page can be repeated, even with different ordinals, because rows that are stored are skipped.
+ * Stores one page of a resync, which reads all keys again. Rows above the cursor are not part of the history until
+ * `finishResync` runs. Storing a page twice is safe, even with different ordinals, because existing rows are skipped.
  */
 export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },

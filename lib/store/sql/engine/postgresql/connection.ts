@@ -24,7 +24,7 @@ const plannerSettings = {
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
   join_collapse_limit: 1,
-  // Stale statistics show no rows for a new cluster or epoch, so a custom plan could choose any access path.
+  // Statistics show no rows for a new cluster or epoch, so a plan for specific values could pick the wrong index.
   plan_cache_mode: 'force_generic_plan',
   random_page_cost: 1.1,
   jit: 'off',
@@ -76,7 +76,7 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  */
 export function serveConnection(options: Settings): void {
   const { url, schema, readOnly, lockTimeoutMs, completed, responses } = options
-  // Replace `read-write` with `primary`. For `read-write`, the driver accepts a standby and rejects read-only sessions.
+  // With `read-write`, the driver would accept a standby and reject read-only sessions, so `primary` is used instead.
   const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
@@ -115,7 +115,7 @@ export function serveConnection(options: Settings): void {
     },
   })
 
-  /** Behind a pooler, nothing may stay in the session: no settings and no prepared statements. */
+  /** A pooler such as PgBouncer shares sessions, so session settings and prepared statements cannot be used. */
   let isPooled = false
   const reads = new Set<{ cancel(): unknown }>()
   const query = (on: ReservedSql, { text, values }: PipelinedStatement) =>

@@ -145,7 +145,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     return shape
   }
 
-  /** For each statement of this connection, the function that builds its request. */
+  /** Maps each statement of this connection to the function that builds its request. */
   const requestBuilders = new WeakMap<Statement, (values: unknown[]) => RowsRequest>()
 
   function prepare(sourceSql: string, bigIntegers = false): Statement {
@@ -233,7 +233,8 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     syncSequences() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
-        // Never lowers a sequence, because reserved IDs may still be stored. Value IDs come from the key sequence.
+        // A sequence is never lowered, because another process may hold reserved IDs. Values share the sequence of
+        // keys.
         const nextIdOf = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
         const next = [
           'last_value + is_called::INT',
