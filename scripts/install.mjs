@@ -13,7 +13,7 @@ export async function ensureInstalled() {
   const installed = packagesOf('node_modules/.package-lock.json')
   const matches = existsSync(at('node_modules')) && matchesLock(packagesOf('package-lock.json'), installed)
   if (matches && isFresh(stamp, platform)) return
-  // If the packages match but there is no stamp, the user installed them, so they are kept.
+  // Matching packages without a stamp file were installed by the user, and are kept.
   if (!matches || existsSync(at(stamp))) await install()
   writeStamp(stamp, platform)
 }

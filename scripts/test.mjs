@@ -10,7 +10,7 @@ import { summarize } from './testResults.mjs'
 const [script = 'test', ...args] = process.argv.slice(2)
 const allChecks = [...checks.typecheck, ...checks.lint]
 
-/** The product suites often wait for other processes. The checks use the CPU time that this leaves. */
+/** The suites in `productSuites` often wait for other processes, so the static checks run in the idle CPU time. */
 async function checkWhenIdle() {
   const results = []
   for (const check of allChecks) results.push(await runCheck({ ...check, idle: true }))

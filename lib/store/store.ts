@@ -136,8 +136,7 @@ export interface StoreWriter
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
    * Whether this process has the same fingerprint key as the others on this database. `check` is derived from the key,
-   * and is compared with the first one ever stored. Always true on SQLite, where the key file is kept with the
-   * database.
+   * and must equal the first `check` ever stored. Always true on SQLite, where the key file is kept with the database.
    */
   matchesFingerprintKey(check: number): Promise<boolean>
   /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
@@ -262,7 +261,7 @@ export interface StoreReader
     range: { from: Uint8Array; to: Uint8Array },
     page: KeyPage,
   ): Promise<KeyAtRow[]>
-  /** The keys under `prefix`, grouped by their path through the next delimiter. Leaves are listed as keys. */
+  /** Lists one level of the key tree under `prefix`, like a directory listing with `delimiter` as the separator. */
   treeAt(
     cluster: ClusterRef,
     epoch: number,
@@ -297,7 +296,7 @@ export interface StoreReader
     page: { limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 
-  /** Changes or bytes per step for the `top` values of `by`, called labels. The rest are summed under label null. */
+  /** Changes or bytes per time step, for the `top` largest groups of `by`. All other groups are summed as null. */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
@@ -390,5 +389,5 @@ export interface StoreReader
   close(): Promise<void>
 }
 
-/** The reader without its synchronous members, for code that does not wait for commits. */
+/** The reader without `engine` and `onCommit`, which leaves only methods that return promises. */
 export type AsyncReader = Omit<StoreReader, 'engine' | 'onCommit'>

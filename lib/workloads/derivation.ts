@@ -73,7 +73,7 @@ export class Derivation {
     }
   }
 
-  /** Resumes from the last stored rows. `lost` lists the resources that are in a partial gap. */
+  /** Resumes from the last stored rows. `lost` lists the resources that were not being recorded at that point. */
   restore(saved: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
     this.#model.adopted.clear()
     for (const resource of lost) this.#model.unrecorded.add(resource)
@@ -81,8 +81,8 @@ export class Derivation {
       const resource = this.#model.entries.get(known.keyId)?.resource
       const track = this.#createTrack(known, resource === undefined || hasRollouts(resource), known)
       const relevantGaps = gaps.filter((gap) => gapAffects(gap, resource ?? ''))
-      // Only steps (stored states, see steps.ts) after the last gap count towards flapping.
-      // They are selected by revision, because a gap of one revision has no step that marks it.
+      // Only status transitions after the last gap count towards flapping. Select them by revision, because a gap of a
+      // single revision leaves no transition that would mark it.
       const continuousFrom = relevantGaps.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
       track.insights = track.last?.insights ?? noInsights
@@ -148,7 +148,7 @@ export class Derivation {
       const entry = this.#model.entries.get(keyId)
       const track = this.#tracks.get(keyId)
       if (entry === undefined || track === undefined || this.#isLost(entry)) this.#dueMs.delete(keyId)
-      // Rewrite the last insight row. Each insight carries the time from which it applies.
+      // Overwrite the last insight row. That is safe, because each insight states the time from which it applies.
       else this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
     }
     this.#nextDueMs = Math.min(Number.POSITIVE_INFINITY, ...this.#dueMs.values())
@@ -156,7 +156,7 @@ export class Derivation {
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
   beginGap(at: RevisionTime): void {
-    // Advancing also retracts any insights for later times that were stored before the derivation was rewound.
+    // This also removes insights about later times, which remain if the derivation was rewound to an earlier point.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)
@@ -426,7 +426,7 @@ export class Derivation {
   }
 }
 
-/** Returns null while a rollout continues. It checks health because kstatus often reports Current too early. */
+/** Returns how a rollout ended, or null while it runs. Health is checked too, as the status is often Current early. */
 function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
   // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
   if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))

@@ -61,7 +61,7 @@ const rowsPerBatch = 150
 const batchesPerWrite = 20
 /** Changes that arrive during this delay share one transaction. */
 const debounceMs = 200
-/** A rewind derives again from an earlier revision. It reloads every object, so rewinds are at least this far apart. */
+/** A rewind processes changes again from an earlier revision. It is expensive, so this is the minimum interval. */
 const minRewindIntervalMs = 5_000
 /** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
@@ -77,7 +77,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** Changes that were stored late, behind the cursor, are included up to this sequence number of the hash chain. */
+  /** The last hash chain link checked for changes that a resync inserted at already processed revisions. */
   chainSeq: number
 }
 
@@ -102,7 +102,7 @@ export function createDeriver(context: DeriverContext): Deriver {
 
   let lastAppended: AppendedBatch | undefined
 
-  /** A failure discards the unwritten state, so it is derived again. */
+  /** On failure, the state that was not written yet is discarded. The next call derives it again. */
   async function catchUp(): Promise<void> {
     try {
       await followAll()
@@ -116,7 +116,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     for (const epoch of await writer.derivation(cluster, filter, current)) {
       const through = current?.epoch === epoch.epoch ? current.through : (epoch.derivedThrough ?? -1n)
       if (epoch.lateFrom !== null && (epoch.isOutdated || epoch.lateFrom <= through)) {
-        // Derivation pauses until the rewind, because it is known to have missed changes.
+        // Changes were missed, so a rewind is needed. If the last rewind was too recent, pause until it is allowed.
         isRewindDue = !epoch.isOutdated && clock.nowMs() < rewoundAtMs + minRewindIntervalMs
         if (isRewindDue) return
         await rewind(epoch, epoch.lateFrom - 1n)
@@ -130,8 +130,8 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   /**
-   * Rewinds to before the late changes.
-   * If they are inside a gap, it rewinds to before the gap, because a gap is always processed as a unit.
+   * Rewinds to before the changes that a resync inserted. If they are inside a gap, it rewinds to before the gap,
+   * because a gap is always processed as a whole.
    */
   async function rewind({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
     const enclosing = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)

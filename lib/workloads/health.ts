@@ -32,7 +32,7 @@ export function healthOf(entry: Entry, counts: PodCounts | null, insights: reado
       ? countHealth({ ...counts, updated: null })
       : null
   const stated = replicaHealth?.health === 'Progressing' ? replicaHealth : own
-  // A running Job, or an operator without replica counts, can report a healthy status while its Pods fail.
+  // A running Job or a custom resource without replica counts can look healthy while its Pods fail.
   const trustsStatus =
     stated.health === 'Healthy' &&
     job?.outcome !== 'running' &&

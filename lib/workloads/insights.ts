@@ -25,14 +25,14 @@ const flapDepartures = 3
 
 const maxKeyIds = 10
 const maxDetailLength = 140
-/** A script's message is the only explanation of the health, so more of it is kept. */
+/** A health script's message gets a higher limit, because nothing else explains the result of the script. */
 const maxScriptMessageLength = 500
 
 export interface InsightContext {
   readonly model: WorkloadModel
   /** The durations of a CronJob's earlier runs, oldest first. */
   readonly runs: readonly number[]
-  /** When the workload left Current in this generation, oldest first. Null if only time has advanced. */
+  /** When the status changed away from Current since the last spec change. Null on a timer-driven evaluation. */
   readonly departures: readonly number[] | null
   /** The previous Flapping insight. */
   readonly flapping: StoredInsight | null
@@ -68,7 +68,7 @@ export function insightsOf(workload: Entry, context: InsightContext): InsightRes
   }
 }
 
-/** Suppresses insights about objects whose resource is in a partial gap. */
+/** Whether the objects of an insight are being recorded. If they are not, the insight could be outdated. */
 function isRecorded({ kind, keyIds }: StoredInsight, { unrecorded: lost, entries }: WorkloadModel): boolean {
   if (lost.size === 0) return true
   if (kind === 'NodeNotReady' && lost.has('nodes')) return false
@@ -217,7 +217,7 @@ function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] 
   return [insight('JobLong', String(medianMs), running, Math.min(...startTimes))]
 }
 
-/** Keeps the existing insight while over half of its window remains, to avoid a row for every departure. */
+/** Detects flapping. An existing insight is reused for half of its window, to avoid a new row per status change. */
 function flapInsights({ departures, flapping, atMs }: InsightContext): StoredInsight[] {
   // If only time has advanced, keep the previous insight. It expires through its own `untilMs`.
   if (departures === null) return flapping === null ? [] : [flapping]

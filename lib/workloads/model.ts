@@ -253,7 +253,7 @@ export class WorkloadModel {
     }
     const node = this.nodeOf(pod)
     const { problem } = facts.state
-    // A Node that is down reports nothing, so an image or crash problem predates the outage and is kept.
+    // Keep an image or crash problem. A Node that is down reports nothing, so that problem is older than the outage.
     if (node?.facts.nodeReady !== false || problem?.kind === 'PodsImage' || problem?.kind === 'PodsCrashing')
       return problem
     return { kind: 'NodeNotReady', reason: 'NodeNotReady', detail: node.name, fromMs: null }

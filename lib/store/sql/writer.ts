@@ -141,7 +141,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     write(work, cluster && { id: statusScope(cluster.id) }),
   )
 
-  /** The tally lives as long as its transaction, so that a rolled-back count is never written later. */
+  /** Each transaction gets its own activity counts, so that counts from a rolled-back one are never written. */
   function writeParts(): WriteParts {
     const tally = createActivityTally(statements)
     return {
@@ -186,14 +186,14 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     renew: (cluster, ownership, ttlMs, nowMs) =>
       writeStatus(() => owners.renew(cluster.id, ownership, toServerTime(nowMs) + ttlMs), cluster),
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
-      // Checks before starting a transaction, because a standby must not wait for the owner's transactions.
+      // Check before starting a transaction, so that a standby collector does not wait for the active one's writes.
       if (!owners.isAvailable(cluster.id, owner, toServerTime(nowMs), isGone)) return null
       const taken = write(() => {
         checkName(cluster)
         return owners.acquire(cluster.id, owner, ttlMs, toServerTime(nowMs), isGone)
       }, cluster)
       if (taken === null || taken.token === tokens.get(cluster.id)) return taken
-      // Another owner may have changed or deleted keys in the meantime.
+      // The lease was regained. Clear the caches, because another collector may have changed keys in the meantime.
       if (tokens.has(cluster.id)) {
         keys.forgetAll()
         values.forgetAll()

@@ -7,8 +7,8 @@ import type { StoreReader } from '../store'
 import { StoreThread } from './storeThread'
 
 /**
- * The stores of the alert thread. They run in that thread, so rules never wait in the same queue as pages. Only Prisma's
- * reads go through `port` to a store thread, because a second Prisma client would take 50 MiB.
+ * Opens the stores of the alert thread. They run in that thread, so that alert rules never queue behind UI requests.
+ * Prisma queries go through `port` to another thread, because a second Prisma client would take 50 MiB.
  */
 export async function openAlertStores(options: { databaseUrl: string; clock: Clock }, port: MessagePort) {
   const prisma = new StoreThread(options.databaseUrl, port)

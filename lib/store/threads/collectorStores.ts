@@ -38,7 +38,7 @@ export function openCollectorStores(databaseUrl: string) {
     writer: writerOf(await open(writerMethods), isPostgres(databaseUrl)),
     audit: await open(auditMethods),
     reader: await open(readerMethods),
-    /** Opens a store that the collector defines. */
+    /** Opens another store, given its method table. */
     open,
   }))
 }

@@ -4,7 +4,7 @@ import { every } from '../../core/time/scheduler'
 import { announceCommit } from '../commits'
 import type { StoreReader } from '../store'
 
-/** Longer than a busy machine delays a trivial query. */
+/** The timeout for a trivial query. It is long enough that a busy machine is not mistaken for a hung database. */
 const hungAfterMs = 10_000
 /** The time allowed for opening a store. That takes seconds of CPU time, and longer in a throttled container. */
 const openingMs = 60_000

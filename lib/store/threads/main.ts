@@ -2,7 +2,7 @@ import { openReader } from '../sql/reader'
 import { openAuditStore } from '../sql/smallStores'
 import { serveStores } from './serveStores'
 
-/** The program of the main process's store threads. Only one of them loads the stores that need Prisma and zod. */
+/** The entry point of the main process's database threads. Prisma and zod load lazily, as only one thread uses them. */
 serveStores({
   reader: openReader,
   audit: openAuditStore,

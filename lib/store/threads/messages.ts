@@ -2,7 +2,10 @@ import { MessagePort, type TransferListItem } from 'node:worker_threads'
 import { ScopeError } from '../../core/errors'
 import { databaseErrorKindOf } from '../sql/engine/databaseError'
 
-/** Messages between a store's proxy and its thread. Values use V8's serializer, which keeps Buffers and copies only their bytes. */
+/**
+ * The messages between a store's proxy and the thread that runs the store. Values are encoded with V8's serializer,
+ * which preserves Buffers and copies only their own bytes.
+ */
 
 export type StoreName = 'reader' | 'writer' | 'ingest' | 'operator' | 'audit' | 'access'
 
@@ -15,9 +18,9 @@ export interface ThreadData {
 
 export interface Target {
   readonly store: StoreName
-  /** Null only opens the store. */
+  /** The method to call. If null, the store is only opened. */
   readonly method: string | null
-  /** The user for whom the operator writes. */
+  /** The user name for the operator log. */
   readonly actor?: string | null | undefined
 }
 

@@ -7,7 +7,7 @@ import type { AsyncReader } from '../store'
 import type { StoreName } from './messages'
 import type { ThreadWriter } from './threadWriter'
 
-/** The methods that can be called in another thread, grouped by the route that selects the thread (ADR 0025). */
+/** Lists the store methods that run in other threads. Each list is a route, which selects the thread (ADR 0025). */
 
 type Method<Store> = Exclude<keyof Store, 'close'> & string
 /** A cluster's thread is selected by the first argument, so that argument must name the cluster. */
@@ -27,9 +27,9 @@ interface Routes<Store> {
   readonly prisma?: readonly Method<Store>[]
   /** A cluster always uses the same thread, because the writer caches its keys and values. */
   readonly cluster?: readonly ClusterMethod<Store>[]
-  /** Short calls that must continue while a cluster's history is in a long transaction. */
+  /** Short calls that get their own thread, so that a long history transaction cannot delay them. */
   readonly status?: readonly Method<Store>[]
-  /** With many clusters, leases would expire while these calls queue behind metric samples. */
+  /** Lease calls get their own thread. With many clusters, leases would expire while queued behind metric samples. */
   readonly lease?: readonly Method<Store>[]
 }
 
@@ -43,7 +43,7 @@ type Unlisted<Store, Listed extends Routes<Store>> = Exclude<
   Method<Store>,
   NonNullable<Listed[Route & keyof Listed]>[number]
 >
-/** Makes the compiler name the methods that the table lacks. */
+/** Causes a compile error that names the store methods missing from the table. */
 type Complete<Missing> = [Missing] extends [never] ? unknown : { readonly missingMethods: Missing }
 
 export const methodTable =

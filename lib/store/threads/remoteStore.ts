@@ -13,7 +13,7 @@ export async function remoteStore<Store>(
   dispatch: Dispatch,
 ) {
   const routed = Object.entries(routes) as [Route, readonly string[]][]
-  // Opening a writer waits for all transactions, so it must not happen during a call such as a lease renewal.
+  // Open the store now. Opening a writer waits for all transactions, which would delay a later lease renewal.
   for (const [route] of routed) if (route !== 'cluster') await dispatch(route, { store, method: null })
   const system = engineOf(databasePath(databaseUrl))
 

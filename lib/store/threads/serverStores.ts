@@ -26,7 +26,7 @@ export interface ServerStores {
   close(): Promise<void>
 }
 
-/** PostgreSQL gets more threads, and sooner, because they mostly wait for the network. */
+/** The pool is larger and grows sooner on PostgreSQL, because its threads mostly wait for the network. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
 const growAfterMs = { postgresql: 50, sqlite: 250 }
 const outages: Partial<Record<DatabaseErrorKind, string>> = {
@@ -73,7 +73,7 @@ export function openServerStores(options: { databaseUrl: string; pollMs?: number
   const dispatch: Dispatch = (route, target, args) =>
     callOnce(route, target, args)
       .catch((error) => {
-        // After a failover, each thread's first read fails once while it discards its caches.
+        // Retry a read once. After a failover, each thread's first read fails while the thread discards its caches.
         if (target.store !== 'reader' || databaseErrorKindOf(error) !== 'unavailable') throw error
         return callOnce(route, target, args)
       })

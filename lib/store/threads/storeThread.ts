@@ -116,7 +116,7 @@ export class StoreThread {
     const { databaseUrl } = this
     // Each of the collector's threads has its own driver, so that a large batch cannot delay a lease renewal.
     const postgresDriver = program === 'store.js' && isPostgres(databaseUrl) ? sharePostgresDriver() : undefined
-    // A young generation grows to 48 MiB by default. Only the writer allocates enough to gain from a large one.
+    // V8's young generation can grow to 48 MiB per thread. Only the writer allocates enough to need a large one.
     const resourceLimits = { maxYoungGenerationSizeMb: program === 'writer.js' ? 24 : 6 }
     const workerData: ThreadData = { databaseUrl, cancelled: this.#cancelled, postgresDriver }
     return new Worker(bundleFile(program), {

@@ -13,7 +13,7 @@ interface Job {
 }
 
 const maxQueued = 2_000
-/** More threads would take the CPU from the requests that are running. */
+/** The number of threads that may start at once. More would take CPU time from running requests. */
 const maxStarting = 3
 const idleMs = 120_000
 
@@ -35,7 +35,7 @@ export class ThreadPool {
   #starting = 0
   #isClosed = false
 
-  /** Starting a thread takes much more CPU than most calls, so one starts only if a queue lasts for `growAfterMs`. */
+  /** Starting a thread costs more CPU than most calls, so the pool grows only after calls wait for `growAfterMs`. */
   constructor(
     private readonly create: () => Thread,
     private readonly maxThreads: number,
@@ -109,7 +109,7 @@ export class ThreadPool {
 
   #needsThread(): boolean {
     if (this.#isClosed || this.#all.size >= this.maxThreads) return false
-    // A few queued jobs are worth one thread. Several threads start at once only for a long queue.
+    // Start one thread for every four queued jobs.
     return this.#starting < Math.min(maxStarting, this.#queue.length / 4)
   }
 

@@ -15,7 +15,7 @@ export async function openThreadWriter(options: WriterOptions) {
   const writer = await openWriter(options)
   const nowMs = () => options.clock.nowMs()
   const adapted = {
-    // A call can wait in the queue, so a lease counts from the time at which the call runs.
+    // Read the clock here, because the call may have waited in a queue and the lease must start now.
     acquire: (cluster: ClusterRef, owner: string, ttlMs: number) => writer.acquire(cluster, owner, ttlMs, nowMs()),
     renew: (cluster: ClusterRef, held: Ownership, ttlMs: number) => writer.renew(cluster, held, ttlMs, nowMs()),
     presentCollectors: (owner: string, ttlMs: number, _queuedMs: number, listId?: string) =>

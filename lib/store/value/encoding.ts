@@ -11,7 +11,7 @@ export const DELTA = 2
 export const PATCH = 3
 export const RAW = 4
 
-/** The earlier values that a delta copies from: the base, and a second one called the aid. Null if unused. */
+/** The earlier values that a delta copies from: the main one (`base`) and a second one (`aid`). Null if unused. */
 export interface Sources<T> {
   readonly base: T | null
   readonly aid: T | null
@@ -37,10 +37,10 @@ const sampledBytes = 512
 const randomDistinct = 200
 /** Random bytes show about 100 distinct values in the first 128, so most text is recognized early. */
 const [earlyCheckBytes, earlyCheckDistinct] = [128, 70]
-/** A splice up to this fraction of the value's size is accepted directly. A longer one is compared with deflate. */
+/** A delta of at most this fraction of the value's size is used directly. A larger one is compared with deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
-/** A splice is chosen only if deflate is this many times larger, because deflated bytes need no source to decode. */
+/** A delta is chosen only if deflate is this many times larger, because decoding a delta needs its sources too. */
 const deflatePreference = 1.5
 
 /**

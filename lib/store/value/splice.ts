@@ -32,7 +32,7 @@ const minMatch = 4
 const minDistantMatch = 5
 /** A match of this length at the previous copy's offset is accepted without searching for a better one. */
 const goodAlignedMatch = 16
-/** This far from the last good match, the text is probably random. Hex digits have short matches by chance. */
+/** After this many bytes without a good match, the text is assumed to be random and short matches to be chance. */
 const randomAfterBytes = 4096
 /** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
@@ -139,7 +139,7 @@ export function spliceOf(
     putCopy(source === a ? FROM_BASE : FROM_AID, length, from - start - source.shift, from === source.end)
     source.shift = from - start
     source.end = from + length
-    // Offsets into the output so far start after the aid, so such a copy depends on the aid's length too.
+    // A copy from earlier output also depends on the aid, because its offset includes the aid's length.
     if (source === a) usesBase = true
     else usesAid = ownStart > 0
     if (out.length > limitBytes) return null

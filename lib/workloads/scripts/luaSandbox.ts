@@ -24,7 +24,7 @@ const maxMemoryMiB = 32
 /** The time limit stops what the instruction count cannot see, such as a pattern that backtracks. */
 const defaultTimeoutMs = 1_000
 const maxMessageBytes = 2_100
-/** A script that collects this many strikes within the window is skipped for the rest of it. */
+/** Exceeding a limit earns a script strikes. With this many in one window, it is skipped until the window ends. */
 const maxStrikes = 20
 const strikeWindowMs = 60_000
 
@@ -65,7 +65,7 @@ export function createLuaSandbox(clock: Clock, timeoutMs = defaultTimeoutMs): Ru
     if (known !== undefined && known.strikes >= maxStrikes)
       return failed(`it was skipped, because on other objects ${known.text}`)
     const first = await attempt(run)
-    // A paused or starved process also causes a timeout, and that must not be stored as the object's health.
+    // Retry a timeout once. A paused or overloaded process also causes one, which says nothing about the object.
     const { kind, status = '', message = '' } = first.kind === 'time' ? await attempt(run) : first
     if (kind === 'nothing') return null
     if (kind === 'error') return failed(message || 'it raised an error without a message')

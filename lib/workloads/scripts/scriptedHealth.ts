@@ -30,7 +30,7 @@ export function scriptFinder(scripts: readonly HealthScript[]): (object: JsonObj
   }
 }
 
-/** Returns a function that runs the scripts for a batch of versions. Derivation itself is synchronous, so it runs first. */
+/** Returns a function that runs the scripts for a batch of versions. Call it before derivation, which cannot await. */
 export function createScriptedHealth(
   scripts: readonly HealthScript[],
   userRules: readonly HealthRule[],

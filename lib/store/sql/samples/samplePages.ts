@@ -23,15 +23,15 @@ const hourMs = 3_600_000
 /** The time that one page covers. It holds a few thousand samples at most, and unpacks in under a millisecond. */
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
 
-/** The SQL for a level's unpacked rows. The caller appends a condition. */
+/** The table and the start of a WHERE clause for samples that are not packed into a page yet. */
 export const unpackedRows = (level: number): string =>
   level === 0 ? 'sample WHERE' : `sample_rollup WHERE level = ${level} AND`
 
 const pageStartOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
 /**
- * Stores samples and rollups. New ones are rows. After they have been rolled up, each series is packed into one page
- * per time interval. A sample that arrives late stays a row until its page is repacked.
+ * Stores samples and rollups (aggregates per time bucket). They start as rows. Once rolled up, each series is packed
+ * into one compressed page per time interval. A late sample stays a row until its page is packed again.
  */
 export function createSamplePages(statements: Statements) {
   const raw = statements
@@ -53,7 +53,7 @@ export function createSamplePages(statements: Statements) {
 
   /** The samples of each range in ascending order, in one round trip. */
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
-    // Rows are read before pages, so that rows that are packed in between are still found in their page.
+    // Read rows before pages. A row that is packed between the two reads is then still found in its page.
     const [newer, stored] = statements.batchPair(ranges.map(loose), ranges.map(paged))
     return ranges.map(([, level, fromMs, toMs], at) => {
       const packed = (stored[at] ?? []).reduce<SampleRow[]>(
@@ -133,7 +133,7 @@ function asBucket({ tMs, value, spanMs, histogram }: RawSample): SampleRow {
   return { tMs, min: value, max: value, sum: value, count: 1, last: value, spanMs, histogram }
 }
 
-/** The column order of a stored page. A raw sample is its own minimum, maximum and sum. */
+/** The column order of a stored page. Raw samples omit the minimum, maximum and sum, which equal the value. */
 const rollupFields = ['tMs', 'min', 'max', 'sum', 'count', 'last', 'spanMs'] as const
 const rawFields = ['tMs', 'last', 'spanMs'] as const
 

@@ -8,7 +8,7 @@ import { createSamplePages, type RawSample } from './samplePages'
 
 export type SampleWriter = ReturnType<typeof createSampleWriter>
 
-/** Series are normally bounded by members times metrics, but a hostile /metrics must not exhaust memory. */
+/** Bounds the cache, so that a hostile /metrics endpoint cannot exhaust memory with endless new series. */
 const maxCachedSeries = 50_000
 
 const sampleRows: Insert = {

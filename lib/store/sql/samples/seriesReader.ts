@@ -80,7 +80,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     return segments
   }
 
-  /** Returns the part of a range in which the rollups of this width are complete. An import computes its own. */
+  /** Returns the part of a range that is already rolled up at this width. Imported samples count as rolled up. */
   function rolledSegmentsOf(clusterId: number, fromMs: number, toMs: number, widthMs: number): Segment[] {
     return sampleLevels
       .filter((level) => level.widthMs === widthMs)
@@ -140,7 +140,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
-        // With `byMember`, counters that do not match are added as 0, so that a scraped member shows 0 and not a gap.
+        // Count series that do not match the filter as 0, so that a scraped member's chart shows 0 and not a gap.
         if (!isMatch(row)) for (const bucket of buckets.values()) bucket.sum = 0
         const { member, member_id } = knownLabels(row.labels)
         const [labels, bounds] = [byMember ? JSON.stringify({ member, member_id }) : row.labels, row.bounds]

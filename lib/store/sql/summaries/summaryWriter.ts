@@ -21,9 +21,9 @@ type Unsealed = RowOf<typeof unsealedColumns>
 
 interface EpochSummaries {
   readonly ids: Map<string, number>
-  /** Cached so that sealing a page does not have to read the keys back. */
+  /** Cached so that packing summaries into a page does not have to read the keys again. */
   readonly keys: Map<number, string>
-  /** The changes of a transaction that fills pages by itself. Their summaries bypass `summary_fresh`. */
+  /** Set if one transaction has enough changes to fill a page. Their summaries then skip `summary_fresh`. */
   buffered: Unsealed[] | null
   nextId: number
   cursor: bigint
@@ -141,7 +141,7 @@ export function createSummaryWriter(statements: Statements) {
       const epoch = stateOf(epochId)
       epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
-    /** Returns the summary's ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
+    /** Returns the summary ID. If the revision already has a page, it is marked `late`. `key` comes from `byteText`. */
     add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
       const { keys, buffered } = stateOf(epochId)
       const id = idOf(epochId, revision, summary)

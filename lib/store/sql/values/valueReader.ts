@@ -9,7 +9,7 @@ export interface StoredValue {
   readonly id: number
   readonly raw: Uint8Array
   readonly hash: bigint
-  /** How many deltas deep the value is. Its sources are the values that it is a delta against. 0 if it has none. */
+  /** The length of the longest chain of deltas behind this value. 0 if the value is not stored as a delta. */
   readonly depth: number
 }
 
@@ -17,7 +17,7 @@ export type ValueReader = ReturnType<typeof createValueReader>
 
 /** The maximum number of prefetched rows. */
 const fetchLimit = 10_000
-/** Larger rows are not prefetched. Each is worth its own round trip, and thousands would exhaust memory. */
+/** Larger rows are not prefetched, because thousands would exhaust memory and a round trip matters less for them. */
 const fetchedBytes = 8 * 1024
 
 const valueColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
@@ -29,7 +29,7 @@ export function createValueReader(statements: Statements, cacheBytes: number) {
   const select = statements.select(valueColumns).from('value WHERE id = ?')
   const small = `value WHERE length(bytes) <= ${fetchedBytes}`
   const own = () => statements.select(valueColumns).from(`${small} AND id ${dialect.inIntegers}`)
-  /** Values and all their sources. Only PostgreSQL accepts this statement, so it is prepared on demand. */
+  /** Selects values and, recursively, the values that they are deltas of. Prepared lazily, as SQLite rejects it. */
   const closure = () =>
     statements
       .select(

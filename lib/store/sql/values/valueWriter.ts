@@ -7,10 +7,10 @@ import type { SweepState } from '../retention/sweepLease'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
 /**
- * Stores each value as a delta against up to two earlier values, or reuses an equal value (see lib/store/README.md).
- * The earlier values are called sources. The first source, the base, is the key's previous value. For a new key, it is
- * a sibling's first value. The second source, the aid, is the newest value with the same type of change. It comes from
- * the same family if possible, and otherwise from the same group (see `ValueContext`).
+ * Stores each value as a delta against up to two earlier values, called sources, or reuses an equal value (see
+ * lib/store/README.md). The first source (`base`) is the key's previous value, or for a new key a sibling's first
+ * value. The second source (`aid`) is the newest value with the same type of change, such as another Pod that became
+ * ready. It comes from the same family if possible, and otherwise from the same group (see `ValueContext`).
  */
 export interface ValueWriter {
   /** Call at the start of each transaction, because another process may have stored values since. */
@@ -32,9 +32,9 @@ export interface ValueWriter {
   /** The number of this process's last sweep of unused values. That sweep tracks new uses through `onUse`. */
   ownSweepId: number | null
   /**
-   * Call at the start of each transaction. A sweep in another process cannot see which values this process uses.
-   * When such a sweep starts, the writer therefore clears its caches.
-   * Until the sweep ends, the writer avoids every value that the sweep may delete.
+   * Call at the start of each transaction. Another process may be deleting unused values (a sweep), and cannot see
+   * which values this process is about to use. When a sweep starts, this writer therefore clears its caches. Until the
+   * sweep ends, it refers to no value that the sweep may delete.
    */
   applySweepState(sweep: SweepState): void
 }
@@ -57,11 +57,11 @@ const keyCacheBytes = 32 * 1024 * 1024
 const familyCacheBytes = 8 * 1024 * 1024
 const changeTypeCacheBytes = 16 * 1024 * 1024
 const readCacheBytes = 8 * 1024 * 1024
-/** Larger values are not sources for other keys. They resemble no other value and would evict many from the cache. */
+/** Larger values are not used to compress other keys. They rarely resemble them, and would flood the cache. */
 const sharedLimitBytes = 128 * 1024
 /**
- * The longest allowed chains of deltas. A key's own chain can be long, because its history is usually read in full.
- * Chains through other keys are shorter, because each version can use a different one. See ADR 0004.
+ * The maximum lengths of delta chains (ADR 0004). A chain through one key's versions can be long, because these are
+ * usually read together. A chain through other keys must be short, because each version can need a different chain.
  */
 const ownDepth = 96
 const changeTypeInFamilyDepth = 48
@@ -70,7 +70,7 @@ const changeTypeDepth = 16
 /** Large values get shorter chains, because decoding a long one would exhaust memory. */
 const largeBytes = 64 * 1024
 const largeDepth = 16
-/** Only the newest values with the same hash are compared. More collisions than this are deliberate. */
+/** Only this many values with the same hash are compared. More collisions can only come from crafted values. */
 const candidateLimit = 4
 /** Smaller deltas are not indexed for deduplication. The entry would be as large as the delta and cost a page write. */
 const indexedFromBytes = 32
@@ -97,7 +97,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   /** The prefetched value IDs by hash, newest first. */
   const fetched = new Map<bigint, number[]>()
   let lastSweepId: number | null = null
-  /** Values up to this one may be deleted by another process. */
+  /** Another process may be deleting values with an ID up to this, so they must not be referenced. */
   let sweptThrough = 0
 
   function put(value: Uint8Array, context: ValueContext): StoredValue {
@@ -166,7 +166,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const aid = encoded.usesAid ? sources.aid : null
     if (base !== null) writer.onUse?.(base.id)
     if (aid !== null) writer.onUse?.(aid.id)
-    // A source must have a lower ID than its dependents. The sweep relies on this.
+    // A delta must have a higher ID than the values that it refers to. Deleting unused values relies on this order.
     const id = allocator.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
     const isIndexed = mayRepeat && (base === null || encoded.bytes.length >= indexedFromBytes)
     if (isIndexed) fetched.get(hash)?.unshift(id)
@@ -227,7 +227,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   return writer
 }
 
-/** The cache keys for similar values, where `turn` is the change type. The aid comes from the most specific match. */
+/** The cache keys under which similar values are found. `turn` is the type of change. The most specific key wins. */
 type SimilarityKeys = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
 
 function similarityKeysOf({ group, family, changeType }: ValueContext): SimilarityKeys {

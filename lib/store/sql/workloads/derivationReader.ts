@@ -95,7 +95,7 @@ export function createDerivationReader(parts: {
       const lived = (life === -1 ? recent : recent.slice(0, life)).toReversed()
       const newest = lived.pop()
       if (newest === undefined) return []
-      // Insights can change without a transition, so the newest ones are used.
+      // Insights can change without a transition, so attach the current ones to the newest transition.
       return [...lived, { ...newest, insights }]
     }
   }
@@ -137,7 +137,7 @@ export function createDerivationReader(parts: {
     return resource
   }
 
-  /** Adds a gap for changes that retention pruned before they were derived. The state after the horizon is exact. */
+  /** Treats changes that were pruned before they were processed as a gap. The state after them is still exact. */
   function gapsOf(epochId: number, through: bigint, declared: readonly DerivationGap[]): DerivationGap[] {
     const removed = statements
       .select({
@@ -186,8 +186,8 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * The lowest revision at which a resync added a past change or one of `gaps`, in chain links after `seq`. The last
-   * change before a gap counts even if the filter excludes it, because its time is the start of the gap.
+   * Returns the lowest revision at which a resync inserted a change or a gap into the past, since chain link `seq`. The
+   * last change before a gap counts even if the filter excludes it, because its time is the start of the gap.
    */
   function lateFrom(
     cluster: ClusterRef,
@@ -337,7 +337,7 @@ export function createDerivationReader(parts: {
       let reached = through
       const last = rows.at(-1)
       if (rows.length === limit && last !== undefined) {
-        // The limit may have cut the last revision. Read it in full if it is the only one, and otherwise defer it.
+        // The limit may have split the last revision. If it is the only one, read all of it. Otherwise, leave it out.
         const cut = last.revision
         const complete = rows.filter(({ revision }) => revision < cut)
         reached = complete.length > 0 ? cut - 1n : cut

@@ -57,7 +57,7 @@ export function writeDerivedInTransaction(
     .from('workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ? ORDER BY revision DESC LIMIT 1')
   const remove = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
-    // An empty list after an empty list needs no row. A row left from an earlier derivation is deleted.
+    // No row is needed if there were and still are no insights. Delete any row that an earlier derivation wrote.
     const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
     if (isIdle) remove.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))

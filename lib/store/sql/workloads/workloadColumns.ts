@@ -35,7 +35,7 @@ export const insightsAt = (keyId: string, epochId: string) =>
     insightsOfText,
   )
 
-/** Transitions before a retention cutoff cannot be derived again. If they lack a health, their status is used. */
+/** Older rows have no health, and cannot be derived again once pruned. Their health is mapped from their status. */
 export const healthColumns = (labels: LabelReader) => ({
   health: code(healthCodes)(
     'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)',

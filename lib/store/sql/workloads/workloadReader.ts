@@ -137,7 +137,7 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
       const [kindId] = labels.idsOf([kind])
       const groupId = group === null ? null : (labels.idsOf([group])[0] ?? -1)
       if (kindId === undefined) return null
-      // All keys of a kind share a prefix, so the wanted key can be built from any one of them.
+      // Keys of one kind share a prefix. Read any one of them to get that prefix, and build the wanted key from it.
       const samples = statements
         .select({ groupId: int('one.group_id'), sample: keyName })
         .from(`(SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
