@@ -2,10 +2,7 @@ import { MessagePort, type TransferListItem } from 'node:worker_threads'
 import { ScopeError } from '../../core/errors'
 import { databaseErrorKindOf } from '../sql/engine/databaseError'
 
-/**
- * The messages between a store's proxy and the thread that runs the store. Values are encoded with V8's serializer,
- * which preserves Buffers and copies only their own bytes.
- */
+/** Messages between a store's proxy and its thread. V8's serializer is used, as it copies only a Buffer's own bytes. */
 
 export type StoreName = 'reader' | 'writer' | 'ingest' | 'operator' | 'audit' | 'access'
 

@@ -86,8 +86,7 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
         const stored = new Map(
           rows.map((row) => [row.revision, [row.page, row.place, row.certainty, row.alternatives].join()]),
         )
-        // Skip unchanged results. A change is matched again whenever more audit events arrive, often with no
-        // difference.
+        // Skip unchanged results. A change is matched again whenever more audit events arrive.
         const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
         if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))
         await new Promise(setImmediate)

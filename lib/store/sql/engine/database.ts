@@ -12,9 +12,7 @@ export type SharedLock = 'words' | 'pulses'
 export const HEARTBEAT_SCOPE = 0
 /** The scope for users, rules, alerts, notifications and the operator log. */
 export const METADATA_SCOPE = -1
-/**
- * The scope for a cluster's lease, member states and samples. It is separate so that history writes cannot delay it.
- */
+/** The scope for a cluster's lease, member states and samples. It is separate, so history writes cannot delay it. */
 export const statusScope = (clusterId: number): number => -1 - clusterId
 
 /** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */

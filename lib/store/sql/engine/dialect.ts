@@ -28,9 +28,7 @@ export interface Dialect {
   readonly keyOrder: string
   /** Sorts as the key index does. On PostgreSQL, long keys with the same start are adjacent but not sorted. */
   readonly keyIndexOrder: string
-  /**
-   * The ORDER BY and limit that select the `count` lowest keys. Extra keys that the index treats as equal may follow.
-   */
+  /** The ORDER BY and limit that select the `count` lowest keys, plus any that the index treats as equal. */
   firstKeys(count: number | '?'): string
   /** The condition and ORDER BY for a subquery that finds the `key` equal to `bytes`. */
   keyLookup(bytes: string): string

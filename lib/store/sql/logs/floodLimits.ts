@@ -14,10 +14,7 @@ export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 :
 
 const sizeTiers = [100_000, 1_000_000, 10_000_000]
 
-/**
- * A tier is a log level or a request size class. Each has its own limit, so that the many small requests that a large
- * one delays cannot crowd it out.
- */
+/** Each log level or request size has its own limit, so many small requests cannot crowd out a large one. */
 export function tierOf({ kind, level, fields }: LogEntry): number {
   if (kind === 'other') return logLevels.indexOf(level)
   const bytes = Math.max(fields.responseBytes ?? 0, fields.requestBytes ?? 0)

@@ -152,8 +152,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
       })
     },
     async erase(signal) {
-      // Deleting unused values always spares the newest one. Store a dummy value, so that every real one can be
-      // deleted.
+      // The newest value is never deleted as unused. Store a dummy value, so that every real one can be deleted.
       write(() => store(randomBytes(8), 0))
       const nowMs = () => db.serverMs() ?? clock.nowMs()
       const parts = { statements, values, write, nowMs }

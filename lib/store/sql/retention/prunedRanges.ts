@@ -22,9 +22,7 @@ export interface PrunedKey {
   readonly key: Uint8Array
   /** The pruned revisions, in ascending order. */
   readonly removed: readonly bigint[]
-  /**
-   * The retained revisions between the pruned ones, plus the first after them. Empty if the key has no changes left.
-   */
+  /** The retained revisions between the pruned ones, plus the next one. Empty if the key has no changes left. */
   readonly kept: readonly bigint[]
 }
 

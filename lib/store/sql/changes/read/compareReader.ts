@@ -77,9 +77,7 @@ export function createCompareReader(
     return Buffer.compare(valueFingerprintOf(before.change), valueFingerprintOf(after.change)) === 0
   }
 
-  /**
-   * Returns each key's newest change at the revision of `side`, and whether it is the only one after `afterRevision`.
-   */
+  /** Returns each key's newest change as of `side`, and whether it is the only one after `afterRevision`. */
   function findAll(keyIds: string, side: Side, afterRevision: bigint): Map<number, KeyState> {
     const found = new Map<number, KeyState>()
     const rows = newest.all(afterRevision, side.epochId, side.epochId, side.revision, keyIds)

@@ -233,8 +233,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     syncSequences() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
-        // A sequence is never lowered, because another process may hold reserved IDs. Values share the sequence of
-        // keys.
+        // Never lower a sequence, because a process may hold reserved IDs. Values share the sequence of keys.
         const nextIdOf = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
         const next = [
           'last_value + is_called::INT',
