@@ -11,7 +11,6 @@ import {
 import { podSpecOf, serviceAccountOf } from '../../../kubernetes/dependencies/podSpec'
 import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { bytesOfText, prefixRange } from '../../common/keyBytes'
-import { textOfKey } from '../../workloads/descendants'
 import { type Chain, chainTo, type Finding, firstRooted, noCause, problem } from '../chain'
 import { originOf } from '../follow'
 import { changeOf, lastBreakOf, onsetOf, specOf } from '../lastBreak'
@@ -99,12 +98,7 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   // A StatefulSet cannot replace a Pod until that is gone.
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
   const unready = pods.filter((one) => !ignored.includes(one.steps.at(-1)?.phase ?? '')).map(({ key }) => key)
-  const flagged = await history.scope.reader.keyNames(step?.insights.flatMap(({ keyIds }) => keyIds) ?? [])
-  const keys = new Set([
-    ...unready,
-    ...[...flagged.values()].filter(({ resource }) => resource === 'pods').map(textOfKey),
-  ])
-  const versions = await Promise.all([...keys].slice(0, maxExaminedPods).map((key) => history.at(key, at)))
+  const versions = await Promise.all(unready.slice(0, maxExaminedPods).map((key) => history.at(key, at)))
   const found = await Promise.all(
     versions.map((pod) =>
       pod === null || (!hasFailed && textIn(pod.object, 'status.phase') === 'Failed')
