@@ -157,7 +157,8 @@ describe('a cluster that was never reached', () => {
       const page = await newPage()
       await page.goto(unconnected.address)
       const main = page.locator('main')
-      for (const name of ['Overview', 'Incidents', 'Members', 'Metrics', 'Revisions', 'Workloads', 'History', 'Keys']) {
+      await main.getByRole('heading', { name: 'Cannot connect to etcd' }).waitFor()
+      for (const name of ['Incidents', 'Members', 'Metrics', 'Revisions', 'Workloads', 'History', 'Keys']) {
         await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
         await page.waitForURL(`**/${name.toLowerCase()}`)
         await main.getByRole('heading', { name: 'Cannot connect to etcd' }).waitFor()

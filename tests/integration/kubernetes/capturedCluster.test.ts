@@ -66,6 +66,8 @@ describe('an API server with the captured cluster', () => {
     const expectNoEmptyPanel = () =>
       expect.poll(() => main.locator('.state').allInnerTexts(), { timeout: 120_000 }).toEqual([])
 
+    const cluster = async () => (await fetch(`${product.address}/api/v1/clusters/default`)).json()
+    await expect.poll(async () => (await cluster()).state, { timeout: 120_000 }).toBe('live')
     await page.goto(product.address)
     await main.getByText('grant get on the non-resource URL /metrics').waitFor()
     await documentedAccount(plane)
@@ -96,7 +98,7 @@ describe('an API server with the captured cluster', () => {
     await main.getByText('Incidents are not visible through the API server').waitFor()
     expect(errors).toEqual([])
 
-    const { dbSizeBytes } = await (await fetch(`${product.address}/api/v1/clusters/default`)).json()
+    const { dbSizeBytes } = await cluster()
     const [{ Status }] = JSON.parse(await plane.etcd.etcdctl('endpoint', 'status', '-w', 'json'))
     expect(dbSizeBytes / Status.dbSize).toBeCloseTo(1, 1)
   })
