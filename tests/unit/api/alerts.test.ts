@@ -372,7 +372,9 @@ describe('rule import and export', () => {
     expect(await send({ yaml })).toMatchObject({ unchanged: ['etcdNoLeader'] })
     expect(await send({ yaml: await code() })).toMatchObject({ changed: [] })
     expect(await writer.ruleDocuments()).toContainEqual(expect.objectContaining({ name: 'etcdNoLeader' }))
-    await requestOk('deleteAlertRule', { id: 'builtin-etcdNoLeader' })
+    expect(await send({ yaml: yamlOf(), replace: true, check: true })).toMatchObject({
+      removed: expect.arrayContaining(['etcdNoLeader']),
+    })
   })
 
   it.each([

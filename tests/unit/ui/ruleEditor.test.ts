@@ -67,7 +67,7 @@ describe('the rule editor', () => {
     expect(defaultName(newRule.measure, ['Leader churn', 'Leader churn 2'])).toBe('Leader churn 3')
     const where = { resources: ['roles', 'secrets'] }
     expect(defaultName({ kind: 'changes', where, by: [], windowMs: 60_000 }, [])).toBe(
-      'Changes of roles secrets over 1 min',
+      'Changes of roles, secrets over 1 min',
     )
   })
 
