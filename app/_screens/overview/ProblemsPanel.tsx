@@ -68,6 +68,7 @@ export function ProblemsPanel({ cluster, query }: { cluster: string; query: Retu
           {(showsAll ? items : items.slice(0, MAX_PROBLEMS)).map((problem) => (
             <ProblemRow key={problem.id} cluster={cluster} problem={problem} />
           ))}
+          {query.isLoading && <li className="problems-note">Examining the Kubernetes objects…</li>}
           <AlertsRow cluster={cluster} alerts={alerts} />
           {ended.map(incidentRow)}
           {truncated && <li className="problems-note">Not every object was examined. There may be more problems.</li>}
