@@ -14,7 +14,7 @@ const staleness = ({ stale }: Config): { readonly tone: StatusTone; readonly wor
   stale === null
     ? { tone: 'unknown', word: 'unknown' }
     : stale
-      ? { tone: 'warn', word: 'Stale config' }
+      ? { tone: 'warn', word: 'stale' }
       : { tone: 'ok', word: 'same' }
 
 const staleFirst = (a: Config, b: Config) => Number(b.stale === true) - Number(a.stale === true)
