@@ -34,7 +34,7 @@ async function main(): Promise<void> {
   const requestedSeed = Number(process.env.ETCDSCOPE_DEMO_SEED ?? '')
   const seed =
     Number.isInteger(requestedSeed) && requestedSeed > 0 ? requestedSeed : Math.floor(Math.random() * 1_000_000) + 1
-  // A collector is already recording a cluster that is taken over.
+  // Generate no history after taking over another demo's cluster, because a collector is already recording it.
   const history = hasTakenOver ? undefined : demoMessage.parse(message).history
   const demo = await startDemo({ folder, seed, history, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
   await demo.stop()
 }
 
-/** If another demo is running in this folder, uses its cluster and waits to take it over. True if it waited. */
+/** If another demo runs in this folder, reports its endpoints and waits until it exits. Returns true if it waited. */
 async function waitForOtherDemo(folder: string): Promise<boolean> {
   let hasReported = false
   for (;;) {

@@ -104,7 +104,7 @@ async function runWorkload(
   options: Required<Pick<DemoOptions, 'clock' | 'log' | 'signal' | 'seed'>> & Pick<DemoOptions, 'schedule'>,
 ): Promise<void> {
   const { clock, log, signal, schedule = laptopSchedule } = options
-  // The generated history has used the seed itself, and repeating its sequence would repeat names and UIDs.
+  // Use a different seed from the generated history. The same seed would produce the same names and UIDs again.
   const seed = options.seed + 1
   const writer = createEtcdWriter({ endpoints: cluster.endpoints, clock, signal, log })
   const clusterEpisodes = runClusterEpisodes({ cluster, schedule, random: createRandom(seed), clock, signal, log })

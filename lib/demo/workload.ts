@@ -21,14 +21,14 @@ export interface Workload {
 interface WorkloadOptions {
   readonly writer: WriteQueue & LeaseCalls
   readonly audit: AuditLog
-  /** The events that happen once, in addition to the routine. */
+  /** The one-time scenes. They run in addition to the recurring episodes. */
   readonly script: readonly Scene[]
   readonly seed: number
   readonly clock: Clock
   readonly signal: AbortSignal
 }
 
-/** Creates all clients of the demo's etcd. The generated history and the live demo differ in their clock and writer. */
+/** Creates all clients of the demo's etcd. The generated history and the live demo pass their own clock and writer. */
 export function createWorkload({ writer, audit, script, seed, clock, signal }: WorkloadOptions): Workload {
   const random = createRandom(seed)
   const nowMs = () => clock.nowMs()

@@ -165,7 +165,7 @@ export interface KnownBug {
   readonly meaning: string
   /** Null if all versions before the fix are affected. */
   readonly since: string | null
-  /** The release that fixes it in this minor version. If there is none, the first fixed release of a later one. */
+  /** The release of this minor version that fixes the bug. If there is none, the first later release with the fix. */
   readonly fixedIn: string
   readonly losesData: boolean
 }

@@ -20,7 +20,7 @@ export const watchOpenDeadlineMs = 10_000
 /** The deadline for the probe that diagnoses a failed connection. */
 export const probeDeadlineMs = 3_000
 
-/** The maximum backlog that a watch may make a member load into memory. Peak usage is several times as high. */
+/** The largest backlog of changes that a watch may make etcd load into memory. etcd's peak is several times this. */
 export const historyLimitBytes = 1024 ** 3
 
 /** The target size of one keyspace page. */

@@ -17,7 +17,7 @@ export function hasFix(version: string, fixedIn: readonly string[]): boolean {
     return fixMajor === major && fixMinor === minor
   })
   if (sameLine) return compareVersions(version, sameLine) >= 0
-  // A minor version without an entry has the fix if it is newer than all entries. An older one never got it.
+  // An unlisted minor version has the fix only if it is newer than every listed release.
   return fixedIn.every((fix) => compareVersions(version, fix) > 0)
 }
 

@@ -15,13 +15,13 @@ export function formatUser({ user, actingAs }: Pick<AuditRequestItem, 'user' | '
 export function authorOf(by: NonNullable<Change['by']>): string {
   if (by.certainty !== 'oneOf') return formatUser(by)
   const others = by.alternatives?.map(formatUser) ?? []
-  // The count comes first, because a narrow column cuts the text off.
+  // The number of candidates comes first, so that it stays visible when a narrow column truncates the text.
   return others.length === 0
     ? `possibly ${formatUser(by)}`
     : `one of ${others.length + 1}: ${[formatUser(by), ...others].join(', ')}`
 }
 
-/** Formats the author for the CLI. A user name is followed by its certainty, which sets it apart from a manager. */
+/** Formats the author for the CLI: a user with the certainty in parentheses, or else the field manager. */
 export function authorOrManager({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
   if (by === undefined) return manager ?? ''
   return by.certainty === 'oneOf' ? authorOf(by) : `${authorOf(by)} (${by.certainty})`

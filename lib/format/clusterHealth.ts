@@ -16,7 +16,7 @@ export interface Problem extends Health {
   readonly predicate: string
 }
 
-/** A collector starts in the state `reconnecting`. Without an error, that is normal for this long. */
+/** A collector starts in the state `reconnecting`. For this long, that is not a problem unless it has an error. */
 const connectingMs = 30_000
 const quotaWarnMs = 14 * 86_400_000
 const quotaCriticalMs = 2 * 86_400_000

@@ -6,7 +6,7 @@ import type { Explanation, ExplanationStep, KubernetesProblem } from '../contrac
 export const objectName = ({ kind, namespace, name }: Pick<ExplanationStep, 'kind' | 'namespace' | 'name'>): string =>
   `${kind} ${namespace === null || kind === 'User' ? '' : `${namespace}/`}${name}`
 
-/** The user or else the field manager of a change, and its Helm operation. Null if neither is known. */
+/** Returns the user who made a change, or else its field manager, followed by any Helm release. Null if unknown. */
 export function stepAuthor({ user, change, release }: ExplanationStep): string | null {
   const author = user ?? (change?.by === undefined ? (change?.manager ?? null) : 'one of several users')
   const helm = release && `Helm release ${release.name} revision ${release.version}`
@@ -23,7 +23,7 @@ export function stepText(step: ExplanationStep): string {
 export const shownSteps = ({ causes, evidence }: Pick<Explanation, 'causes' | 'evidence'>): ExplanationStep[] =>
   [...causes, ...evidence].reverse()
 
-/** The chain in one line. Null if there is nothing to explain. */
+/** Formats the steps from symptom to root cause on one line, joined by arrows. Null if there are no steps. */
 export function chainText(explanation: Pick<Explanation, 'causes' | 'evidence'>): string | null {
   const text = shownSteps(explanation).map(stepText).join(' → ').replace(/\.$/, '')
   if (text === '') return null
@@ -35,7 +35,7 @@ const maxNamedObjects = 10
 /** The cause of a problem and everything that it affects. */
 export function problemText(problem: KubernetesProblem): string {
   const chain = chainText({ causes: problem.causes, evidence: [] })
-  // The chain of a denied client ends with the change, because no object has the symptom.
+  // If the symptom is a client's denied request, it is not one of the causes' steps, so it is prepended here.
   const [first] = problem.symptoms
   const symptom = first?.type === 'client' ? `${first.summary} → ` : ''
   const names = problem.symptoms.slice(0, maxNamedObjects).map(objectName)

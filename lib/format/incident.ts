@@ -25,7 +25,7 @@ type ComparisonRow = IncidentDetail['comparison'][number]
 
 const maxCharts = 5
 
-/** Selects the metrics to chart: the first row, which is what clients experienced, and the evidence of the causes. */
+/** Selects the metrics to chart: the first measured row (the effect on clients), and those that the causes cite. */
 export function chartedRows({ causes, comparison }: Pick<IncidentDetail, 'causes' | 'comparison'>): ComparisonRow[] {
   const measured = comparison.filter(({ members }) => members.some(({ during }) => during !== null))
   const cited = causes.flatMap(({ evidence }) => evidence.flatMap(({ metric }) => metric ?? []))

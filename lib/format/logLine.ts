@@ -5,7 +5,7 @@ import { formatBytes, formatDuration } from './units'
 export function logFacts({ message, fields }: Pick<LogLine, 'message' | 'fields'>): string {
   const { tookMs, waitMs, driftMs, operation, key, responseCount, responseBytes, requestBytes } = fields
   const bytes = Math.max(responseBytes ?? 0, requestBytes ?? 0, fields.bytes ?? 0)
-  // A text format has these values in its message already.
+  // Omit a value that the message already contains, as messages in the text log formats do.
   const named = (name: string, value: string | undefined) => value && !message.includes(value) && `${name}${value}`
   const target = fields.isKeyHidden ? '(key hidden)' : key === '' ? '(all keys)' : key
   return [

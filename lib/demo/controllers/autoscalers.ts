@@ -2,7 +2,7 @@ import type { Autoscaler, Condition } from '../kube/objects'
 import { setCondition } from './conditions'
 import { type Controller, managers, type World } from './world'
 
-/** The period of the simulated load that the autoscaler follows. */
+/** The simulated load rises and falls once in this period. */
 const waveMs = 3_600_000
 const target = 60
 

@@ -15,7 +15,7 @@ export const daemonSets: Controller = (world) => {
   }
 }
 
-/** Status updates do not change the generation, so they do not make pods outdated. */
+/** Pods of an older generation are outdated. A status update does not change the generation. */
 function templateGeneration(set: DaemonSet): string {
   return String(set.metadata.generation ?? 1)
 }

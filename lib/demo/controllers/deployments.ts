@@ -9,7 +9,7 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision'
 /** Rolls out each Deployment. Every template has a ReplicaSet, and the new one scales up as the old ones scale down. */
 export const deployments: Controller = (world) => {
   const changed = world.objects.takeChanged('Deployment')
-  // An unfinished rollout is also checked without a change, because its deadline can pass.
+  // Unfinished rollouts are reconciled even if nothing changed, so that a missed progress deadline is noticed.
   const isRolling = ({ status }: Deployment) => status.conditions?.some(({ reason }) => reason === 'ReplicaSetUpdated')
   for (const listed of world.objects.list('Deployment').filter((one) => changed.includes(one) || isRolling(one))) {
     const newest = newReplicaSet(world, listed)
@@ -86,7 +86,7 @@ function roll(world: World, deployment: Deployment, newest: ReplicaSet): void {
     if (headroom > 0)
       scale(world, deployment, newest, newest.spec.replicas + Math.min(headroom, desired - newest.spec.replicas))
   }
-  // Scale down only as far as the availability budget allows. Unavailable pods do not count against it.
+  // Scale down only as far as maxUnavailable allows. Pods that are already unavailable can always be removed.
   const available = sets.reduce((sum, set) => sum + (set.status.availableReplicas ?? 0), 0)
   let budget = available - (desired - unavailable)
   for (const set of old) {

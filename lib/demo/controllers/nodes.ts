@@ -4,7 +4,7 @@ import { type Controller, managers, type World } from './world'
 
 const leaseNamespace = 'kube-node-lease'
 
-/** Renews Leases and node status. Leases last longer than in Kubernetes, so that the history is quick to generate. */
+/** Renews Leases and node status. Renewals are rarer than in Kubernetes, so the history is quick to generate. */
 export const nodes: Controller = (world) => {
   for (const node of world.objects.list('Node')) {
     const { uid, name } = node.metadata

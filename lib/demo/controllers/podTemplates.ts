@@ -61,7 +61,7 @@ export function podTemplate(options: {
   }
 }
 
-/** Only labels and images change in the demo. Hashing the JSON would give a different result once it has been decoded. */
+/** Hashes only labels and images, as nothing else changes in the demo. The full JSON would differ after decoding. */
 export function templateHash({ metadata, spec }: PodTemplate): string {
   const labels = Object.entries(metadata.labels ?? {}).sort()
   return stableSuffix([...labels, ...spec.containers.map(({ image }) => image)].join(), 10)

@@ -18,7 +18,7 @@ export class Timers {
     return true
   }
 
-  /** Cancels the timers of a deleted object, whose names start with its UID. */
+  /** Cancels the timers whose names start with `prefix`, such as the UID of a deleted object. */
   forget(prefix: string): void {
     for (const name of this.#dueMs.keys()) if (name.startsWith(prefix)) this.#dueMs.delete(name)
   }

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
 
-/** The saved state of the demo cluster, from which the next start finds its data, ports and leftover processes. */
+/** The saved state of the demo cluster. The next start reads it to find the data, ports and leftover processes. */
 const clusterFile = z.object({
   version: z.literal(1),
   seed: z.number().int(),

@@ -11,7 +11,6 @@ import { commandLineOf } from './processes'
 import { replay } from './replay'
 
 interface Options extends LocalClusterOptions {
-  /** The path of the etcd binary. */
   readonly etcd: string
 }
 

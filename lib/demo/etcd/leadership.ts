@@ -1,6 +1,6 @@
 import { Etcd3 } from 'etcd3'
 
-/** Recording the history can block this process for seconds. A call that timed out would be retried, and run twice. */
+/** Recording the demo's history can block this process for seconds. With a short deadline, calls would run twice. */
 const deadlineMs = 120_000
 
 /** Returns the index of the leader and every member's ID and status. Rejects if there is no leader. */

@@ -7,7 +7,7 @@ export interface LocalCluster {
   readonly endpoints: readonly string[]
   readonly names: readonly string[]
   readonly seed: number
-  /** Fills an empty cluster, so that its next revision follows the keyspace's. `commits` is the complete history. */
+  /** Loads the keyspace into an empty cluster, which ends at the same revision. `commits` lists every write. */
   load(keyspace: Keyspace, commits: readonly Commit[]): Promise<void>
   /** Stops one member and restarts it after `downtimeMs`. */
   restartMember(index: number, how: 'stopped' | 'killed', downtimeMs: number): Promise<void>
@@ -28,5 +28,5 @@ export interface LocalClusterOptions {
 export const memberNames = ['demo-1', 'demo-2', 'demo-3']
 /** The compaction retention. etcd keeps at most twice this much history. */
 export const retentionMinutes = 10
-/** The etcd quota. It is well above what the demo writes in the retention time, but low enough for visible usage. */
+/** The etcd quota. The demo stays well below it, but it is small enough for the UI to show noticeable usage. */
 export const quotaBytes = 64 * 1024 * 1024

@@ -3,7 +3,7 @@ import { hexOfId } from '../../core/int64'
 import type { MetricFamily } from '../../etcd'
 import type { Member, SimulationOptions } from '../../simulation'
 
-/** Plausible metrics of an etcd process that does not exist. They follow its writes, its role and its peers. */
+/** Generates plausible metrics for a simulated etcd member from its writes, its role and the state of its peers. */
 
 export interface MemberActivity {
   readonly atMs: number
@@ -54,7 +54,7 @@ export class MetricModel {
     this.#seriesOf(name, 'counter', labels).value += increase
   }
 
-  /** Adds `count` durations, which scatter around `typical`. */
+  /** Adds `count` random durations of about `typical` to a histogram. */
   #observe(name: string, bounds: readonly number[], count: number, typical: number, labels: Labels = {}): void {
     const series = this.#seriesOf(name, 'histogram', labels)
     series.histogram ??= { bounds, cumulative: bounds.map(() => 0), sum: 0 }
@@ -68,7 +68,7 @@ export class MetricModel {
     }
   }
 
-  /** Accounts for the time since the last call, and returns its length and the number of writes in it. */
+  /** Advances the metrics to `now`. Returns the seconds and the number of writes since the last call. */
   advance(now: MemberActivity, fsyncSeconds = normalFsyncSeconds): { seconds: number; writes: number } {
     const last = this.#last ?? now
     this.#last = now

@@ -3,13 +3,13 @@ import { findLeader, withClient } from './leadership'
 
 const scratchKey = Buffer.from('/demo/scratch')
 const everyKey = new Uint8Array(1)
-/** Longer than the replay, because an expiry would take a revision. The workload revokes these leases later. */
+/** Leases must outlast the replay, because an expiry would add a revision. The workload revokes them later. */
 const leaseTtlSeconds = 600
 
 /**
- * Brings an empty etcd to the keyspace's revision, with the same values, revisions, versions and leases. One write at a
- * time would take too long, as each waits for the disk. Only the first and last write of a live key need their exact
- * revision. The others are placeholders that are sent concurrently, and are compacted at the end.
+ * Replays the commits into an empty etcd, which ends with the keyspace's values, revisions, versions and leases.
+ * Sequential writes would take too long, because each waits for the disk. Only the first and last write of each
+ * surviving key need an exact revision. All other writes are concurrent placeholders, which are compacted at the end.
  */
 export async function replay(endpoints: readonly string[], keyspace: Keyspace, commits: readonly Commit[]) {
   const live = new Map([...keyspace.range(everyKey, everyKey)].map((version) => [textOfKey(version.key), version]))

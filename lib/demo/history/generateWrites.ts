@@ -23,7 +23,7 @@ export interface GeneratedWrites {
   readonly readings: readonly KeyspaceReading[]
 }
 
-/** Time passes in short steps only while Pods change, because each step runs all controllers. */
+/** Each step runs all controllers. To save work, the clock advances in short steps only while Pods are changing. */
 const stepMs = { busy: 1_000, idle: 4_000 }
 const busyForMs = 4_000
 
@@ -81,7 +81,7 @@ export async function generateWrites(seed: number, endMs: number): Promise<Gener
 
   for (let busyUntilMs = 0; nowMs < endMs - stepMs.idle; ) {
     for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run()
-    // Lets the woken tasks and the lease grants continue.
+    // Yields to the event loop, so that the tasks that the timers woke and any pending lease grants can run.
     await new Promise(setImmediate)
     workload.step()
     if (workload.world.objects.takeChanged('Pod').length > 0) busyUntilMs = nowMs + busyForMs

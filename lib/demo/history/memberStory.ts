@@ -21,8 +21,8 @@ export interface MemberStory {
 }
 
 /**
- * An operator moves leadership, and later the leader crashes. Then the first member's disk becomes slow. It loses
- * leadership three times, because a job that prefers it as the leader keeps moving leadership back.
+ * An operator transfers leadership, and later the leader crashes. Then the first member's disk becomes slow, and it
+ * loses leadership three times. After the first two losses, an automated job makes it the leader again.
  */
 const script = [
   { minutesAgo: 52, kind: 'transfer', to: 1 },
@@ -37,7 +37,7 @@ const slowDisk = { member: 0, fromMinutesAgo: 12.5, toMinutesAgo: 7 }
 const leaderlessMs = { transfer: 0, crash: 1_400, timeout: 1_700 }
 export const downtimeMs = 25_000
 
-/** The leaders in order. The live cluster must end with the same one. */
+/** The indexes of the successive leaders. When the history ends, the running cluster must have the last one. */
 export const scriptedLeaders: readonly number[] = script.map(({ to }) => to)
 
 export function memberStory(endMs: number, lastTerm: bigint): MemberStory {

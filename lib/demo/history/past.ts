@@ -9,7 +9,7 @@ export interface Past {
   readonly fromMs: number
   readonly toMs: number
   readonly story: MemberStory
-  /** The live members. Their generated past has the same IDs, and ends with the same database size. */
+  /** The running members. The generated history uses their IDs and ends at their current database size. */
   readonly members: readonly { readonly id: string; readonly name: string; readonly dbSizeBytes: number }[]
   readonly readings: readonly KeyspaceReading[]
   readonly random: () => number

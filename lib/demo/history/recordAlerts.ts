@@ -10,7 +10,7 @@ import type { Past } from './past'
 
 const cycleMs = 60_000
 const leaseMs = 30_000
-/** Only the end of the history is evaluated, which saves time. It contains the stories that raise alerts. */
+/** To save time, rules are evaluated only over the end of the history, where the scenarios raise alerts. */
 const evaluatedMs = 24 * 60_000
 
 /** Evaluates the alert rules through the generated history, so that its alerts have their real start times. */

@@ -33,8 +33,8 @@ export type HistoryTarget = NonNullable<DemoMessage['history']>
 const leaseMs = 600_000
 const { name, kubernetesPrefixes } = demoCluster([])
 /**
- * Generates the demo's past and records it with the collector's own code. The empty cluster is brought to the state in
- * which that past ends, so that the collector continues in the same epoch. See ADR 0038.
+ * Generates the demo's history and records it with the collector's own code. It also loads the final state of that
+ * history into the empty etcd cluster. The collector can then continue without starting a new epoch. See ADR 0038.
  */
 export async function recordHistory(
   { databaseUrl, fingerprintKey }: HistoryTarget,
@@ -48,7 +48,7 @@ export async function recordHistory(
   const clusterId = hexOfId(
     BigInt((await retried(() => findLeader(etcd.endpoints))).statuses[0]?.header.cluster_id ?? 0),
   )
-  // This clock dates the cluster's first epoch.
+  // The clock is fixed at the start of the history, so that the cluster's first epoch starts then.
   const writer = await openWriter({ databaseUrl, clock: { ...clock, nowMs: () => fromMs } })
   const reader = await openReader({ databaseUrl })
   const audit = await openAuditStore({ databaseUrl, clock })
@@ -92,7 +92,7 @@ export async function recordHistory(
       await log.report(null)
     }
     await recordAlerts(past, reader, alerts, signal)
-    // Covers the time that the steps above took, which would otherwise show as not observed.
+    // Adds polls for the time that the steps above took. Otherwise that time would appear as not observed.
     await recordPolls({ ...past, fromMs: past.toMs, toMs: clock.nowMs() })
   } finally {
     await Promise.all([alerts, audit, reader, writer].map((store) => store.close()))
@@ -124,7 +124,7 @@ async function recordChanges(
   }
 }
 
-/** Gives the cluster the generated keys, enough terms for the generated elections, and the last generated leader. */
+/** Loads the generated keys. Then moves leadership until the Raft term and the leader fit the generated history. */
 async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) {
   const { endpoints, names } = etcd
   await etcd.load(keyspace, commits)

@@ -7,7 +7,7 @@ import { quotaBytes } from '../etcd/localCluster'
 import { MetricModel, normalFsyncSeconds, unaryCall } from '../etcd/metricModel'
 import { type Past, readingAt } from './past'
 
-/** This is longer than the collector's interval, because the number of samples decides how long the start takes. */
+/** This is longer than the collector's interval, because more samples would make the demo slower to start. */
 const scrapeEveryMs = 30_000
 const slowFsyncSeconds = 0.42
 

@@ -7,7 +7,7 @@ export interface Actor {
   readonly subresource?: 'status' | 'scale'
 }
 
-/** A written object never changes, so its leaves can be reused when it is replaced. */
+/** Caches the result of `leavesOf` for the next write of the object. Written objects are never modified. */
 const leavesAtWrite = new WeakMap<KubeObject, Map<string, string>>()
 
 /**
@@ -56,7 +56,7 @@ const separator = '\u0001'
 const notOwned = new Set(['apiVersion', 'kind'])
 const ownedMetadata = ['labels', 'annotations', 'ownerReferences', 'finalizers', 'generateName']
 
-/** Maps each owned leaf to its JSON text. Keyed lists are owned per item, and other lists are atomic. */
+/** Maps each owned field's path to its JSON text. List items with a merge key count separately; other lists do not. */
 function leavesOf(object: KubeObject): Map<string, string> {
   const leaves = new Map<string, string>()
   for (const [name, value] of Object.entries(object)) {

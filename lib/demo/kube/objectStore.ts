@@ -102,7 +102,7 @@ export class ObjectStore {
   update<K extends Kind>(object: KindTable[K], actor: Actor, change: (draft: KindTable[K]) => void): KindTable[K] {
     const before = this.#objectsOf(narrowKind(object)).get(keyOfObject(object))
     if (before === undefined) return object
-    // The managed fields are half of an object, and `#write` computes them again.
+    // managedFields is not copied: it is half of the object's size, and `#write` recomputes it.
     const text = JSON.stringify({ ...before, metadata: { ...before.metadata, managedFields: undefined } })
     const after: KindTable[K] = JSON.parse(text)
     change(after)

@@ -13,7 +13,7 @@ export function createDirector(world: World, script: readonly Scene[]): { step()
       repeat(episode, episode.everyMs * (0.7 + world.random.next() * 0.6))
     })
   for (const { atMs, run } of script) schedule(atMs, () => run(world, schedule))
-  // The routine needs the objects that the script creates.
+  // The recurring episodes start after setup, because they need the objects that it creates.
   const readyMs = Math.max(0, ...script.flatMap(({ atMs, isSetup }) => (isSetup ? atMs : [])))
   for (const episode of episodes) repeat(episode, readyMs + episode.firstMs)
   return {

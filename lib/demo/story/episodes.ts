@@ -18,7 +18,7 @@ export type ScheduleAction = (delayMs: number, action: () => void) => void
 
 const minuteMs = 60_000
 
-/** The routine of the shop. The first release is early, so that a new user sees a live rollout. */
+/** The shop's recurring episodes. The first release comes early, so that a new user sees a live rollout. */
 export const episodes: readonly Episode[] = [
   { firstMs: 30_000, everyMs: 11 * minuteMs, run: release },
   { firstMs: 4 * minuteMs, everyMs: 12 * minuteMs, run: scale },
@@ -27,7 +27,7 @@ export const episodes: readonly Episode[] = [
   { firstMs: 65 * minuteMs, everyMs: 90 * minuteMs, run: upgradeAgents },
 ]
 
-/** The routine leaves these applications to the script, so that nothing obscures their stories. */
+/** Recurring episodes skip these applications, so that the scenarios in script.ts are easy to follow. */
 const isScripted = ({ metadata }: KubeObject) => /^(checkout|notifier)/.test(metadata.name)
 
 /** Picks a Deployment that is fully rolled out and available. */

@@ -14,7 +14,7 @@ export interface Scene {
   readonly isSetup?: true
 }
 
-/** Installs the shop one part at a time, so that no burst of writes flattens the charts. */
+/** Installs the shop one part at a time. A single burst of writes would dwarf everything else in the charts. */
 export const setupScript = (everyMs: number): Scene[] =>
   setupSteps.map((run, index) => ({ atMs: index * everyMs, run, isSetup: true }))
 

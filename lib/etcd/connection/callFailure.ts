@@ -39,11 +39,11 @@ export function foreignCluster(endpointUrl: string, foundId: string, expectedId:
 /** Picks the cause to report when several endpoints failed. One dead endpoint must not hide a rejected password. */
 export function mostSpecific(failures: readonly ScopeError[]): ScopeError {
   const rank = (error: ScopeError): number => {
-    // A learner or an old etcd version causes UNSUPPORTED. That does not explain why the other members failed.
+    // UNSUPPORTED ranks last. It comes from a learner or an old etcd, and does not explain why other members failed.
     if (error.code === 'UNSUPPORTED') return 0
     if (error.code !== 'UNREACHABLE') return 4
     if (error.detail?.foreignClusterId !== undefined) return 3
-    // Socket errors have a cause. What a running member reports is more useful.
+    // An error from a running member is more useful than a socket error. Socket errors have a `cause`.
     return error.cause === undefined ? 2 : 1
   }
   return (

@@ -24,14 +24,14 @@ export function parseEndpoint(url: string): Endpoint {
   return { url, secure, host, port, authority: `${parsed.hostname}:${port}` }
 }
 
-/** One spelling per endpoint, so that URLs can be compared. */
+/** Normalizes a URL to its origin, so that two URLs of the same endpoint compare equal. */
 export function normalUrl(url: string): string {
   return URL.canParse(url) ? new URL(url).origin : url
 }
 
 /**
- * Whether a URL that a member advertises may be contacted. Credentials configured for TLS are never sent without it.
- * A loopback address advertised by a remote cluster would lead to this machine, not to the member.
+ * Whether a URL that a member advertises may be contacted. If TLS is configured, http:// URLs are rejected to protect
+ * the credentials. A remote cluster's loopback URLs are rejected because they would lead to this machine.
  */
 export function mayContact(advertised: string, configured: readonly string[]): boolean {
   if (!URL.canParse(advertised)) return false

@@ -40,7 +40,7 @@ export interface KeyPermission {
 
 const hex = (id: string) => hexOfId(BigInt(id))
 
-/** A gRPC proxy omits the header of its member list. */
+/** The header is null in a member list response from a gRPC proxy. */
 function toHeader(header: IResponseHeader | null): ResponseHeader {
   if (header === null) return emptyHeader
   return {

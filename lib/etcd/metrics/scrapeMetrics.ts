@@ -55,8 +55,8 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   const found = await probeFailure(endpoint, tls, clock, 'metricsUrls')
   if (found) return found
   const { authority: at, host } = endpoint
-  // With --listen-client-http-urls, the client port serves no HTTP/1, and Node cannot parse its response. With TLS,
-  // etcd resets the connection although it has just accepted HTTP/2.
+  // With --listen-client-http-urls, the client port serves only gRPC. An HTTP/1 request then fails with a parse error
+  // (HPE_*) or, over TLS, with a connection reset.
   const isGrpcOnly = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
   if (isGrpcOnly || cause instanceof HttpStatusError) {
     const what =

@@ -17,12 +17,12 @@ export interface KeyspacePage {
   readonly nextKey: Uint8Array | null
   /** The pinned revision, the same on every page. */
   readonly revision: bigint
-  /** The number of keys in this range from the start of this page on. */
+  /** The number of keys from the start of this page to the end of its range. */
   readonly count: bigint
 }
 
 export interface ReadKeyspaceOptions extends CallOptions {
-  /** 0n pins the head revision of the first page. */
+  /** The revision to read. With 0n, all pages use the revision that was current when the first page was read. */
   readonly revision: bigint
   /** The target page size. A single large value may exceed it. */
   readonly pageBytes?: number

@@ -2,9 +2,9 @@ import type { ScopeError } from '../../core/errors'
 import type { WatchResponse } from '../wire/watch'
 
 /**
- * Decides when a watch requests fragmented responses. Fragments bound the message size for large values. However, etcd
- * recomputes a fragment's size for each event that it adds, so a delete of 100,000 keys outlasts the watch timeout. A
- * watcher that is behind therefore requests fragments, and a live watcher does not.
+ * Decides when a watch asks etcd to split large responses into fragments. Fragments limit the message size, but etcd
+ * builds them slowly: it recomputes a fragment's size for each event. A fragmented delete of 100,000 keys exceeds the
+ * watch timeout. A watcher therefore requests fragments only while it is behind.
  */
 export interface FragmentPlan {
   /** Whether a connection's watchers start with fragments. If null, it depends on how far behind they are. */
@@ -33,8 +33,8 @@ export const hasManySmallEvents = ({ events, sizeBytes }: WatchResponse): boolea
   events.length >= manyEvents && sizeBytes < events.length * smallEventBytes
 
 /**
- * Returns the plan for the next attempt. An oversized response turns fragments on. A stall turns them off, unless they
- * are required. In that case a stall extends the timeout.
+ * Returns the plan for the next attempt. An oversized response turns fragments on. A stalled watch turns them off. If
+ * an oversized response has already made fragments necessary, a stall extends the timeout instead.
  */
 export function planAfterFailure(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
   if (detail?.tooLarge === true) return { fragment: true, timeoutFactor: 4 }

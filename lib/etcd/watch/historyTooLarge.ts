@@ -7,10 +7,10 @@ import { readKeyspace } from '../reads/readKeyspace'
 import type { StatusResponse } from '../wire/status'
 
 /**
- * Estimates whether a backfill could exhaust etcd's memory. etcd loads a watcher's entire backlog into memory, and does
- * so again for every 1,000 revisions that it sends. Returns null if the backfill is safe. Otherwise returns the
- * revision up to which history should be skipped, and the estimated size of the entire backlog. The backlog that
- * remains after the skip is half of the limit, so that the next check does not skip again.
+ * Estimates whether catching up on missed changes could exhaust etcd's memory. etcd loads a watcher's entire backlog
+ * into memory, and reloads it for every 1,000 revisions that it sends. Returns null if catching up is safe. Otherwise
+ * returns the last revision to skip (`through`) and the backlog's estimated size. The skip leaves a backlog of half the
+ * limit, so that the next check does not skip again.
  */
 export async function historyTooLarge(
   connection: MemberConnection,
@@ -76,8 +76,8 @@ const maxRequestBytes = 1.5 * 1024 ** 2
 const typicalObjectBytes = 4_096
 
 /**
- * Estimates the size of a value when the database size is unknown. It reads a sample page only if the typical size
- * exceeds the budget.
+ * Estimates the average size of a value when the database size is unknown. It assumes `typicalObjectBytes`. If that
+ * exceeds `budgetBytes`, it reads one page of keys to see whether the real values are smaller.
  */
 async function estimateValueBytes(
   connection: MemberConnection,

@@ -34,10 +34,13 @@ export interface MajorityOptions {
   readonly hasDiverged?: ((endpoint: string) => boolean) | undefined
 }
 
-/** Recording blocks for at most this long. A healthy majority responds within milliseconds, which ends the wait. */
+/** How long to wait for other members to confirm a revision. Recording is blocked until a majority responds. */
 const confirmTimeoutMs = 1_000
 
-/** True if no majority confirms the endpoint's history up to `header.revision`. False if no other member responds. */
+/**
+ * True if at least half of the responding members have not reached `header.revision`. Also true if this member has
+ * diverged and a member that has not diverged responds. False if no other member responds.
+ */
 export async function isUnconfirmed(
   header: ResponseHeader,
   endpoint: string,
@@ -48,7 +51,7 @@ export async function isUnconfirmed(
   // Without a majority, all members may be marked as diverged. There is then no better member to switch to.
   const better = hasDiverged?.(endpoint) ? otherEndpoints.filter((other) => !hasDiverged(other)) : []
   if (better.length > 0) {
-    // Any responding member is a better choice. Its revision is ignored, as equal revisions do not prove equal data.
+    // Switch if any other member responds. Revisions are not compared, because equal revisions can hide different data.
     const { holding, lacking } = await countConfirmations(header, better, options)
     if (holding + lacking > 1) return true
   }

@@ -8,15 +8,15 @@ export interface RangeOutput extends Pick<AssemblyOutput, 'send' | 'deliver' | '
   late(events: readonly KeyEvent[]): void
 }
 
-/** A progress response counts only after this many further ones have arrived with no event in between. */
+/** A progress response is trusted only after this many more progress responses arrive with no event in between. */
 const confirmations = { live: 1, catchingUp: 6 } as const
 /** etcd sends a watcher that is behind at most this many revisions at a time. */
 const batchRevisions = 1_000n
 
 /**
- * Watches one key range. It sees only some revisions, so it relies on etcd's progress responses to advance while its
- * keys are idle. Before 3.4.31 and 3.5.13, such a response can overtake events. Progress therefore counts only once it
- * has been confirmed, and an event that arrives even later is still delivered.
+ * Watches one key range. While its keys do not change, only etcd's progress responses advance its revision. Before etcd
+ * 3.4.31 and 3.5.13, a progress response can arrive before events that it covers. Progress is therefore trusted only
+ * after later responses confirm it. An event that arrives after that is delivered as `late`.
  */
 export class RangeWatcher {
   readonly #range: KeyRange

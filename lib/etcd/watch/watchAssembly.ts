@@ -20,7 +20,7 @@ import { type Run, WatchSegment } from './watchSegment'
 
 export interface AssemblyOutput {
   send(request: WatchRequest): void
-  /** Delivers complete revisions in order. Those from `liveFrom` on are live. If it is null, all are backfilled. */
+  /** Delivers complete revisions in order. Those before `liveFrom` count as backfilled. If it is null, all do. */
   deliver(run: Run, liveFrom: bigint | null): void
   compacted(compactRevision: bigint): void
   /** These revisions were skipped, although later ones arrived. */
@@ -134,7 +134,7 @@ export class WatchAssembly {
     if (isLarge) this.#fragment = null
     if (segment.end !== null || this.#isProxied) return
     const behind = response.header.revision - segment.next
-    // A live watcher that a slow consumer has left far behind catches up faster as a series of segments.
+    // If the live watcher has fallen far behind, end it here. Concurrent watchers will catch up faster.
     if (behind >= this.#limits.relapseRevisions) this.#endHere(segment)
     else if (behind < 0n) segment.needsFragments = false
     else if (behind >= maxUnfragmentedRevisions && isLarge) segment.needsFragments = true
@@ -182,7 +182,7 @@ export class WatchAssembly {
     }
   }
 
-  /** Drops the newest segments, which are requested again later, so that the first segment can always advance. */
+  /** Drops the newest segments while the reorder buffer is over its limit. They are requested again later. */
   #shedBeyondLimit(): void {
     let buffered = this.bufferedBytes
     while (buffered > this.#limits.reorderBytes && this.#segments.length > 1) {

@@ -51,7 +51,7 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   onRoom(resume: () => void): void
 }
 
-/** Why a member's history does not match. With `passing`, the watch retries at another member or later. */
+/** Why a member's history does not match. `passing` is temporary: the watch tries another member or retries later. */
 export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
   | { readonly kind: 'passing'; readonly error: ScopeError }
@@ -124,7 +124,7 @@ async function runStream(
   stream = await connection.openWatch({
     onResponse: (response) => {
       try {
-        // A load balancer can send the stream to another backend than the read before it. Proxies may omit the ID.
+        // A load balancer may send the stream to a different cluster than the earlier read. A proxy may omit the ID.
         const { clusterId } = response.header
         if (clusterId !== '0' && clusterId !== header.clusterId) {
           stream?.close()
@@ -230,7 +230,7 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {
-      // A member with the same history has every revision that the others had before the read.
+      // The majority had reached `head` before this linearizable read. A member below it has a different history.
       const message = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
       return new ScopeError('UNREACHABLE', message)
     }

@@ -10,14 +10,14 @@ export type WatchItem =
       /** The revision of the last event. It becomes the cursor once the events are stored. */
       readonly through: bigint
       readonly receivedAtMs: number
-      /** True for revisions that were written before the watch reached them. `receivedAtMs` is then only a bound. */
+      /** True if the events were written before the watch caught up. `receivedAtMs` is then later than the writes. */
       readonly catchingUp: boolean
     }
   /** There are no further changes up to `through`. */
   | { readonly kind: 'progress'; readonly through: bigint }
   /** Changes that arrived after etcd had reported progress beyond them. */
   | { readonly kind: 'late'; readonly events: readonly KeyEvent[]; readonly receivedAtMs: number }
-  /** Repeated watches skipped the revisions between the last event and `through`, but delivered later ones. */
+  /** etcd repeatedly omitted the revisions after the last event up to `through`, although it sent later ones. */
   | { readonly kind: 'missing'; readonly through: bigint }
   /** Revisions that were not yet delivered have been compacted. */
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }

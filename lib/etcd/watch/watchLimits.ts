@@ -10,9 +10,9 @@ export interface WatchLimits {
   readonly maxWatchers: number
   /** The number of watchers to start with, until the size of a revision is known. */
   readonly firstWatchers: number
-  /** The distance from the head above which concurrent watchers are used. */
+  /** A catch-up uses concurrent watchers if it is more than this many revisions behind. */
   readonly staggerAboveRevisions: bigint
-  /** The distance from the head at which a live watcher is replaced by concurrent ones. */
+  /** A live watcher that falls this many revisions behind is replaced by concurrent catch-up watchers. */
   readonly relapseRevisions: bigint
   /** How long a watch may be silent before it is checked, if another member is ahead. */
   readonly stallMs: number

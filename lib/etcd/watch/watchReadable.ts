@@ -6,8 +6,8 @@ import type { WatchItem } from './watchItem'
 import { type WatchKeyspaceOptions, watchKeyspace } from './watchSession'
 
 /**
- * Watches the whole keyspace if the user may read it, because only then does a lost event show as a missing revision.
- * Otherwise watches each included prefix.
+ * Watches the whole keyspace if the etcd user may read it. Such a watch sees every revision, so it can detect a lost
+ * event. Otherwise watches each included prefix separately.
  */
 export async function* watchReadable(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {
   const ranges = rangesOf(options.settings)

@@ -4,7 +4,7 @@ import type { WatchResponse } from '../wire/watch'
 /** A sequence of complete revisions that were received together. */
 export interface Run {
   readonly events: readonly KeyEvent[]
-  /** The memory that it retains, which is the size of the messages that it came in. */
+  /** The size of the messages that contained the events. The events keep those messages in memory. */
   readonly bytes: number
 }
 
@@ -101,7 +101,6 @@ export class WatchSegment {
   }
 }
 
-/** Index of the first event of the newest revision in the list. */
 function startOfLastRevision(events: readonly KeyEvent[]): number {
   const newest = events.at(-1)?.modRevision
   let index = events.length

@@ -29,7 +29,7 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
   readonly range?: KeyRange
   /** The endpoints to watch, in order of preference. Defaults to the configured ones. */
   readonly endpoints?: () => readonly string[]
-  /** Decides whether the cluster with this other ID has replaced the expected one. By default the endpoints vote. */
+  /** Called when another cluster responds. Returns whether it replaced the expected one. By default, endpoints vote. */
   readonly isReplacedBy?: (clusterId: string) => Promise<boolean>
   /** The watch starts after this revision. 0n starts at the beginning. */
   readonly afterRevision: bigint
@@ -228,9 +228,9 @@ class WatchSession {
   }
 
   /**
-   * Whether to switch to another member. The majority must fail to confirm this member, and a switch must help. It
-   * helps if another member continues the recorded history. It also helps if several others contradict that history,
-   * which starts a new epoch.
+   * Whether to switch to another member. This requires that the majority does not confirm this member's history. In
+   * addition, either another member must continue the recorded history, or several must contradict it. In the second
+   * case, the switch starts a new epoch.
    */
   async #shouldSwitchMember(endpoint: string, header: ResponseHeader): Promise<boolean> {
     if (!(await isUnconfirmed(header, endpoint, this.#majority))) return false

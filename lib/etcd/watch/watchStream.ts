@@ -25,7 +25,7 @@ interface StreamParts extends WatchHandlers {
   explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
 }
 
-/** Opens a stream that buffers one message. The default is 16 of up to 64 MiB, and grpc-js has no option for it. */
+/** Makes the stream buffer one message instead of 16, as each can be 64 MiB. grpc-js has no option for this. */
 function readingOneAhead<T>(open: () => T): T {
   const usual = getDefaultHighWaterMark(true)
   setDefaultHighWaterMark(true, 1)

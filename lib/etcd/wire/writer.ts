@@ -29,7 +29,7 @@ export class Writer {
     return this.bytes(field, Buffer.from(value, 'utf8'))
   }
 
-  /** An empty sub-message is written too, because its presence is significant. */
+  /** Unlike other default values, an empty sub-message is written, because it differs from an absent one. */
   message(field: number, value: Uint8Array): this {
     return this.#delimited(field, value)
   }
