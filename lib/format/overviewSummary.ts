@@ -21,7 +21,7 @@ export interface ClusterFacts {
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
   /** The open incidents. */
   readonly incidents?: readonly Pick<Incident, 'severity' | 'title'>[] | null | undefined
-  /** The number of problems that affect more than workloads. Only a cluster's own overview loads it. */
+  /** The number of problems that are not limited to workloads. It is loaded only on a single cluster's overview. */
   readonly otherProblems?: number | undefined
 }
 
@@ -54,7 +54,7 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
   return alert === null ? reasons : [...reasons, alert]
 }
 
-/** Describes the most severe open incident, unless its severity is `info`. Members can look healthy during one. */
+/** Describes the most severe open incident, ignoring `info`. An incident can be open while all members are healthy. */
 export function incidentProblems(open: NonNullable<ClusterFacts['incidents']>): Problem[] {
   const worst =
     open.find(({ severity }) => severity === 'critical') ?? open.find(({ severity }) => severity === 'warning')
@@ -110,7 +110,7 @@ function healthSummary(
       return leaderChanges !== undefined && workloads !== undefined && alerts !== undefined
     })
     const healthy = healthySummary(clusters, nowMs)
-    // The tone is only `ok` once all data has loaded.
+    // While data is still loading, the tone is `unknown` instead of `ok`.
     return isKnown ? healthy : { ...healthy, tone: 'unknown' }
   }
   const critical = affected.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))

@@ -31,7 +31,7 @@ export const formatCount = (value: number): string => grouped.format(Math.round(
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
-/** Returns the number and unit separately, as for "5.9 of 8 GiB". The unit is the one that suits `unitOf` bytes. */
+/** Returns the number and unit separately. `unitOf` selects the unit, so both sizes in "5.9 of 8 GiB" can share it. */
 export function splitBytes(bytes: number, unitOf = bytes): { readonly amount: string; readonly unit: string } {
   const power = Math.min(byteUnits.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(unitOf))) / 10)))
   const scaled = bytes / 1024 ** power
@@ -119,7 +119,7 @@ export function formatMetric(value: number, unit: string): string {
     case 'ratio':
       return formatShare(value)
     case 'count':
-      // A count over a window is only approximately an integer, so it is rounded. A value below 1 is an average.
+      // Counts over a time window are estimates, so they are rounded. Values below 1 are averages and keep decimals.
       return Math.abs(value) < 1 ? formatNumber(value) : formatCount(value)
     default:
       return unit === '' ? formatNumber(value) : `${formatNumber(value)} ${unit}`
@@ -160,7 +160,7 @@ export function formatDay(ms: number): string {
   return `${d.getUTCDate()} ${months[d.getUTCMonth()] ?? ''}`
 }
 
-/** Numbers the days in the chosen zone. */
+/** Returns the number of days since 1970 in the chosen time zone. */
 export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
 
 /** 14:02:11 for today, and 21 Nov 14:02 for another day. */
@@ -185,7 +185,7 @@ export const dateTimeField = (ms: number): string => wallClock(ms).toISOString()
 /** Reads the value of a `datetime-local` input. NaN if it is not a time. */
 export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
-/** Formats a key's version, the number of writes since its creation. API servers report none, which is stored as 0. */
+/** Formats a key's version, which counts its writes. It is 0 (unknown) if recorded through the Kubernetes API. */
 export function formatKeyVersion(version: string): string {
   return version === '0' ? 'version unknown' : `version ${formatCount(Number(version))}`
 }

@@ -44,7 +44,7 @@ export function createForwardedHeaders({
   }
 }
 
-/** Each proxy appends its own value, so the first one is the client's. */
+/** Returns the first value of a forwarded header. It describes the client, because each proxy appends its value. */
 function firstOf(header: string | string[] | undefined): string | undefined {
   const first = String(header ?? '')
     .split(',', 1)[0]

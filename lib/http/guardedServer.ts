@@ -72,7 +72,7 @@ export function createGuardedServer(guards: Guards, handle: RequestHandler): Ser
   })
   server.maxConnections = limits.connections + overflowConnections
   server.setTimeout(limits.writeTimeoutMs, (socket) => {
-    // A socket may be idle while its response is computed. It is only stalled if the client leaves output unread.
+    // Keep an idle socket open while its response is being computed, unless the client has left output unread.
     if (!responding.has(socket) || socket.writableLength > 0) socket.destroy()
   })
   server.on('clientError', (error: Error & { code?: string }, socket: Socket) => {

@@ -36,8 +36,8 @@ export function createHostPolicy(options: ListenOptions): HostPolicy {
       const name = hostnameOf(hostHeader ?? '')
       return name !== null && (names.has(name) || (beyondLoopback && isIP(name) !== 0))
     },
-    // The scheme is not compared with Host, because a proxy may terminate TLS. The origin must match the Host header,
-    // or an external URL in case a proxy rewrites Host.
+    // The origin must match the Host header or, if a proxy rewrites Host, an external URL. In the first case, the
+    // scheme is ignored, because a proxy may terminate TLS.
     isOwnOrigin: (origin, hostHeader) => {
       const originHost = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase()
       return originHost !== undefined && (originHost === hostHeader?.toLowerCase() || origins.has(origin.toLowerCase()))

@@ -15,7 +15,7 @@ export const limits = {
   /** Exceeds the idle timeout of common proxies, so that they never reuse a connection that the server is closing. */
   keepAliveTimeoutMs: 75_000,
   connections: 5_000,
-  /** Requests per 10 seconds. A user is identified by session or token. */
+  /** Requests allowed per 10 seconds. A user is identified by session or token. */
   requestsPerAddress: 20_000,
   requestsPerUser: 5_000,
   /** Concurrent exports, integrity checks and backtests. Each may read the whole history. */

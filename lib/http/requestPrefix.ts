@@ -14,6 +14,6 @@ export function restorePrefix(request: IncomingMessage, basePath: string): void 
   // lib/access reads this header to build cookie paths and redirects.
   request.headers['x-forwarded-prefix'] = basePath
   if (basePath === '') return
-  // Add no trailing slash to the root. Next.js would redirect to "/etcdscope", and nginx would add the slash again.
+  // The root becomes "/etcdscope", not "/etcdscope/". Next.js would remove the slash and nginx would add it, in a loop.
   request.url = `${basePath}${(request.url ?? '/').replace(/^\/(?=\?|$)/, '')}`
 }

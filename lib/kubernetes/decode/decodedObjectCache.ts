@@ -19,10 +19,10 @@ export interface DecodedValue {
   readonly undecoded?: string | undefined
 }
 
-/** Caches decoded values by their byte array. An entry lives as long as the array is in use. */
+/** Lets `decodeOnce` reuse a decoded value. An entry lives as long as its byte array is in use. */
 const described = new WeakMap<Uint8Array, DecodedValue>()
 
-/** Like `decodeValue`, but reuses the describer's result for this array. The caller must not modify the object. */
+/** Like `decodeValue`, but reuses a cached result for the same array. The caller must not modify the object. */
 export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeValue(value)
 
 export class DecodedObjectCache {

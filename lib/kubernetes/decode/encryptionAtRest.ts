@@ -107,7 +107,7 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   }
 }
 
-/** Classifies a re-encryption as a key rotation unless the content length changed, as it does in almost every edit. */
+/** Treats a re-encryption as a key rotation unless the content length changed. Almost every edit changes it. */
 export function describeReencryption({ description: words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string

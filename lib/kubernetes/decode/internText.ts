@@ -22,7 +22,7 @@ export function internText(bytes: Buffer, at: number, end: number): string {
   return text
 }
 
-/** Only ASCII text can match, because other characters differ from their UTF-8 bytes in length or code. */
+/** Compares a string with UTF-8 bytes. Only ASCII can match, because only its character codes equal its bytes. */
 function sameText(text: string, bytes: Buffer, at: number, length: number): boolean {
   if (text.length !== length) return false
   for (let i = 0; i < length; i++) {

@@ -23,8 +23,8 @@ const paths: readonly [path: string, group: string, namespaced: boolean, plural?
 ]
 
 /**
- * The keys that OpenShift's own API servers write have no group. This map adds the group to each resource name, so that
- * the name matches the one in the audit log and in changes recorded through the API server.
+ * The keys that OpenShift's API servers write do not contain the API group. This map adds it to each resource name,
+ * because the audit log and changes recorded through the API server use names with the group.
  */
 export const openShiftResources: ReadonlyMap<string, BuiltInResource> = new Map(
   paths.map(([path, name, namespaced, plural = path]) => {

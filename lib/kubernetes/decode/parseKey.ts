@@ -94,7 +94,7 @@ const maxLabelLength = 100
 /** Returns the chart label of a plain key, which is its first path segment. Null if the key has only one segment. */
 export function plainResourceOfText(text: string): string | null {
   const end = text.indexOf('/', 1)
-  // Each single-segment key would get its own label, and there can be millions of them.
+  // Keys with a single segment get no label. Each would be its own label, and there can be millions of them.
   return end < 1 || end > maxLabelLength ? null : text.slice(0, end)
 }
 

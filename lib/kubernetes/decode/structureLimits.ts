@@ -1,6 +1,6 @@
 import { measureJson } from '../../core/json/measureJson'
 
-/** Printing, comparing and blaming a value are recursive, and need memory for each field and line. */
+/** These limits bound the stack and memory used to print a value, diff it or find who changed each line. */
 
 const maxDepth = 200
 const maxValues = 150_000

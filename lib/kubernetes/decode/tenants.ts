@@ -5,13 +5,13 @@ interface Named {
   readonly name: string | null
 }
 
-/** A control plane can use these prefixes in addition to its own, so they do not identify a tenant. */
+/** One control plane can use these prefixes next to its main prefix, so they do not indicate another control plane. */
 const companionPrefix = /(kubernetes|openshift)\.io\/?$|\/calico\//
 
 /**
- * Separates tenants, which are control planes that share one etcd under different prefixes. Only objects of the first
- * configured tenant keep their namespace. Other objects get no namespace and a name such as `green/default/web`, so
- * they never match the first tenant's workloads, filters or permissions.
+ * Keeps objects apart when several control planes (tenants) share one etcd under different prefixes. Objects of the
+ * first configured tenant are unchanged. Other tenants' objects get no namespace and a name such as
+ * `green/default/web`. They therefore never match the first tenant's workloads, filters or permissions.
  */
 export function tenantNames(configured: readonly string[]): <T extends Named>(key: string, object: T) => T {
   const bare = (prefix: string) => prefix.replace(/^\/+|\/+$/g, '')

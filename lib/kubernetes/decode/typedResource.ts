@@ -50,7 +50,7 @@ export function shortNameOf(resource: string): string {
   return Object.entries(shortNames).find(([, name]) => name === resource)?.[0] ?? resource
 }
 
-/** `resource` is the name that changes are stored with. */
+/** `resource` is the resource name of a recorded change, such as `deployments` or `tokens.example.io`. */
 export function matchesResource(typed: ResourceSelector, resource: string): boolean {
   const lowerName = resource.replace(/^\//, '').toLowerCase()
   const dot = lowerName.indexOf('.')

@@ -11,7 +11,7 @@ export type Read = (cursor: Cursor, end: number) => unknown
 
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
-/** A message with up to three fields: two integers and the position of the last bytes field. */
+/** The fields of a small message, such as a timestamp: two integers and the position of a bytes field. */
 interface SmallMessage {
   readonly integers: [number | bigint, number | bigint]
   textAt: number
@@ -120,7 +120,7 @@ export const wellKnown: Readonly<Record<string, Read>> = {
 
 const wrappedList = /\.(ExtraValue|AttestationValue|Verbs|OptionalNames|OptionalScopes|DeploymentTriggerPolicies)$/
 
-/** Returns an unwrapping function for messages whose JSON form is the value of one of their fields. */
+/** Some messages appear in JSON as the value of one field. Returns a function that extracts that value. */
 export function unwrapOf(message: string): ((object: Record<string, unknown>) => unknown) | undefined {
   if (wrappedList.test(message)) return (o) => o.items ?? []
   if (message.endsWith('.OptionalNodeSelector')) return (o) => o.items ?? {}

@@ -2,7 +2,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { objectIn, objectsIn } from './paths'
 import { amountOf, containersOf, demandOf } from './podSpec'
 
-/** What the LimitRanger admission plugin does to a Pod. */
+/** Reproduces how the LimitRanger admission plugin fills in and validates a Pod's resource requests and limits. */
 
 const limitsIn = (ranges: readonly JsonObject[], type: string) =>
   ranges.flatMap((range) => objectsIn(range, 'spec.limits')).filter((one) => one.type === type)
@@ -13,7 +13,7 @@ export function withDefaults(spec: JsonObject, ranges: readonly JsonObject[]): J
     Object.assign({}, ...limitsIn(ranges, 'Container').map((one) => objectIn(one, field)))
   const filled = (container: JsonObject) => {
     const limits = objectIn(container, 'resources.limits')
-    // A request defaults to the container's own limit before the plugin runs.
+    // A missing request defaults to the container's own limit first, and only then to the LimitRange's default.
     const requests = { ...defaults('defaultRequest'), ...limits, ...objectIn(container, 'resources.requests') }
     return { ...container, resources: { limits: { ...defaults('default'), ...limits }, requests } }
   }

@@ -9,7 +9,7 @@ export type Direction = 'Ingress' | 'Egress'
 export interface Peer {
   readonly labels: JsonObject
   readonly namespace: JsonObject | null
-  /** The policies in that namespace. */
+  /** The NetworkPolicies in the peer's namespace. */
   readonly policies: readonly JsonObject[]
 }
 

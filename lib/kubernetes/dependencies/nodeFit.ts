@@ -18,7 +18,7 @@ export function tolerates(toleration: JsonObject, taint: JsonObject): boolean {
   )
 }
 
-/** No terms match every Node. */
+/** Whether the Node matches any of the node selector terms. An empty list matches every Node. */
 export const matchesTerms = (terms: readonly JsonObject[], node: JsonObject): boolean =>
   terms.length === 0 ||
   terms.some(

@@ -30,7 +30,7 @@ export function demandOf(spec: JsonObject, resource: string): number {
   const name = resource.replace(/^(requests|limits)\./, '')
   const of = (container: JsonObject) => {
     const limit = objectIn(container, 'resources.limits')[name]
-    // A request defaults to its limit.
+    // If a container sets a limit but no request, Kubernetes uses the limit as the request.
     return amountOf(resource.startsWith('limits.') ? limit : (objectIn(container, 'resources.requests')[name] ?? limit))
   }
   const total = objectsIn(spec, 'containers').reduce((sum, one) => sum + of(one), 0)

@@ -125,7 +125,7 @@ function updateDetails(
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
   const evidence = evidenceOfOutsideWrite(before, after, difference, writeTiming)
   if (evidence === null) return { manager, significance, summary }
-  // The newest managedFields entry belongs to an earlier write, so its manager is not the author of this one.
+  // This write bypassed the API server, so managedFields still names the manager of an earlier write.
   return { manager: null, significance, summary: `${outsideWritePrefix}: ${shortened(summary)} (${evidence})` }
 }
 

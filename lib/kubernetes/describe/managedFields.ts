@@ -54,7 +54,7 @@ export function writerOf(
     return bestOwner(latest, changed)
   }
   const old = managersOf(before)
-  // A manager that loses a field keeps its timestamp, so only a new timestamp or a new entry identifies the writer.
+  // The writer's entry is new or has a new timestamp. Other entries may lose fields, but they keep their timestamp.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))
   if (rewritten.length > 0) return bestOwner(rewritten, changed)
   // A scale write or a second write in one second sets no new timestamp. Use the owner of the changed fields.
@@ -90,8 +90,8 @@ function bestOwner(entries: readonly ManagerEntry[], changed: readonly Differenc
 }
 
 /**
- * Returns the entries that own all of the paths. `"f:labels":{}` can mean the entire value or only the map that a
- * manager created. An entry that matches more of the path therefore takes precedence.
+ * Returns the entries that own all of the paths. `"f:labels":{}` is ambiguous: the manager may own all labels, or may
+ * only have created the map. An entry that names more segments of the paths therefore takes precedence.
  */
 function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly string[])[]): ManagerEntry[] {
   const depths = entries.map(({ fields }) =>
@@ -104,7 +104,7 @@ function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly st
 /** Counts the path segments that the field set matches, without parsing it. Null if it does not own the path. */
 function ownedDepth(fields: string, path: readonly string[]): number | null {
   for (const [index, name] of path.entries()) {
-    // List elements have keys instead of names.
+    // Skip list elements, because a field set identifies them by merge key and not as `f:<name>`.
     if (name.startsWith('[')) continue
     if (!fields.includes(`"f:${name}"`)) return null
     if (fields.includes(`"f:${name}":{}`)) return index + 1

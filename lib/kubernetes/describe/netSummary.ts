@@ -56,7 +56,7 @@ export function describeNet(
 
 function describeObjects({ resource, name }: NetSubject, old: JsonObject, now: JsonObject): NetDescription {
   const difference = changeOfObject(old, now)
-  // Status follows from other changes, so it is listed only if nothing else differs.
+  // Status changes usually result from other changes, so they are listed only if nothing else differs.
   const omitStatus = difference.desired.length + difference.metadata.length > 0
   const reported = omitStatus ? { ...difference, status: [] } : difference
   const summary = updateSummary(kindOf(now), reported, now, old) ?? 'only what the apiserver keeps for itself'

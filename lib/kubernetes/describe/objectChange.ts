@@ -37,7 +37,7 @@ export function changeOfObject(before: JsonObject, after: JsonObject): ObjectCha
   return { desired, metadata, status: differences(statusOf(before), statusOf(after), ['status'], limit) }
 }
 
-/** Reports a change in undecoded bytes that do not appear in the object, such as those in managedFields. */
+/** If the decoded objects are equal but their undecodable bytes differ, reports that as a difference at `#?`. */
 export function withUndecoded(
   change: ObjectChange,
   before: DecodedValue | null,

@@ -50,7 +50,7 @@ function isEmpty(value: unknown): boolean {
   return typeof value === 'object' && Object.keys(value).length === 0
 }
 
-/** Matches changes that are no evidence of an outside write. A new spec field can be a default or a Pod's binding. */
+/** Matches changes that the API server can make itself: a new spec field, such as a default, or an empty value. */
 function isFilledIn({ path, before, after }: Difference): boolean {
   return (path[0] === 'spec' && before === undefined) || (isEmpty(before) && isEmpty(after))
 }

@@ -23,7 +23,7 @@ const rulesOf = (role: JsonObject) =>
     return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
   })
 
-/** Lists the permissions that a change to a role or binding grants and revokes. A null side does not exist. */
+/** Lists the permissions that a role or binding change grants and revokes. Null stands for an absent object. */
 export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
   const object = after ?? before
   if (object === null || !isRbac(object)) return []
@@ -41,5 +41,5 @@ export function rbacPhrases(before: JsonObject | null, after: JsonObject | null)
   ]
 }
 
-/** The differences that {@link rbacPhrases} describes. */
+/** Whether {@link rbacPhrases} describes this difference. */
 export const isGrant = ({ path }: Difference): boolean => path[0] === 'subjects' || path[0] === 'rules'

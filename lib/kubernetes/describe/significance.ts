@@ -11,7 +11,7 @@ import type { ObjectChange } from './objectChange'
 import { controllerOf } from './objectSummary'
 
 const heartbeatResources = new Set(['events', 'leasecandidates', 'leases', 'masterleases', 'peerserverleases'])
-/** A controller's write to these resources reports a Service's backends. A manual write configures them. */
+/** These resources count as status if a controller writes them, and as configuration if a user does. */
 const endpointResources = new Set(['endpoints', 'endpointslices'])
 const heartbeatName = /-(lock|lease|leader-election|heartbeat)$|^cluster-autoscaler-status$/
 
@@ -72,7 +72,7 @@ function metadataMap({ metadata }: JsonObject, name: 'labels' | 'annotations'): 
   return isJsonObject(map) ? map : {}
 }
 
-/** Checks whether a controller maintains the endpoints. Without a known writer, it uses their metadata. */
+/** Whether a controller maintains the endpoints. If `manager` is null, labels and managedFields decide. */
 function isControllerManaged(object: JsonObject, manager: string | null): boolean {
   // Controllers set this label to a domain name (`endpointslice-controller.k8s.io`), and users to a plain name.
   const managedBy = String(metadataMap(object, 'labels')['endpointslice.kubernetes.io/managed-by'] ?? '')
@@ -103,8 +103,8 @@ export function significanceOfCreateOrDelete(
   const routine = routineSignificance(resource, name, object, manager)
   if (routine !== null) return routine
   if (bookkeepingResources.has(resource)) return 'status'
-  // A Job counts as manual if a user created it from a CronJob. A Pod never does: its controller can have any field
-  // manager name, so the name does not distinguish it from a user.
+  // A Job that a user creates from a CronJob is a manual change. Manually created Pods cannot be recognized in this
+  // way, because a Pod's controller can have any field manager name.
   const isManual = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return isManual ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
@@ -127,7 +127,7 @@ export function significanceOfUpdate(
     return isByControlPlane(resource, after, manager, deletion, desired) ? 'status' : 'spec'
   }
   if (metadata.length > 0) {
-    // For example, the controller sets the revision annotation of a Deployment.
+    // Metadata that the control plane writes, such as a Deployment's revision annotation, counts as status.
     return manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
   }
   return status.every(isNodeHeartbeat) ? 'heartbeat' : 'status'

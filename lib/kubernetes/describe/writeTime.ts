@@ -8,7 +8,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export interface WriteTime {
   readonly ms: number
-  /** True if the API server set the time on this write. False if another component or an earlier write may have. */
+  /** True if the API server set the time during this write. Other times may be from another clock or an older write. */
   readonly stamped: boolean
 }
 

@@ -5,7 +5,6 @@ import { metadataOf, timeAt } from './identity'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
 import { alwaysReady } from './objectStatus'
 
-/** `cronSchedule.ts` computes the next run. */
 export const cronJob: Kind = {
   kind: 'CronJob',
   resource: 'cronjobs',

@@ -21,7 +21,7 @@ export const daemonSetCounts = (status: JsonObject): PodCounts => ({
   available: integerAt(status, 'numberAvailable') ?? 0,
 })
 
-/** All counts are in the status, so nothing is known until the controller first reports it. */
+/** A DaemonSet has no desired count in its spec, so it is InProgress until the controller reports a status. */
 function daemonSetStatus(object: JsonObject): ObjectStatus {
   const status = objectAt(object, 'status')
   if (integerAt(objectAt(object, 'metadata'), 'generation') === null) {

@@ -3,7 +3,6 @@ import { objectAt, objectsAt, textAt } from './fields'
 import { labelsIn, metadataOf } from './identity'
 import type { Kind, SliceFacts } from './kind'
 
-/** Lists the backends of a Service. */
 export const endpointSlice: Kind = {
   kind: 'EndpointSlice',
   resource: 'endpointslices',

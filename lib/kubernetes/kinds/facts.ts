@@ -33,7 +33,7 @@ export interface ObjectFacts extends KindFacts {
   readonly desired: Desired | null
 }
 
-/** The parts of the desired state that are tracked separately. `template` and `rest` are hashes from template.ts. */
+/** The desired state. `template` hashes the pod template, and `rest` hashes the spec without template and replicas. */
 export interface Desired {
   readonly generation: number
   readonly template: number | null
@@ -131,7 +131,7 @@ function desiredOf(
   }
 }
 
-/** Whether a custom resource has a health rule, a phase or a known health. Terminating alone does not count. */
+/** Whether a custom resource has a health rule, a phase, or a known health with a reason other than Terminating. */
 function isRecognized({ health, reason }: HealthAssessment, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

@@ -20,7 +20,7 @@ export const job: Kind = {
   facts: ({ spec, status, conditions }) => ({ job: jobFactsOf(spec, status, conditions) }),
 }
 
-/** A running Job is in its desired state, so it is Current and not InProgress. */
+/** As in kstatus, a running Job is Current and not InProgress, because running is its desired state. */
 function jobStatus(object: JsonObject, conditions: readonly Condition[]): ObjectStatus {
   const [spec, status] = [objectAt(object, 'spec'), objectAt(object, 'status')]
   const completions = integerAt(spec, 'completions') ?? integerAt(spec, 'parallelism') ?? 1

@@ -12,11 +12,11 @@ export interface Kind {
   readonly resource: string
   /** The API groups that have served the kind, with the current one first. The core group is an empty string. */
   readonly groups: readonly string[]
-  /** When its objects are listed as workloads. `bare` means only if no other workload owns them. */
+  /** When objects of this kind are listed as workloads. `bare` lists only those that no other workload owns. */
   readonly listing: 'always' | 'bare' | 'never'
   /** If set, a change of the pod template triggers a rolling replacement of the Pods. */
   readonly rollsOut?: true
-  /** If set, the kind's changes count as heartbeats, but lib/workloads still reads them. */
+  /** If set, changes of this kind are classified as heartbeats (routine noise), but lib/workloads still reads them. */
   readonly isNoisy?: true
   /** The kind-specific kstatus rule, applied after the generic rules. The default is the Ready condition. */
   readonly status?: StatusRule

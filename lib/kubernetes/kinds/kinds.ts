@@ -13,7 +13,6 @@ import { replicaSet, replicationController } from './replicaSet'
 import { service } from './service'
 import { statefulSet } from './statefulSet'
 
-/** The registry of supported built-in kinds. */
 const kinds: readonly Kind[] = [
   pod,
   deployment,

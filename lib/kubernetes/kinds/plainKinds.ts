@@ -25,7 +25,7 @@ export const plainKinds: readonly Kind[] = [
   },
 ]
 
-/** Reads a CRD's scale paths. etcd stores CRDs as v1beta1, where subresources that all versions share are in `spec`. */
+/** Reads a CRD's scale paths. etcd stores CRDs as v1beta1, which puts subresources common to all versions in `spec`. */
 function scaleOf(spec: JsonObject): KindFacts['scale'] {
   const stored = objectsAt(spec, 'versions').filter((version) => version.storage === true)
   for (const parent of [...stored, spec]) {

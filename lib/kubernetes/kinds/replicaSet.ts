@@ -14,7 +14,6 @@ export const replicaSet: Kind = {
   replicaCounts: ({ spec, status }) => podCountsOf(spec, status),
 }
 
-/** The predecessor of ReplicaSets and Deployments. */
 export const replicationController: Kind = {
   kind: 'ReplicationController',
   resource: 'replicationcontrollers',

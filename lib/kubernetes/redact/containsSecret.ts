@@ -26,11 +26,11 @@ export function containsSecret(value: Uint8Array, type: ObjectType | null): bool
 /** Finds the word `data` or `stringData`, even right after an escaped line break. `metadata` does not match. */
 const mayHaveData = /(?:^|[^a-z]|\\[nt])(?:data|stringData)\b/
 
-/** Indentation excludes line breaks, because a run of empty lines would otherwise be scanned once per line. */
+/** The indentation pattern excludes line breaks. Otherwise matching many empty lines would take quadratic time. */
 const yamlField = (name: string) => String.raw`^(?:[^\S\n\r\u2028\u2029]|-)*["']?${name}["']?\s*:`
 const yamlKind = new RegExp(String.raw`${yamlField('kind')}\s*["']?Secret(?:List)?["']?\s*(?:#.*)?$`, 'm')
 const yamlData = new RegExp(yamlField('(?:data|stringData)'), 'm')
-/** The nesting limit for documents inside strings. An annotation of an object in a list is at level three. */
+/** How deeply documents may be nested in strings. For example, an annotation of an object in a list has depth 3. */
 const maxDepth = 4
 
 function textContainsSecret(text: string, depth: number): boolean {

@@ -22,7 +22,7 @@ export function podTemplateCopies(path: PathSegments): { resource: string; path:
   return Object.entries(podTemplates).map(([resource, template]) => ({ resource, path: [...template, ...rest] }))
 }
 
-/** Operators such as Argo CD repeat parts of the spec in the status, or in a pending operation. */
+/** Returns the paths to which operators such as Argo CD may copy a spec field, under `status` and `operation`. */
 export function statusCopies([first, ...rest]: PathSegments): PathSegments[] {
   if (first !== 'spec' || rest.length === 0 || rest[0] === '*' || rest.includes('template')) return []
   return ['status', 'operation'].map((field) => [field, '**', ...rest])

@@ -6,7 +6,7 @@ import { isCredentialName, isProbableCredential } from './credentials'
 
 const maxDepth = 30
 
-/** Returns the rule paths that would redact the probable credentials in a value. Null means the entire value. */
+/** Returns the paths of a value's probable credentials, for use in redaction rules. A null path is the whole value. */
 export function findProbableCredentials(key: string, value: Uint8Array): (string | null)[] {
   const recognised = recogniseValue(value)
   if (recognised.encoding === 'text') {

@@ -3,10 +3,10 @@ import type { HealthStatus } from '../../../core/cluster/healthRule'
 
 export interface HealthAssessment {
   readonly health: HealthStatus
-  /** One word, because each distinct reason is stored. Null if the object is healthy. */
+  /** A single word, which limits the number of distinct reasons to store. Null if the object is healthy. */
   readonly reason: string | null
   readonly message: string | null
-  /** Set if a health script decided. Its message must then be stored, because queries do not run scripts. */
+  /** Set if the health came from a health script. The message is then stored, because queries do not run scripts. */
   readonly isScripted?: true
 }
 

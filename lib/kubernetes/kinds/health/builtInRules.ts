@@ -1,6 +1,6 @@
 import type { HealthRule } from '../../../core/cluster/healthRule'
 
-/** Where well-known operators differ from the general conventions. Each entry follows the operator's API reference. */
+/** Health rules for well-known operators that do not follow conventions.ts. Each is based on their API reference. */
 export const builtInHealthRules: readonly HealthRule[] = [
   {
     group: 'argoproj.io',
@@ -104,7 +104,7 @@ export const builtInHealthRules: readonly HealthRule[] = [
   {
     group: 'keda.sh',
     kinds: ['ScaledObject', 'ScaledJob'],
-    // An inactive scaler has no work to do.
+    // Active is False while there is no work to scale for, which is not a failure.
     ignoreConditions: ['Active'],
     checks: [{ condition: 'Fallback', health: 'Degraded' }],
   },

@@ -21,7 +21,7 @@ export function generationOf(value: unknown): number | null {
   return Number.isSafeInteger(value) ? Number(value) : null
 }
 
-/** Status fields with these names are skipped. They describe earlier operations, which can have failed without harm. */
+/** Status fields with these names are skipped. They describe past operations, whose failures may no longer matter. */
 const pastFields = /^(last|previous|desired|operationState)|history/i
 
 const entriesOf = (status: JsonObject, names = /./) =>
@@ -53,7 +53,7 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
     if (ofReason === 'Suspended' || ofReason === 'Progressing') return ofReason
     return status === 'False' ? 'Degraded' : ofReason === 'Degraded' ? 'Degraded' : 'Progressing'
   }
-  // Ansible operators set this while they reconcile, so it does not show that they succeeded.
+  // Ansible operators set Running while they reconcile. It does not mean that the resource is healthy.
   if (type === 'Running' && reason === 'Running') return null
   const ofType = healthFromKeywords(type)
   if (type === 'Progressing' && status === 'Unknown' && reason === '') return 'Progressing'
@@ -61,7 +61,7 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
     return status === 'False' && ofReason === 'Degraded' && ofType !== 'Degraded' && !transitionalReasons.test(reason)
       ? 'Degraded'
       : null
-  // A Deployment keeps Progressing true after it has finished, and many operators copy that.
+  // Ignore Progressing=True with a success reason. Like Deployments, many operators keep it after they finish.
   if (ofType === 'Progressing' && ofReason === 'Healthy') return null
   if (ofType === 'Degraded' && ofReason === 'Progressing') return 'Progressing'
   if (ofType === 'Healthy' && ofReason === 'Degraded') return 'Degraded'
@@ -71,7 +71,10 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
 const isPendingStep = ({ type, status, reason }: StatusCondition) =>
   status !== 'True' && healthFromKeywords(reason) === 'Progressing' && healthFromKeywords(type) !== 'Degraded'
 
-/** A component that is not ready can be optional, so a summary condition outweighs it. An unhealthy one always counts. */
+/**
+ * Matches a failed component condition. `FooHealthy=False` always counts. `FooReady=False` and `FooAvailable=False` do
+ * not count if the object as a whole is ready, because the component may be optional.
+ */
 const isUnwellComponent = ({ type, status, reason }: StatusCondition, isReady: boolean) =>
   status === 'False' &&
   (isReady ? /[a-z]Healthy$/ : /[a-z](Healthy|Ready|Available)$/).test(type) &&
@@ -108,7 +111,7 @@ function phasesOf(status: JsonObject): HealthAssessment[] {
   })
 }
 
-/** Some operators report one status for each controller or component. */
+/** Finds phases in nested status fields, because some operators report a status for each component. */
 function nestedPhases(parent: JsonObject, depth = 2): HealthAssessment[] {
   const children =
     depth === 0
@@ -164,7 +167,7 @@ export function conventionalHealth(
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
-    // A paused or reconciling operator also reports not ready. It is Degraded only if the reason names a failure.
+    // A paused or reconciling operator also reports not ready. That is Degraded only if the reason names a failure.
     const hasFailed = healthFromKeywords(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []
@@ -174,7 +177,7 @@ export function conventionalHealth(
   const first = (health: HealthStatus) => all.find((one) => one.health === health)
   const problem = first('Degraded') ?? first('Suspended') ?? first('Progressing')
   if (problem !== undefined) return problem
-  // One successful step does not mean that the other steps succeeded.
+  // Look for an unfinished step, because one successful condition does not mean that all steps succeeded.
   const waiting = conditions.find(
     (one) => isPendingStep(one) || (one.status !== 'True' && healthFromKeywords(one.type) === 'Healthy'),
   )
@@ -186,14 +189,14 @@ export function conventionalHealth(
     return assessment('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
   // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
-  // A true condition of an unknown type can be a warning. If its reason names a failure, the evidence conflicts.
+  // A true condition of an unknown type may be a warning. If its reason names a failure, the health is unknown.
   if (
     conditions.some(
       (one) => one.status === 'True' && conditionHealth(one) === null && healthFromKeywords(one.reason) === 'Degraded',
     )
   )
     return null
-  // One parent's acceptance says nothing about another parent.
+  // A route has separate conditions for each parent. Success for one parent does not imply success for the others.
   const isUnconfirmed = (entry: JsonObject) =>
     Array.isArray(entry.conditions) && !statusConditions(entry).some((one) => conditionHealth(one) === 'Healthy')
   if (status.conditions === undefined && stated.length === 0 && entriesOf(status).some(isUnconfirmed)) return null

@@ -8,7 +8,7 @@ import { assessment, type HealthAssessment } from './assessment'
 import { builtInHealthRules } from './builtInRules'
 import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
 
-/** The health of a custom resource: the user's rules, then a script, then the built-in rules, then the general conventions. */
+/** Assesses a custom resource. User rules take precedence, then scripts, built-in rules and conventions.ts. */
 
 export const noStatus = 'NoStatus'
 
@@ -47,7 +47,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
 
   const conditions = relevantConditions(object, rules)
   const generation = integerAt(metadata, 'generation')
-  // A condition that has not changed can keep an old generation, so the newest one counts.
+  // Use the newest observed generation, because a condition that has not changed may keep an older one.
   const conditionGenerations = conditions.map((one) => one.observedGeneration ?? 0)
   const observed = Math.max(0, generationOf(status.observedGeneration) ?? 0, ...conditionGenerations)
   const lag =
@@ -78,7 +78,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   return assessment(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
 }
 
-/** Replaces `own`, the result of {@link customHealth}, unless the object is being deleted or a user's check matches. */
+/** Prefers a health script's result to `own`, unless the object is being deleted or a user's check matches. */
 export function withScriptResult(
   own: HealthAssessment,
   scripted: HealthAssessment | null,
@@ -88,7 +88,7 @@ export function withScriptResult(
   if (scripted === null || metadataOf(object).deletionTimestamp) return own
   const rules = matchingRules(object, userRules)
   if (firstMatch(object, rules, relevantConditions(object, rulesFor(object, userRules))) !== undefined) return own
-  // A script gives no reason. If the conventions agree with it, their reason is more specific.
+  // A script reports no specific reason. Use the reason from `own` if both agree on the health.
   const agrees = own.health === scripted.health && own.health !== 'Unknown'
   return { ...scripted, reason: agrees ? own.reason : scripted.reason, isScripted: true }
 }
