@@ -40,7 +40,8 @@ export interface VectorMatching {
 
 export type BinaryOperation = VectorMatching & { left: Expression; right: Expression } & (
     | { op: 'arithmetic'; fn: ArithmeticOperator }
-    | { op: 'compare'; fn: Comparison; bool: boolean }
+    /** `NaN != x` is true in PromQL. In the JSON tree, every comparison with NaN is false. */
+    | { op: 'compare'; fn: Comparison; bool: boolean; comparesNaN?: true }
     | { op: 'and' | 'or' | 'unless' }
   )
 

@@ -181,7 +181,7 @@ class Translator {
       if (bool === undefined && isScalar(left) && isScalar(right)) {
         throw new PositionedError(operator, 'a comparison of two numbers needs the bool modifier')
       }
-      return folded({ op: 'compare', fn: comparison, bool: bool !== undefined, ...operands })
+      return folded({ op: 'compare', fn: comparison, bool: bool !== undefined, comparesNaN: true, ...operands })
     }
     if (bool !== undefined) throw new PositionedError(bool, 'bool is only valid after a comparison')
     if (setOperator !== undefined) {

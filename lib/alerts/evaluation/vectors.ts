@@ -89,7 +89,8 @@ type Operator = (a: number, b: number) => number | null
 export function binaryOperation(node: BinaryOperation, left: Operand, right: Operand): Operand {
   if (node.op === 'arithmetic') return combine(left, right, node, arithmeticOperators[node.fn])
   if (node.op !== 'compare') return { vector: setOperation(node, asVector(left), asVector(right)) }
-  const holds = comparisonOperators[node.fn]
+  const holds = (a: number, b: number) =>
+    (node.comparesNaN === true || !(Number.isNaN(a) || Number.isNaN(b))) && comparisonOperators[node.fn](a, b)
   if (node.bool) return combine(left, right, node, (a, b) => Number(holds(a, b)))
   // A comparison keeps the series that pass, with the leftmost vector's value.
   return combine(left, right, node, (a, b) => (holds(a, b) ? ('scalar' in left ? b : a) : null))
