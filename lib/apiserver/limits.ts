@@ -15,11 +15,11 @@ export interface ApiLimits {
   /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
   /**
-   * Replaces `watchSeconds` for a watch without bookmarks. Such a watch shows progress only when it ends. It must end
-   * sooner, because the server keeps only five minutes of history.
+   * Replaces `watchSeconds` for a watch that gets no bookmarks. Its resume revision advances only when the watch ends.
+   * The watch must therefore be short, because the API server keeps only five minutes of history.
    */
   readonly noBookmarkWatchSeconds: number
-  /** A watch that ends normally after this long has delivered everything that was written before it opened. */
+  /** A watch that lasts this long and ends normally is assumed to have delivered all writes from before it opened. */
   readonly backlogMs: number
   /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
   readonly silenceMs: number
@@ -31,7 +31,7 @@ export interface ApiLimits {
   readonly frontiersEveryMs: number
   /** How long a missing revision blocks the release of later revisions, if all streams are open. */
   readonly holdMs: number
-  /** Replaces `holdMs` while a stream that may still deliver the revision is not open. */
+  /** Replaces `holdMs` while a watch that may still deliver the missing revision is disconnected. */
   readonly holdUnopenedMs: number
   /** How long a revision that contains deletes waits for more deletes. One expired lease can delete many objects. */
   readonly settleMs: number

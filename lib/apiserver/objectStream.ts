@@ -12,9 +12,8 @@ export class ObjectStream {
   #resource: ApiResource
   /** The prefix of its etcd keys, such as `/registry/deployments/`. */
   readonly keyPrefix: string
-  /** Keyed by the part of the key after the prefix. */
+  /** The last known version of each object, keyed by the part of its etcd key after the prefix. */
   readonly #known: Map<string, KnownObject>
-  /** The stream is complete up to this revision. */
   #frontier: bigint
   /** The newest revision received. More of its events may follow. */
   #newest: bigint
@@ -45,7 +44,7 @@ export class ObjectStream {
     this.#resource = resource
   }
 
-  /** A watch that starts at the frontier misses nothing and repeats at most one revision. */
+  /** The revision up to which the stream is complete. A watch that resumes here repeats at most one revision. */
   get frontier(): bigint {
     return this.#frontier
   }
@@ -84,7 +83,7 @@ export class ObjectStream {
     const name = keyTail(object)
     alive.add(name)
     const key = Buffer.from(this.keyPrefix + name)
-    // An object outside the scope is never stored, so it must not count as a missed change.
+    // An object that is excluded from recording is never stored, so it must not count as a missed change.
     if ((this.#known.get(name)?.modRevision ?? -1n) >= object.revision || !this.#isRecorded(key)) return null
     const known = { modRevision: object.revision, createRevision: 0n, version: 0n }
     this.#known.set(name, known)
@@ -107,7 +106,7 @@ export class ObjectStream {
     this.#reach(revision)
   }
 
-  /** Notes an event's revision. The frontier stays one below it, because that revision may have more events. */
+  /** Notes an event's revision. More events may share it, so the stream is complete only up to the revision before. */
   #reach(revision: bigint): void {
     if (revision <= this.#newest) return
     this.#newest = revision

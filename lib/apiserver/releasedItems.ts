@@ -12,8 +12,8 @@ const sameTimeWindowMs = 250
 const lastReceivedMs = (events: readonly Received[]) => events.reduce((ms, e) => Math.max(ms, e.receivedAtMs), 0)
 
 /**
- * Converts released events to items. An item never mixes live events with events from catching up. Only the last item
- * advances to `released.through`.
+ * Converts the merger's output to source items. Live events and events that predate their watch never share an item.
+ * Only the last item reports progress up to `released.through`.
  */
 export function* itemsOf(released: Released<Received>, deliveredThrough: bigint): Generator<SourceItem> {
   const { late, events, through } = released

@@ -11,9 +11,9 @@ import type { ObjectStream } from './objectStream'
 import type { SourceItem } from './sourceItem'
 
 /**
- * Re-lists resources that a watch cannot bring up to date: new ones, removed ones, and those whose next revision the
- * server has dropped, as it does at every restart. All are listed at one revision, at which missing objects are
- * deleted. A gap is reported before the first difference. ADR 0007 specifies which resources it covers.
+ * Re-lists resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired, as
+ * it does at every API server restart. All lists use one revision, and missing objects are deleted at that revision. A
+ * gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
  */
 const highChurnResources = new Set(['events', 'leases'])
 
@@ -27,7 +27,7 @@ export interface RelistTarget {
   readonly watchedMs: number | null
 }
 
-/** An API server restart interrupts a watch for less than this. */
+/** A watch outage shorter than this counts as brief, such as one caused by an API server restart. */
 const briefMs = 60_000
 
 export interface RelistContext<W extends RelistTarget> {
@@ -56,7 +56,7 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
   while (waiting.length > 0 && !signal.aborted) {
     let first: ScopeError | null = null
     try {
-      // Other watches continue meanwhile, so only revisions that were delivered earlier can contradict the head.
+      // Read this before the head. Other watches keep delivering, so a later value could look like a rollback.
       const delivered = deliveredThrough()
       const pinned = await context.readHead()
       if (pinned < delivered) throw rolledBackError(pinned, delivered)
@@ -124,7 +124,7 @@ function toScopeError(error: unknown): ScopeError {
   return error instanceof ScopeError ? error : new ScopeError('UNREACHABLE', errorMessage(error))
 }
 
-/** The revisions of a stream that a list at `pinned` cannot recover. */
+/** A resource's history may be incomplete from `fromRevision` up to the revision of the re-list. */
 interface Loss {
   readonly target: RelistTarget
   readonly fromRevision: bigint

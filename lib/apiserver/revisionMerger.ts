@@ -144,7 +144,7 @@ export class RevisionMerger<E extends Mergeable> {
     return next.arrivedMs + (isComplete ? 0 : this.#limits.settleMs)
   }
 
-  /** Returns when to stop waiting for a missing revision. Each activity of a lagging stream extends the wait. */
+  /** Returns when to stop waiting for a missing revision. The wait restarts whenever a lagging stream is active. */
   #afterHoleMs({ revision, arrivedMs }: BufferedRevision<E>, nowMs: number): number {
     const { holdMs, holdUnopenedMs } = this.#limits
     let dueMs = arrivedMs

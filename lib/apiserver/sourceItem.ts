@@ -14,9 +14,9 @@ export type SourceItem =
     }
   /** Nothing up to `through` is missing. */
   | { readonly kind: 'progress'; readonly through: bigint }
-  /** Changes in revisions that were already passed. They are in order for each object. */
+  /** Changes that arrived after a later revision was delivered. The changes of each object are in order. */
   | { readonly kind: 'late'; readonly events: readonly ObjectEvent[]; readonly receivedAtMs: number }
-  /** The revisions in this range are incomplete. A gap precedes the events of the re-list. */
+  /** History is incomplete in this revision range. This item precedes the events of the re-list. */
   | {
       readonly kind: 'gap'
       readonly fromRevision: bigint

@@ -79,7 +79,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let lastLostMessage = ''
   let newest = options.head
   let deliveredThrough = options.through
-  /** The newest delivered revision when the latest discovery began. Resources found later did not exist at it. */
+  /** The newest delivered revision at the start of the latest discovery. Resources found later did not exist then. */
   let discoveredAt = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
@@ -141,8 +141,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
           setOpen(watch, true, null)
         },
         ended: (error) => {
-          // Record when a working watch ended. A restarted server may accept a watch and then fail it with 410. Such a
-          // watch is not recorded, because `ended` is not called for it.
+          // Remember when the last working watch ended. A restarted server may accept a watch and then fail it with
+          // HTTP 410. That does not count as a working watch, because `ended` is not called in that case.
           if (openedMs !== Number.POSITIVE_INFINITY) watch.watchedMs = clock.nowMs()
           if (error === null && clock.nowMs() - openedMs >= limits.backlogMs) {
             stream.bookmark(openedAt)
@@ -223,7 +223,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       lastLostMessage = ''
       controlItems.push({ kind: 'connection', state: 'open', error: null })
     } else if (error !== null && error.message !== lastLostMessage && !someWatch((one) => one.isOpen)) {
-      // Report each distinct error. A denial that follows a disconnect explains why the connection does not recover.
+      // Report each new error while disconnected, because a later one, such as a denial, may explain the outage.
       connected = false
       lastLostMessage = error.message
       controlItems.push({ kind: 'connection', state: 'lost', error })
@@ -247,7 +247,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   async function runDiscovery(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
-      // Watches continue during discovery, so compare its head only with revisions delivered before it began.
+      // Read this before discovery. Watches keep delivering, so a later value could look like a rollback.
       const delivered = deliveredThrough
       const { streams, head } = await options.rediscover(watched)
       if (head < delivered) throw rolledBackError(head, delivered)

@@ -1,6 +1,6 @@
 /**
- * Summarises how two clusters differ under one key. Unlike two versions of one object (netSummary.ts), the objects are
- * unrelated instances, so only user-defined fields are compared.
+ * Summarises how the value of one key differs between two clusters. The two objects were created independently, so only
+ * user-defined fields are compared. netSummary.ts compares two versions of the same object instead.
  */
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
 import type { NetDescription } from '../kubernetes/describe/netSummary'
@@ -14,7 +14,7 @@ export interface ClusterSide {
   /** Null if only a fingerprint is stored. */
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
-  /** The user-defined fields. Null for a plain value, and for an object that its owner generates. */
+  /** The user-defined fields. Null for a non-Kubernetes value, and for an object that a controller generates. */
   readonly object: JsonObject | null
   readonly isObject: boolean
   /** A key with a lease is a session or a lock, not configuration. */
@@ -68,7 +68,7 @@ function betweenObjects(before: JsonObject, after: JsonObject): NetDescription |
   }
 }
 
-/** Equal values have equal fingerprints in any cluster, because the fingerprint key is shared. */
+/** Compares redacted values by fingerprint. All clusters share one fingerprint key, so equal values match. */
 function betweenRedacted(before: ClusterSide, after: ClusterSide): NetDescription | null {
   if (before.fingerprint === null || after.fingerprint === null)
     return { summary: 'redacted in one of the two clusters, not comparable', significance: 'spec' }

@@ -35,7 +35,7 @@ export class PlainDescriber {
     this.#profiles = profiles
   }
 
-  /** If the value is redacted and must not be read, `redacted` is its description. Otherwise it is null. */
+  /** `redacted` is the ready-made description of a redacted value, which must not be read. Otherwise it is null. */
   describe(change: ChangeToDescribe, key: string, redacted: Described | null): Described {
     const op = opOf(change)
     const leaseId = op === 'delete' ? (change.previousLeaseId ?? 0n) : change.leaseId
@@ -77,7 +77,7 @@ export class PlainDescriber {
   }): Classification {
     const { change, op, key, found, holder, redacted } = event
     const role = found?.rule.role
-    // A watch reports an expiry as a deletion. Only etcd's counters distinguish them, and the incident engine reads those.
+    // A watch reports a lease expiry as an ordinary deletion. Only the incident engine can tell, from etcd's counters.
     const removal = event.isLeased ? 'deleted, or its lease ended' : 'deleted'
     const summary =
       role !== undefined

@@ -45,11 +45,11 @@ export function createDescriber(options: DescriberOptions): Describer {
     const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
     const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
     if (kept === null || change.op === 'delete') return described
-    // The fingerprint of the original value shows that the stored value differs from the one in etcd.
+    // Store a fingerprint of the original value. Its presence marks the stored value as partly redacted.
     return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
-  /** Redacts the previous value, which can predate a rule, so that it is compared in the same form and never quoted. */
+  /** Redacts the previous value too: it may predate the redaction rule, and must be comparable and never quoted. */
   function redactedPrevious(
     subject: KeySubject,
     { previous }: ChangeToDescribe,

@@ -28,9 +28,9 @@ export interface ReplayStart extends RecordedTime {
 }
 
 /**
- * Replays claim events to find the holder over time. The oldest live key is the holder. A takeover writes nothing, so
- * it appears only as the deletion of the previous key. With `isOneKey`, all holders share one key, and a new name in it
- * means a new holder.
+ * Replays the events of a lock or an election to find its holder over time. The oldest existing key is the holder. A
+ * waiter takes over without a write, so only the deletion of the previous key shows the change. If `isOneKey` is set,
+ * all holders use the same key, and the holder changes when the name in that key changes.
  */
 export function replayClaims(
   start: ReplayStart,

@@ -1,7 +1,5 @@
 export interface PatternMatch {
-  /**
-   * The part of the key before the match. For a pattern that starts with a slash, the pattern's first fixed segment.
-   */
+  /** The part of the key before the match. If the pattern starts with a slash, this is its first fixed segment. */
   readonly root: string
   readonly parts: readonly string[]
 }

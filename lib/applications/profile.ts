@@ -21,7 +21,7 @@ export interface KeyRule extends KeyRuleInput {
 
 export interface Profile extends Omit<ProfileInput, 'keys'> {
   readonly keys: readonly KeyRule[]
-  /** Recognizes secrets more broadly than `keys` do, because a missed secret is worse than a missed name. */
+  /** Redaction rules. They match more keys than `keys` does, because leaking a secret is worse than over-redacting. */
   readonly redaction?: readonly DefaultRule[]
   /** The application's leader key, relative to its root. Set it if a rule of another profile recognizes that key. */
   readonly leaderKey?: string
@@ -32,7 +32,7 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
 }
 
 export interface Check extends ApplicationCheck {
-  /** If set, the result can change with every heartbeat, so it is unknown how long the check has been unmet. */
+  /** Set if any heartbeat can change the result. How long the check has been failing is then unknown. */
   readonly isVolatile?: true
 }
 

@@ -74,7 +74,7 @@ export function recognize(profiles: readonly Profile[], { key, leaseId, values }
   return null
 }
 
-/** The slash distinguishes the name from Kubernetes resources and from the labels of unrecognized keys. */
+/** Returns `profile/resource`. The slash prevents a clash with Kubernetes resources and unrecognized keys. */
 export const resourceOf = (profile: Profile, rule: KeyRule): string | null =>
   rule.resource === undefined ? null : `${profile.name}/${rule.resource}`
 

@@ -39,7 +39,7 @@ async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean
   return sample.split('\n').some((line) => eventsOfLine(line).length > 0)
 }
 
-/** Skips and counts lines that rotation has cut, that exceed a limit, or that a container logged between the events. */
+/** Skips and counts unreadable lines: truncated by log rotation, over a size limit, or other container output. */
 async function* batchesFromLines(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   let leftOut = 0
   const skip = { longerThan: maxEventLength, onSkipped: () => leftOut++ }
@@ -63,7 +63,7 @@ function eventsOfLine(line: string): readonly Json[] {
 
 /** Amazon Data Firehose writes documents back to back, so there can be any number of them. */
 async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
-  // Without buffers, the parser builds a string from single characters, which needs 30 bytes for each.
+  // Without these buffers, the parser concatenates single characters, which takes 30 bytes of memory per character.
   const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })
   let events: Json[] = []
   let [total, pendingLength, pendingValues, depth] = [0, 0, 0, 0]

@@ -29,7 +29,7 @@ export interface AuditImportResult {
 }
 
 const progressEveryMs = 2_000
-/** Large batches fill the store's pages, which is smaller and faster than many partial pages. */
+/** Batches are large, because a few full storage pages are smaller and faster than many partly filled ones. */
 const batchSize = 10_000
 
 export async function importAudit(options: AuditImportOptions): Promise<AuditImportResult> {
@@ -78,7 +78,7 @@ async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions)
     for (const event of events) found.add(sourceClusterOf(event))
     if (found.has('')) break
   }
-  // An Azure resource ID ends with the cluster's name, which is enough unless two resource groups use it.
+  // A cluster's name can replace its full Azure resource ID, unless two resource groups use that name.
   const named = (wanted: string) =>
     [...found].filter((id) => [id, shortNameOf(id)].some((name) => name.toLowerCase() === wanted.toLowerCase()))
   const [only, second] = sourceCluster === undefined ? found : named(sourceCluster)

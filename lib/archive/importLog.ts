@@ -37,7 +37,7 @@ export async function importLog(
 
 const notALog = (file: string) => badFile(`${file} contains no lines in one of etcd's log formats.`)
 
-/** Most lines do not name their member, but a start does, and Raft's lines have the member's ID. */
+/** Finds the member that wrote the log, from the name in its startup lines or the member ID in its Raft lines. */
 async function findMember(options: LogImportOptions): Promise<string> {
   const parser = createLogParser({ member: '' })
   const members = knownMembers(options.cluster)

@@ -113,7 +113,7 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
   }
 }
 
-/** Detects the 32-byte SHA-256 that follows a snapshot's pages. bbolt writes only whole pages, so the size shows it. */
+/** Detects a trailing 32-byte SHA-256 from the file size. Without one, the file consists of whole bbolt pages. */
 async function detectChecksum(file: string, inputPath: string): Promise<boolean> {
   const trailingBytes = (await stat(file)).size % 512
   if (trailingBytes === 0 || trailingBytes === 32) return trailingBytes === 32

@@ -91,7 +91,7 @@ function findEtcdServer(env: Options['env']): string {
   )
 }
 
-/** etcd 3.6 and later need etcdutl, and etcd before 3.5 needs etcdctl. A tool next to etcd has the matching version. */
+/** Prefers a tool in etcd's directory, whose version matches. etcd 3.6+ needs etcdutl, and etcd before 3.5 etcdctl. */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
     const siblingPath = join(dirname(etcd), tool)

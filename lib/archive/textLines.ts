@@ -22,7 +22,7 @@ export async function* textLines(
   { openEnd = (line) => [line], skip }: LineOptions = {},
 ): AsyncGenerator<readonly string[]> {
   let rest = ''
-  // The first two characters of `rest`. They are kept separately, because indexing `rest` would copy it per chunk.
+  // The first two characters of `rest`. Reading them from `rest` would copy that whole string for every chunk.
   let start = ''
   let isSkipping = false
   for await (const chunk of textChunks(file, signal)) {

@@ -29,7 +29,7 @@ export function defaultSummary(
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
   const event = countedEvent(measure)
-  // The details say how many of the leader changes have an unknown type.
+  // `details.changes` is preferred, because its text also says how many leader changes have an unknown type.
   const changes = event === 'unplanned leader change' ? details?.changes : undefined
   const finding =
     event === null

@@ -110,7 +110,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'secrets-read': 'Secret reads per user (excluding Kubernetes components)',
 }
 
-/** The states (rule inputs that etcdscope computes) that count over a window. The others describe a point in time. */
+/** These rule inputs are counted over a time window. All other inputs describe a point in time. */
 export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'leader-changes',
   'unplanned-leader-changes',

@@ -20,7 +20,7 @@ export interface EffectiveRule {
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
 
-/** Sorts the merged rules by name. Unreadable rows from other releases are skipped, so built-in defaults apply. */
+/** Merges and sorts the rules. Stored rules that do not parse are skipped, so any built-in default applies instead. */
 export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readonly AlertRuleRow[]): EffectiveRule[] {
   const parsedRows = rows.flatMap((row) => {
     const parsed = alertRuleInput.safeParse(row.document)

@@ -45,7 +45,7 @@ function toInstanceMatcher(matcher: LabelMatcher, members: readonly KnownMember[
   return { name: isPeer ? matcher.name : 'instance', op: isNegative ? '!~' : '=~', value }
 }
 
-/** Builds `instance` patterns. A member that has its own host matches on any port. A shared host needs the port. */
+/** Builds `instance` patterns. They match any port, unless an unselected member shares the host. */
 function instancePatterns(selected: readonly KnownMember[], members: readonly KnownMember[]): string[] {
   const others = members.filter((one) => !selected.includes(one)).flatMap(({ clientUrls }) => clientUrls.map(hostOf))
   return selected.flatMap(({ clientUrls }) =>

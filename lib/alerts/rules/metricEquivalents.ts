@@ -7,8 +7,8 @@ const sendFailures = aggregated('sum', rate('etcd_network_peer_sent_failures_tot
 const majority = divided({ op: 'arithmetic', fn: 'add', left: members, right: number(1) }, number(2))
 
 /**
- * Approximates states (rule inputs that etcdscope computes) from etcd's metrics, as etcd's monitoring mixin does. They
- * apply where there is no member list: in rules exported to Prometheus, and in backtests over imported or older data.
+ * Approximates the rule inputs that etcdscope computes, using only etcd's metrics, as etcd's monitoring mixin does.
+ * Exported Prometheus rules and backtests over imported or older data use these, because they have no member list.
  */
 export const metricEquivalents: Readonly<Partial<Record<AlertStateName, AlertExpression>>> = {
   'recent-leader-changes': aggregated('max', {

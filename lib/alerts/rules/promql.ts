@@ -28,7 +28,7 @@ export function printExpression(expression: AlertExpression): PrintedExpression 
     : { text: describeExpression(expression), promql: false }
 }
 
-/** Prometheus has no key changes, no `etcdscope_` metrics, and only the states that `metricEquivalents` lists. */
+/** PromQL cannot express key changes, `etcdscope_` metrics, or rule inputs without an entry in `metricEquivalents`. */
 function isExpressible(node: AlertExpression): boolean {
   switch (node.op) {
     case 'number':

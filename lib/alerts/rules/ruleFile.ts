@@ -54,7 +54,7 @@ const comment = (line: string) => `#   ${line.replace(/[\s\p{C}]+/gu, ' ')}`
 
 function alertOf(rule: AlertRuleInput, text: string, threshold: AlertRuleInput['thresholds'][number]) {
   const isPromql = rule.measure.kind === 'promql'
-  // The line break ends a comment on the last line.
+  // If the expression ends in a PromQL comment, the line break keeps the appended text out of that comment.
   const measure = isPromql && text.includes('#') ? `${text}\n` : text
   const compared = rule.comparison === 'any' ? '' : ` ${rule.comparison} ${threshold.value}`
   const ifMissing = rule.missingData === 'fire' ? ` or absent(${measure})` : ''
@@ -90,7 +90,7 @@ function escapeTemplate(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}')
 }
 
-/** Escapes single braces too, because the template text that follows the value may start with another brace. */
+/** Escapes a value for a Go template. Even a single `{` is escaped, because the text after it may begin with `{`. */
 const inlined = (value: string) => value.replace(/\{+/g, '{{ "$&" }}')
 
 /** Matches the Go template actions that users commonly copy from Prometheus. They run no queries, so they are kept. */
@@ -129,7 +129,7 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
   }
   const labelPlaceholder = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
-    // Prometheus adds a rule's own labels after templating, so their values are inlined.
+    // A Prometheus template cannot read the rule's own labels through `$labels`, so their values are inlined.
     if (own !== undefined) return inlined(own)
     return `{{ $labels.${etcdLabelsOf(metricsIn(jsonExpressionOf(measure)), [label])[0] ?? label} }}`
   }

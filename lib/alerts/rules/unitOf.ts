@@ -77,7 +77,7 @@ export function unitOf(node: Expression): string {
   }
 }
 
-/** PromQL often scales its values, as in `100 * a / b`. So a result only has a unit if nothing can have changed it. */
+/** Returns a unit only for operations that preserve it. Arithmetic such as `100 * a / b` gives no unit. */
 function promqlUnit(node: Expression): string {
   switch (node.op) {
     case 'select':

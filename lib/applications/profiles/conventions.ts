@@ -9,12 +9,12 @@ export const conventions: Profile = {
   name: 'app',
   keys: [
     { key: 'leader', leased: true, resource: 'leaders', role: 'leader', title: 'Leader key' },
-    // Vitess.
+    // Vitess locks.
     { key: '{leaseDecimal}', root: /\/locks\/$/, ...lock },
     // etcd's concurrency package. A candidate has a value, and a lock has none.
     { key: '{lease}', value: /./s, resource: 'elections', role: 'candidate', title: 'Election', ...byRoot },
     { key: '{lease}', ...lock },
-    // go-zero.
+    // Service registration in go-zero.
     { key: '{leaseDecimal}', ...instance },
     // gRPC naming, whose lease is optional.
     { key: '{instance}', value: /^\{\s*"Op"\s*:\s*0\s*,\s*"Addr"/, nameField: 'Addr', ...instance },

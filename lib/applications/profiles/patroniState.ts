@@ -60,7 +60,7 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   if (from === to) return explained('reacquired', lost)
   if (hasExpired) return explained('failover', lost)
   if (isRequested) return explained('switchover', `A ${leader ? 'switchover' : 'manual failover'} was requested.`)
-  // A gap or a redaction rule can hide the request.
+  // The failover request may have been lost in a gap in history, or hidden by a redaction rule.
   const isUnknown = released === null || (request !== null && !request.isDeleted && request.text === null)
   return isUnknown ? explained('unknown', null) : explained('failover', `${lost} Nobody requested that.`)
 }
@@ -107,7 +107,7 @@ async function missingPrimaryText(
 ): Promise<string> {
   if (!isOn(fieldOf(config?.json, 'failsafe_mode'))) return 'none'
   const last = leader?.isDeleted ? (await keys.at('leader', leader.revision - 1n))?.text : null
-  // A member that still updates its key has not lost etcd.
+  // If the last leader's member key still exists, that member can still reach etcd.
   if (members.some((member) => nameOf(member) === last)) return 'none'
   return `none in etcd, but failsafe mode is on: ${last ?? 'the primary'} has lost etcd and may still be running, so check it before any promotion`
 }

@@ -138,8 +138,8 @@ class PeerGroups {
 }
 
 /**
- * Finds a label that is constant within each group and differs between groups. If there are several, it picks the one
- * with the fewest values in `all`, because all members share their cluster's label.
+ * Finds a label that is constant within each group and differs between groups. If several qualify, it picks the one
+ * with the fewest distinct values in `all`. A cluster label has few values, because all members of a cluster share it.
  */
 function distinguishingLabel(groups: readonly (readonly Labels[])[], all: readonly Labels[]): string | null {
   const valuesIn = (name: string, labels: readonly Labels[]) => new Set(labels.map((one) => one[name])).size

@@ -17,7 +17,7 @@ export interface Sample<T> {
   readonly atMs: number
 }
 
-/** Smaller timestamps are seconds (OpenMetrics), and larger ones milliseconds. As seconds, this is the year 5138. */
+/** Timestamps below this are in seconds (OpenMetrics), others in milliseconds. 10^11 seconds is the year 5138. */
 const minMillisecondTimestamp = 100_000_000_000
 /** The maximum number of distinct series per file. All of them are kept in memory. */
 const seriesLimit = 500_000

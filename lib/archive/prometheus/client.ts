@@ -7,7 +7,7 @@ import { errorMessage, ScopeError } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 
-/** Sends instant queries to Prometheus. A range selector in one returns the raw samples with their scrape times. */
+/** Sends instant queries to Prometheus. A query such as `up[5m]` returns the raw samples with their scrape times. */
 
 export type Labels = Readonly<Record<string, string>>
 
@@ -145,7 +145,7 @@ export const literal = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\
 /** Builds a selector. A string must be equal to the label, and a list contains alternative regular expressions. */
 export function selector(matchers: Readonly<Record<string, string | readonly string[]>>): string {
   const parts = Object.entries(matchers)
-    // Only Prometheus 3 can select other label names.
+    // Skip label names with other characters, because only Prometheus 3 can match them.
     .filter(([name]) => /^[a-zA-Z_]\w*$/.test(name))
     .map(([name, value]) =>
       typeof value === 'string' ? `${name}=${JSON.stringify(value)}` : `${name}=~${JSON.stringify(value.join('|'))}`,

@@ -9,18 +9,18 @@ import { type PeriodData, readPeriod } from './readPeriod'
 import { type ClusterIdentity, noTargetsMessage } from './targets'
 
 /**
- * Copies from Prometheus what etcdscope did not record itself (ADR 0041). The period that has been read grows in both
- * directions: backward for the backfill, and forward for host metrics and for members that cannot be scraped.
+ * Copies from Prometheus the data that etcdscope did not record itself (ADR 0041). It backfills the past, newest first.
+ * It also polls for new host metrics, and for the metrics of members that etcdscope cannot scrape.
  */
 
 /** A sample has the time at which its scrape began, so it can appear in Prometheus up to one scrape timeout later. */
 const settleMs = 15_000
 const pollMs = 10_000
-/** The store has one page per series for this long. */
+/** The time range that one storage page covers for a series. */
 const periodMs = 2 * 3_600_000
-/** Raw samples expire after a day, so an outage is caught up only this far. */
+/** After an outage, at most this much is copied, because the store keeps raw samples for only a day. */
 const maxCatchUpMs = 12 * 3_600_000
-/** The store's maintenance may already have rolled up the time of an older sample. */
+/** Older samples are written as an import, because the rollups for their time may already have been computed. */
 const rolledUpAfterMs = 45_000
 const scrapesPerWrite = 120
 const memberMetric = 'etcd_server_has_leader'
@@ -43,7 +43,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   const lastScrapedMs = new Map<string, number>()
   let firstLeader: RoleReport | null = null
 
-  /** It is not known which members were scraped before this process started, so all are assumed to have been. */
+  /** Returns when etcdscope last scraped the member. All members count as scraped until this process started. */
   function scrapedUntilMs(memberId: string, { startedMs }: PrometheusCursor): number {
     if (members === null) return startedMs - 1
     // The time is remembered, because the scraper forgets a member as soon as it is removed.
@@ -53,7 +53,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   }
   const goalOf = ({ startedMs }: PrometheusCursor) => startedMs - backfillMs
 
-  /** Returns undefined until the members have been polled, because that is where the backfill ends. */
+  /** Returns undefined until the members have been polled once, because the backfill extends up to that poll. */
   async function newCursor(): Promise<PrometheusCursor | undefined> {
     const states = await reader.memberStates(cluster, 0, clock.nowMs())
     if (members !== null && states.length === 0) return undefined
@@ -106,7 +106,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     cursor ??= await newCursor()
     if (cursor === undefined) return false
     firstLeader ??= await firstLeaderOf(cursor)
-    // The alert engine needs `recordedSince` before it can see any older data.
+    // Save the status first: the alert engine must know where live recording began before it sees backfilled data.
     if (cursor.oldestSampleMs === null) await context.saveStatus()
 
     const dueMs = clock.nowMs() - settleMs

@@ -18,7 +18,7 @@ export interface TimedSamples {
 const highest = (values: readonly number[]) => Math.max(...values)
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length
 
-/** A `_total` metric counts seconds, so its rate is a share of the time. */
+/** The node_exporter metrics to read. The `_total` metrics count seconds, so their rate is a fraction of time. */
 const sources = [
   { metric: hostMetrics.diskBusy, from: 'node_disk_io_time_seconds_total', combine: highest },
   { metric: hostMetrics.cpuPressure, from: 'node_pressure_cpu_waiting_seconds_total', combine: highest },
@@ -31,16 +31,16 @@ function hostOf(address: string): string[] {
   return URL.canParse(url) ? [bareHost(new URL(url).hostname)] : []
 }
 
-/** Returns the target labels of the exporter. Returns null if none matches, or if those of several hosts do. */
+/** Returns the labels of the node_exporter on the member's host. Returns null unless exactly one host matches. */
 export async function findHost(query: Query, target: Target, period: Period): Promise<Labels | null> {
-  // Clusters can use the same private addresses, so an exporter must not name another cluster.
+  // Two clusters can use the same private addresses, so exporters with another cluster's label are excluded.
   const sameCluster = Object.fromEntries(
     Object.entries(target.labels).flatMap(([name, value]) =>
       clusterLabelPattern.test(name) ? [[name, [literal(value), '']]] : [],
     ),
   )
   const hosts = [...new Set([target.instance, ...target.clientUrls, ...target.peerUrls].flatMap(hostOf))]
-  // A member's own loopback URL says nothing about a target that Prometheus reaches at another address.
+  // Skip the member's loopback URLs, which do not identify its host. The scrape address (index 0) is always kept.
   const usable = hosts.filter((host, index) => index === 0 || !isLoopback(host))
   const criteria = [
     { instance: usable.map((host) => `\\[?${literal(host)}\\]?(:\\d+)?`) },

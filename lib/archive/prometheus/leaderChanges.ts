@@ -24,8 +24,8 @@ export function roleReportOf({ atMs, series }: Scrape, member: ImportedMember): 
 }
 
 /**
- * A member was elected if it starts to report that it leads, or if it keeps leading but has counted a new leader. A
- * report that only continues is not an election, because a deposed leader can take a while to learn of its successor.
+ * A member was elected if it starts to report itself as leader, or if its leader change counter moves while it leads.
+ * Merely continuing to report itself as leader does not count, because a deposed leader can be slow to notice.
  */
 export function leaderChangesOf(reports: readonly RoleReport[]): LeaderChangeInput[] {
   const changes: LeaderChangeInput[] = []

@@ -11,7 +11,7 @@ import type { Target } from './targets'
 /** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
 
 const callsMetric = 'grpc_server_handled_total'
-/** A stream can stay open for days without being counted as a handled call. */
+/** These streaming methods are always read, because gRPC counts a call only when it ends, which can take days. */
 const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
 
 const patternsOf = (families: readonly string[]) =>
@@ -55,7 +55,7 @@ export function* scrapesFrom(
     if (series === null || (series.wanted.streamsOnly && labels.grpc_type === 'unary')) continue
     if (series.wanted.sparse && series.part === 'value' && samples.every(([, value]) => value === 0)) continue
     for (const [atMs, value] of samples) {
-      // The other samples belong to another member that had the same address.
+      // Keep this member's scrapes and failed scrapes. Other samples are from another member at the same address.
       if (successful.has(atMs) || (name === 'up' && value === 0)) buffer.push(series, atMs, value)
     }
   }

@@ -18,20 +18,20 @@ import { type ClusterIdentity, findTargets, intervalsOf, peersMetric, type Targe
 const maxScrapes = 240
 const scrapesPerSlice = 30
 const baselineScrapes = 4
-/** After a gap in the samples, the previous leader is searched in this many scrape intervals. */
+/** After a gap in the samples, the search for the previous leader goes back this many scrape intervals. */
 const leaderSearchScrapes = 2_880
 const dayMs = 86_400_000
 
 export interface PeriodRequest {
   readonly identity: ClusterIdentity
   readonly period: Period
-  /** The end of the period that is kept if the period has too many scrapes. */
+  /** Which part of the period to read if the whole period has too many scrapes. */
   readonly keep: 'oldest' | 'newest'
   /** Whether the database lacks the member's metrics between these times. */
   readonly lacksMetrics: (memberId: string, fromMs: number, toMs: number) => boolean
   /** Whether the database lacks member states and leader changes at this time. */
   readonly lacksStates: (atMs: number) => boolean
-  /** The first leader that etcdscope saw itself. It reveals a change after the last scrape before that. */
+  /** The first leader that etcdscope observed live. If the last backfilled leader differs, a change is recorded. */
   readonly firstLeader: RoleReport | null
 }
 
@@ -63,7 +63,7 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
   for (const target of found) {
     const host = await findHost(query, target, { fromMs: fromMs - maxSpanMs, toMs })
     targets.push({ ...target, host: host?.instance ?? null })
-    // The host can have a longer scrape interval than the member.
+    // Read further back, because the host can have a longer scrape interval than the member.
     if (host)
       samples.push((await readHostSamples(query, host, target, { fromMs: fromMs - maxSpanMs, toMs })).filter(isInside))
     const isWanted = [fromMs, toMs].some((atMs) => lacksStates(atMs) || lacksMetrics(target.id, atMs, atMs))

@@ -44,7 +44,7 @@ export async function findTargets(
   const withIds = (label: string, ids: readonly string[]) =>
     members === null ? match : { ...match, [label]: [...new Set(ids)].map(literal) }
   const currentIds = members?.map(({ id }) => id) ?? []
-  // The peers of the current members include those that have been replaced since.
+  // Query the peers of the current members, to also find members that have since been replaced.
   const links = await query(
     `last_over_time(${peersMetric}${selector(withIds('Local', currentIds))}${range})`,
     period.toMs,

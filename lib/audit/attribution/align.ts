@@ -1,4 +1,4 @@
-/** `slotsOf[item]` lists the item's slots across all best alignments. It is empty if any of them omits the item. */
+/** `slotsOf[item]` lists the item's slots in the best alignments. It is empty if any leaves the item unpaired. */
 export interface Alignment {
   readonly score: number
   readonly slotsOf: readonly (readonly number[])[]
@@ -26,7 +26,7 @@ export function align(weights: readonly (readonly number[])[], slots: number): A
   return { score, slotsOf }
 }
 
-/** Returns the best score for any number of leading items and slots. */
+/** Returns a function that gives the best score for aligning the first `item` items with the first `slot` slots. */
 function bestScores(items: number, slots: number, weightOf: (item: number, slot: number) => number) {
   const table = new Int32Array((items + 1) * (slots + 1))
   const at = (item: number, slot: number) => table[item * (slots + 1) + slot] ?? 0

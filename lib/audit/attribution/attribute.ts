@@ -75,7 +75,7 @@ async function decide(
   let possible = firstPass
   let prompt = candidatesOf(steps, writes, recorded)
   let evidence: Evidence[] = []
-  // Most sequences are explained by times and order alone. Stored values are read only for the others.
+  // Timing and order usually identify every author. The stored values are read only if they do not.
   const isSettled =
     prompt.score === possible.score &&
     steps.every((step, index) => isUnambiguous(step, possible.matching[index], prompt.remaining[index]))
@@ -118,8 +118,8 @@ async function decide(
 }
 
 /**
- * Flags the changes that were recorded late. Such a change matches a write only if a delay is allowed. Changes within
- * `backlogMs` of a late change are flagged too.
+ * Flags the changes that were recorded late, which match a request only when a recording delay is allowed for. Changes
+ * within `backlogMs` of a late change are flagged too.
  */
 function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
@@ -128,7 +128,7 @@ function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candida
   return steps.map(({ version }) => lateMs.some((atMs) => Math.abs(atMs - version.change.atMs) <= backlogMs))
 }
 
-/** A re-listed value also contains the writes whose own versions were lost in the gap. */
+/** Returns the unmatched updates that fall in a gap in history. The value re-listed after the gap includes them. */
 function missedWrites(step: Step | undefined, writes: readonly Write[], explained: Candidates['remaining']): Write[] {
   if (step === undefined || step.version.change.op === 'delete') return []
   const { possible } = step.version
@@ -146,10 +146,10 @@ function isUnambiguous({ version }: Step, fitting: readonly Write[] = [], remain
 }
 
 /**
- * If a request is missing from the log, alignment by order can shift every author by one version. To guard against
- * this, find each write and version that match only each other by recorded time. If the alignment does not pair them,
- * the write is disputed. It is added to that version's candidates, if it has any. Other versions that were aligned with
- * a disputed write lose their candidates.
+ * Guards against a request that is missing from the log, which can shift every author by one version. A write is
+ * disputed if it and a version match only each other by time, but the alignment does not pair them. The write is then
+ * added to that version's candidates, if there are any. Other versions that were aligned with the write lose their
+ * candidates.
  */
 function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
   const pinned = prompt.matching.map((fitting, index) => {
@@ -164,7 +164,7 @@ function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly
   })
 }
 
-/** Checks that the write certainly produced this version. An update can be a no-op even if it names a version. */
+/** Checks that the write certainly produced this version. A no-op update also returns the version in its response. */
 function isCertain(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
   const competing = (possible.matching[index] ?? []).filter((other) => other !== write)
   if (write.claim?.kind === 'made' && write.claim.revision === revision) return competing.length === 0
