@@ -1,8 +1,8 @@
 import type { ChangeRow, GapRow } from '../store'
 
 /**
- * Marks a change that a re-list found. The API server source stores these as ordinary changes, inside a gap for their
- * resource. Such a change can combine several writes. A deletion has the revision of the list, not its own.
+ * Marks a change that was found by a re-list, which the API server source stores as an ordinary change within a gap.
+ * Such a change can combine several writes. If it is a deletion, it has the revision of the list, not its own.
  */
 export function markRelisted(gaps: readonly GapRow[], change: ChangeRow): ChangeRow {
   const { epoch, revision, key } = change

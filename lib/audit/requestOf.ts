@@ -81,7 +81,7 @@ function detailOf(uri: string, resource: string): string {
 
 function claimOf(event: Json, object: Json, response: Json): string {
   const [verb, kind] = [textIn(event, 'verb'), textIn(response, 'kind')]
-  // A deletion that has to wait for finalizers or a grace period returns the object instead of a Status with its UID.
+  // The response is a Status with a UID only if the object is gone. A pending deletion returns the object instead.
   const isRemoved = verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== ''
   // Only the request body distinguishes a dry run from a real deletion, so the audit level must include the body.
   if (isRemoved && textIn(event, 'level').startsWith('Request')) return removedClaim

@@ -28,7 +28,7 @@ export function* eventsIn(value: unknown, depth = 0): Generator<Json> {
   } else for (const list of eventLists) yield* eventsIn(listIn(value, list), depth + 1)
 }
 
-/** The event as JSON text: in CloudWatch Logs, Logs Insights, Azure's resource logs and its AzureDiagnostics table. */
+/** Returns the event's JSON text from a record of CloudWatch Logs, Logs Insights, Azure logs or AzureDiagnostics. */
 function embeddedText(record: Json): string {
   if (record.field === '@message') return textIn(record, 'value')
   return (

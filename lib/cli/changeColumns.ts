@@ -5,10 +5,9 @@ import type { Tone } from './terminal/terminal'
 
 const isUtc = [0, 6].every((month) => zoneOffsetMs(Date.UTC(new Date().getFullYear(), month)) === 0)
 
-/** Adds the time zone to a header. An offset would be wrong for the rows from before a change of daylight saving time. */
+/** Appends `(UTC)` or `(local)` to a header. A fixed offset would be wrong across a daylight saving time change. */
 export const timeHead = (head: string): string => `${head}(${isUtc ? 'UTC' : 'local'})`
 
-/** The time column of every list of changes. */
 export const timeColumn: Column<{ readonly at: string }> = {
   head: timeHead('TIME'),
   text: ({ at }) => formatTimestampWithSeconds(Date.parse(at), Date.now()),

@@ -5,7 +5,7 @@ import { openTerminal } from './terminal/terminal'
 
 /** Runs a command line and sets the exit code of the process. */
 export async function run(args: readonly string[]): Promise<void> {
-  // Users cannot act on warnings about libraries, such as gRPC's use of an IP address as the TLS server name.
+  // Hide deprecation warnings. They come from libraries such as gRPC, so users cannot act on them.
   if (!args.includes('--dev') && !process.noDeprecation) process.noDeprecation = true
   const abort = new AbortController()
   const terminal = openTerminal(process, () => abort.abort())

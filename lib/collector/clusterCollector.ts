@@ -144,7 +144,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       return ownedAbort.abort()
     }
     if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return ownedAbort.abort()
-    // Check for commits lost in a database failover. Storing the next change would reveal them, but etcd may be idle.
+    // Check whether a database failover lost commits. The next write would detect that too, but etcd may be idle.
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return
     const { revision } = await writer.cursor(cluster)
@@ -159,7 +159,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const writing = periodicWrites.run(signal)
 
   const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }
-  // Ingest has its own signal, because the recorder still stores the events that it has received when it is stopped.
+  // Ingest is aborted separately, because a stopping recorder still needs it to store the events already received.
   const ingestAbort = new AbortController()
   const { kubernetesPrefixes: prefixes, redact, profiles, healthRules, healthScripts } = settings
   const ingesting = failureLog
@@ -237,7 +237,7 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = build()
       const signature = signatureOf(document)
-      // The signature ignores numbers, so the progress of a backfill must notify readers explicitly.
+      // The signature ignores numbers and timestamps, so backfill progress needs its own check to notify readers.
       const { reached, from } = document.prometheus?.backfill ?? {}
       const shouldNotify = signature !== written || document.backfill?.keys != null || reached !== from
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })

@@ -67,7 +67,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
     if (head === null || through === null || head <= through) unstored = []
     else {
       unstored = unstored.filter((seen) => seen.head > through && seen.head <= head)
-      // Dropping every other entry keeps the oldest one, and only makes later lags less precise.
+      // Halve the list to bound memory. The oldest entry is kept, so only later lag values lose precision.
       if (unstored.length >= maxUnstored) unstored = unstored.filter((_, index) => index % 2 === 0)
       if (unstored.at(-1)?.head !== head) unstored.push({ head, seenMs: nowMs() })
     }

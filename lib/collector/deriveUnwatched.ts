@@ -7,8 +7,8 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import type { Ingest } from './ingest/ingest'
 
 /**
- * Derives the workloads of unwatched clusters that an older etcdscope release recorded or imported without workloads.
- * It runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
+ * Computes the workload history of clusters that are no longer watched, if an older release stored them without it. It
+ * runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
  */
 
 export interface DeriveUnwatchedOptions {

@@ -44,7 +44,7 @@ async function readRotated(file: string, { signal, maxLineLength, onLines, onSki
       await onLines(lines.take(bytes), false)
     }
   }
-  // Accepts a truncated file, which may still be being compressed. The uncompressed file is then read too.
+  // A truncated archive is accepted, because compression may still be running. Its source file is then read too.
   const gunzip = () => createGunzip({ chunkSize: chunkBytes, finishFlush: constants.Z_SYNC_FLUSH })
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
@@ -60,7 +60,7 @@ async function tailFile(options: FollowOptions, isNew: boolean): Promise<void> {
       offset += bytesRead
       if (bytesRead > 0 || !isLive) await onLines(lines.take(buffer.subarray(0, bytesRead)), isLive)
       if (bytesRead > 0) continue
-      // Returns only after one more read, because the file may have been written to until it was renamed.
+      // After a rotation, the file is read to its end once more, because lines may have been added before the rename.
       if (wasRotated) return
       isLive = true
       await nextTick(clock, pollIntervalMs, signal)
@@ -76,7 +76,7 @@ async function tailFile(options: FollowOptions, isNew: boolean): Promise<void> {
   }
 }
 
-/** A program keeps writing to a renamed file until it reopens its log, so an empty successor does not count. */
+/** Detects rotation. An empty new file does not count, because a program uses the old one until it reopens its log. */
 async function isReplaced(file: string, own: Stats): Promise<boolean> {
   const current = await currentPath(file)
     .then(stat)
@@ -98,7 +98,7 @@ async function matchesOf(pattern: string): Promise<string[]> {
   const name = new RegExp(`^${base.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`)
   const found: string[] = []
   for (const folder of await matchesOf(dir || '.')) {
-    // A folder that cannot be listed because of its permissions is reported.
+    // A permission error is reported. Any other error counts as an empty directory.
     const names = await readdir(folder).catch((error) => (error.code === 'EACCES' ? Promise.reject(error) : []))
     found.push(...names.filter((one) => name.test(one)).map((one) => path.join(folder, one)))
   }

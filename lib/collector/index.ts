@@ -34,7 +34,7 @@ const maintainIntervalMs = 60_000
 export interface CollectorOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly writer: StoreWriter
-  /** The ingest of the writer's thread. If omitted, changes are described and derived in this thread. */
+  /** Processes changes in the database writer's thread. If omitted, they are processed in this thread. */
   readonly ingest?: Ingest
   /** The key for the fingerprints that replace secret values. It is stored outside the database. */
   readonly fingerprintKey: Buffer
@@ -68,7 +68,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const shared = { namedMetrics, writer, ingest, owner, clock, log, signal, startPrometheus: options.startPrometheus }
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
-  /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */
+  /** The latest collection task per cluster name. A new task waits for the old one, because they share a lease. */
   const newest = new Map<string, Promise<unknown>>()
 
   const maintenanceFailures = new FailureLog(log)
@@ -101,7 +101,7 @@ export function startCollector(options: CollectorOptions): Collector {
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : null
         if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)
-        // The cluster was renamed. It stays stopped until the next reload, so that no second history starts.
+        // The cluster was renamed. Stop until the configuration is reloaded, to avoid a new history under the old name.
         if (code === 'NOT_FOUND' && running.get(settings) === stop) {
           running.delete(settings)
           stop.abort()

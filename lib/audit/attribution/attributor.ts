@@ -78,8 +78,8 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
       const row = open.length === 0 ? null : await reader.cluster(cluster.name)
       const recordedMs = row === null ? null : recordedThrough(row)
       if (row === null || recordedMs === null) return true
-      // The newest pages stay open and fill the first batch of every run. The time budget therefore applies only after
-      // two batches, so that older pages are evaluated too.
+      // The newest pages of requests are never finished, so they fill the first batch of every run. The time budget
+      // applies only after two batches, so that older pages are evaluated too.
       for (let batches = 0; open.length > 0 && !signal.aborted; ) {
         if (batches >= 2 && performance.now() - startedMs > budgetMs) return false
         const batch = leadingBatch(open)
@@ -91,7 +91,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
             if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
-        // A page stays open while changes that its requests caused can still be recorded.
+        // A page is finished only once the history is recorded past its last request. Until then it stays open.
         await store.closePages(due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs))
         open = await store.openPages(cluster, { before: batch.at(-1) ?? null, limit: pagesPerBatch })
       }
@@ -99,7 +99,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
     },
   }
 
-  /** The intervals in which the pages have writes. A page of a quiet log can cover days. */
+  /** Returns the time ranges that contain writes. A page's own range can span days if the log is quiet. */
   async function writeSpans(pages: readonly OpenPage[]): Promise<Interval[]> {
     const writes = (await store.requestsOf(pages)).flatMap(writesOf).map(({ during }) => during)
     const spans: Interval[] = []

@@ -8,9 +8,9 @@ import { succeeded, type Write } from './writes'
 export interface Candidates {
   /** The total weight of the best alignment. A higher score means that the writes explain more of the versions. */
   readonly score: number
-  /** For each step, every write that matches it. */
+  /** For each version, every write that matches it. */
   readonly matching: readonly (readonly Write[])[]
-  /** For each step, the writes that remain once the order of all versions and requests is considered. */
+  /** For each version, the writes that remain once the order of all versions and requests is considered. */
   readonly remaining: readonly (readonly Write[])[]
 }
 
@@ -48,8 +48,8 @@ export function candidatesOf(
 }
 
 /**
- * Narrows the time window of each step. If an update's claim names a version, that version was current at some time
- * during the request. So it was written before the request ended, and its successor after the request began.
+ * Narrows the time window of each version. If an update's audit event names a version, that version was current during
+ * the request. It was therefore written before the request ended, and the next version after the request began.
  */
 function tightenWindows(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
   const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))

@@ -7,7 +7,7 @@ import type { Interval } from './interval'
 
 /** Evidence from a stored value about the write that produced it. */
 export interface Evidence {
-  /** The second that the API server recorded in managedFields. */
+  /** The write's timestamp in managedFields. It is a one-second interval, because the timestamp has no fraction. */
   readonly stamp?: Interval
   /** For a deletion, whether the object was already terminating. */
   readonly wasTerminating?: boolean

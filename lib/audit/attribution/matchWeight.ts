@@ -12,7 +12,8 @@ export interface Step {
 }
 
 /**
- * A match gets the bonus if the field manager or a claim confirms it. Two plain matches outweigh one confirmed match.
+ * The weight of a match. The bonus is added if the field manager or the audit event confirms it. The bonus is small, so
+ * that two unconfirmed matches outweigh one confirmed match.
  */
 const matchWeight = 10
 const confirmationBonus = 3
@@ -21,7 +22,7 @@ const confirmationBonus = 3
 export function weightOf(step: Step, write: Write): number {
   if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
-  // A delete request only sometimes updates the object first, so an update request explains an update better.
+  // A delete request only sometimes updates the object, so it scores lower than an update request here.
   if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.startsDeletion)
     return matchWeight - confirmationBonus
   const agrees = managersAgree(step.version, write)
@@ -56,7 +57,7 @@ function matchesClaim({ version: { change }, previous, next }: Step, { claim, ef
     case 'before':
       return follows(claim.revision)
     case 'made':
-      // The response to a deletion can contain the last version that existed.
+      // The response to a delete request can contain the version before the deletion, instead of a new version.
       if (change.op === 'delete' && follows(claim.revision)) return true
       return change.revision === claim.revision || (effect === 'mark' && next?.change.revision === claim.revision)
     case 'gone':
@@ -77,7 +78,7 @@ function managersAgree({ change }: Version, { request, effect }: Write): boolean
     (effect === 'create' || effect === 'update') && ['', 'status', 'scale'].includes(request.subresource)
   if (change.manager === null || !setsManager) return null
   if (request.manager === '') {
-    // Google Cloud and older etcdscope versions give no manager. The agent `kubectl` also matches `kubectl-edit`.
+    // Google Cloud and older etcdscope versions give no manager, so match by user agent: `kubectl` fits `kubectl-edit`.
     const [client = ''] = request.agent.split('/')
     return (client !== '' && change.manager.startsWith(client)) || null
   }

@@ -3,7 +3,7 @@ import type { Step } from './matchWeight'
 import { collectionOf, objectOf, type Version } from './versions'
 import type { Write } from './writes'
 
-/** Versions in the order of their revisions, and the writes that compete for them in the order of their start times. */
+/** The versions in revision order, and the writes that may have produced them in order of start time. */
 export interface Sequence {
   readonly steps: readonly Step[]
   readonly writes: readonly Write[]

@@ -55,7 +55,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
     if (change.name === null || isApplicationResource(change.resource) || isShared) continue
 
-    // Only the first `deletionRequested` summary starts a deletion. A redacted object repeats it in every later write.
+    // A deletion starts at the first summary with this phrase. For a redacted object, every later summary repeats it.
     const object = objectOf(change)
     const hasPhrase = change.summary?.includes(deletionRequested) === true
     const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)

@@ -34,7 +34,7 @@ export const checkConfig = command(
     }
     // Read the file first, so that an error names the argument and not ETCDSCOPE_CONFIG, which the user did not set.
     if (file !== undefined) readTextFile({ subject: 'The argument', path }, context.cwd)
-    // The demo is turned off, because it would skip the validation of the file's clusters.
+    // Demo mode is turned off, because in demo mode the file's clusters are not validated.
     const settings = loadSettings(
       { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },
       { ...context, runsElsewhere: true },

@@ -23,7 +23,7 @@ export const completion = command(
   ({ shell }, { terminal }) => terminal.write(scripts[shell]),
 )
 
-/** The completion scripts call this on each Tab. `commands` is a function because it includes this command. */
+/** The shell calls this command on each Tab. `commands` is a function, because the list includes this command. */
 export const completeLine = (commands: () => readonly Command[]): Command =>
   command(
     {
@@ -44,7 +44,7 @@ export const completeLine = (commands: () => readonly Command[]): Command =>
     },
   )
 
-/** Looks up cluster names or keys in the source that the options of the unfinished command line select. */
+/** Looks up cluster names or keys. It uses the options that were typed so far, such as `--server`. */
 async function lookUpCandidates(
   { kind, typed, given, lead }: Extract<Completion, { readonly typed: string }>,
   commands: readonly Command[],

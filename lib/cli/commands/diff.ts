@@ -61,7 +61,7 @@ export async function latestChangeRange(source: Source, of: KeyName & { cluster:
   if (newest === undefined)
     throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
-  // Prefer the previous version's own revision, which is readable even where history lacks the complete keyspace.
+  // Prefer the previous version's revision to `revision - 1`, which is unreadable if history is incomplete there.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)
   return { epoch, from, to: revision }
 }

@@ -52,7 +52,7 @@ export const explain = queryCommand(
 const withoutSymptom = ({ state }: Explanation) =>
   state === 'unknown' ? 'cannot be read as a Kubernetes object.' : 'has no problem that etcdscope can detect.'
 
-/** The names of RBAC objects can contain any character. */
+/** Quotes a word for the shell, because the names of RBAC objects can contain any character. */
 const quoted = (word: string) => (/^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
 
 const stepColumns: readonly Column<ExplanationStep>[] = [

@@ -71,7 +71,7 @@ async function latestEdit(source: Source, cluster: string, keyName: KeyName) {
   return { undo: latest.revision, epoch: latest.epoch }
 }
 
-/** Never overwrites a different file, because the user may have filled in the values of Secrets there. */
+/** Fails if the file exists with other content, because the user may have added the values of Secrets to it. */
 async function save(name: string, content: string | AsyncIterable<string | Uint8Array>): Promise<void> {
   const existing = await readFile(name, 'utf8').catch(() => null)
   if (existing === null) await writeFile(name, content, { flag: 'wx' })

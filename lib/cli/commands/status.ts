@@ -39,7 +39,6 @@ interface ClusterStatus {
   readonly members: readonly Member[]
   readonly firing: readonly Alert[]
   readonly pending: readonly Alert[]
-  /** The open incidents. */
   readonly incidents: readonly Incident[]
 }
 
@@ -108,7 +107,7 @@ function formatClusterStatus(
   const nowMs = Date.now()
   const [incident] = incidentProblems(incidents)
   const health = clusterHealth(cluster, nowMs)
-  // A critical state, such as a lost quorum, keeps the headline.
+  // An incident becomes the headline, unless the cluster's state is critical, such as a lost quorum.
   const headline = incident === undefined || health.tone === 'critical' ? health : incident
   const lines = [
     ...(incident === undefined

@@ -4,12 +4,12 @@ import { visibleJson } from '../terminal/visibleText'
 
 const maxBytes = 40_000
 const maxDepth = 40
-/** Text is cut at this many characters for each item that a list may have. */
+/** Links the two limits: if lists are cut to N items, strings are cut to N times this many characters. */
 const charactersPerItem = 100
 
 export const fits = (value: unknown): boolean => Buffer.byteLength(visibleJson(value)) <= maxBytes
 
-/** Shortens the longest texts, lists and maps until the result fits. The result and each cut say so. */
+/** Shortens the longest strings, lists and maps until the result fits. Every omission is marked in the output. */
 export function boundedJson(result: object): string {
   if (fits(result)) return visibleJson(result)
   const truncated = `The result exceeded ${maxBytes} bytes, so parts are omitted. Ask a narrower question to see them.`
@@ -34,7 +34,7 @@ function shortened(value: unknown, maxItems: number, depth: number): unknown {
     const kept = value.slice(0, maxItems).map(inner)
     return kept.length < value.length ? [...kept, omitted(value.length - kept.length, 'items')] : kept
   }
-  // The API's own objects have fewer than 60 fields, and keep all of them.
+  // At least 60 fields are kept, so that only large maps are cut. The API's response objects all have fewer.
   const fields = Object.entries(value)
   const kept = fields.slice(0, Math.max(maxItems, 60)).map(([name, item]) => [name, inner(item)])
   if (kept.length < fields.length) kept.push(['…', omitted(fields.length - kept.length, 'fields')])

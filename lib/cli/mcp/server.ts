@@ -19,7 +19,7 @@ export function createMcpServer(source: Source): McpServer {
       try {
         return { content: [{ type: 'text', text: boundedJson(await run(input, source)) }] }
       } catch (error) {
-        // Errors that are shared with the commands name their options.
+        // These errors are written for the CLI, so its option names are replaced with the tool's argument names.
         const text = errorMessage(error)
           .replace('Add --cluster with', 'Set cluster to')
           .replace('Add -n with', 'Set namespace to')

@@ -52,7 +52,7 @@ async function locate(source: Source, input: z.infer<z.ZodObject<typeof object>>
   return { cluster: name, ...(await resolveKey(source, name, input.key, input.namespace)) }
 }
 
-/** Requests a smaller page if it is too large. Cutting the page would make its cursor skip items. */
+/** Repeats the request with a lower limit if the page is too large. Truncating it would make the cursor skip items. */
 async function page(
   limit: number,
   request: (limit: number) => Promise<{ nextCursor: string | null }>,
@@ -165,7 +165,7 @@ export const tools: Readonly<Record<string, Tool>> = {
       const located = await locate(source, input)
       const range = from === undefined ? await latestChangeRange(source, located, to?.toString()) : { from, to }
       const response = await source.request('diff', { ...located, ...range })
-      // The unified diff has the same information as these fields.
+      // These fields are dropped, because the unified diff has the same information.
       const repeated = { before: undefined, after: undefined, changes: undefined }
       return { ...response, ...repeated, unified: await diffWithoutManagedFields(response) }
     },

@@ -82,7 +82,6 @@ export async function openDatabaseSource(options: {
   const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
   return {
     async request(name, parameters) {
-      // Stop paging after the command was aborted.
       signal.throwIfAborted()
       return queries[name](scope(), checkedInput(name, parameters))
     },

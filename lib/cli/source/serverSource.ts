@@ -53,7 +53,7 @@ function requestPath<N extends QueryEndpoint | Download | 'stream'>(name: N, par
   return `${path}?${query}`
 }
 
-/** Paging can hit the rate limit. These are the most attempts per request and the longest `Retry-After` to wait for. */
+/** The maximum attempts for a rate-limited request, and the longest `Retry-After` that is waited for. */
 const retryLimits = { times: 10, seconds: 30 }
 
 /** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */

@@ -43,9 +43,9 @@ export async function versionOf(client: ApiClient, signal: AbortSignal): Promise
 
 /**
  * Finds the resources that can be recorded. The names in `skip` were checked earlier and are assumed readable.
- *
- * Revisions of different etcd clusters cannot be ordered, and aggregated APIs or Events may use a separate etcd. A
- * resource is in the same etcd if its head revision is between two reads of the reference, one before and one after.
+ * Aggregated APIs or Events may use a separate etcd, whose revisions cannot be ordered against those of the main one.
+ * To detect this, each resource is read between two reads of a reference resource. It is in the same etcd if its
+ * revision lies between the two reference revisions.
  */
 export async function takeInventory(
   client: ApiClient,

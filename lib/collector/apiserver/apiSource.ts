@@ -46,7 +46,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view } = options
   const client = createApiClient({ settings: kubernetes, clock, limits })
   const shared: Shared = { ...options, client, limits }
-  /** Resuming where the previous scope ended is tried only once: the API server may have dropped that revision. */
+  /** After a scope change, resuming at the old scope's last revision is tried only once, as it may have expired. */
   let hasResumed = false
   return {
     async contact(signal) {
@@ -68,8 +68,8 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           const snapshot = initialSnapshot(shared, { ...inventory, head: resumesAfter }, cursor.epoch, signal)
           return { ...snapshot, gapReason: earlierScope }
         },
-        // A restore goes undetected if the kube-system UID is unchanged and the head has passed the cursor. Old objects
-        // cannot be compared, because an API server serves past revisions for only a few minutes.
+        // A restore is detected only if the kube-system UID changed or the head is below the recorded revision. Old
+        // objects cannot be compared, because an API server serves past revisions for only a few minutes.
         async *watch(cursor, until) {
           if (head >= cursor.revision) yield* watch(shared, inventory, cursor, until)
           else {

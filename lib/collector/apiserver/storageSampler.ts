@@ -7,7 +7,7 @@ import type { StorageScrape } from './storageScrape'
 /** Converts the scrapes of the API servers behind one address to samples. ADR 0039 explains the design. */
 
 const gib = 1024 ** 3
-/** Each scrape reports the size of an arbitrary etcd member. The largest in this window stands for the fullest one. */
+/** Each scrape reports the size of an arbitrary etcd member, so the largest size within this window is used. */
 const sizeWindowMs = 15 * 60_000
 /** The size and the quota use etcd's own metric names, so that the forecast and the database rules apply to them. */
 const databaseLabels = { member: 'etcd' }
@@ -40,9 +40,9 @@ export function createStorageSampler(configuredQuotaBytes: number | undefined) {
 }
 
 /**
- * The API server does not report etcd's quota. This returns the provider's limit, or else etcd's default. etcd stops
- * growing close to its quota, so a clearly larger database disproves an assumption. The next one is then etcd's
- * suggested maximum, and after that the quota is unknown.
+ * Guesses etcd's quota, which the API server does not report. The first guess is the cloud provider's limit, or else
+ * etcd's default. A database cannot grow much beyond its quota, so a larger size disproves a guess. The second guess is
+ * 8 GiB, etcd's suggested maximum. If the size exceeds that too, the result is null.
  */
 function assumedQuotaBytes(version: string | null, sizeBytes: number): number | null {
   const usualGib = version?.includes('-eks') ? 8 : version?.includes('-gke') ? 6 : 2

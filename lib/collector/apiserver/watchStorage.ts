@@ -44,7 +44,7 @@ export async function watchStorage(context: StorageContext): Promise<void> {
     const { samples, storage } = sample(storageScrape(text, atMs), view.view()?.version ?? null)
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
     view.setStorage(storage, storage === null ? [noSize] : [])
-    // Prometheus has the size and the real quota of each member, so the rules must not also see an assumed quota.
+    // If Prometheus is configured, it supplies each member's size and real quota, so the estimates are not stored.
     const stored = settings.prometheus === undefined ? samples : samples.filter(({ labels }) => !('member' in labels))
     await writer.writeSamples(cluster, atMs, stored)
   }

@@ -12,14 +12,17 @@ export interface Candidate {
 /** The recorded cluster as it was last known. `endpoints` counts all configured endpoints. */
 type Recorded = Pick<Candidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
 
-/** Returns the cluster ID to record. A new ID starts an epoch, which a stray member must never cause (ADR 0019). */
+/**
+ * Returns the cluster ID to record. A new ID starts an epoch of history, so one member that wrongly formed its own
+ * cluster must not be chosen (ADR 0019).
+ */
 export function chooseCluster(recorded: Recorded, candidates: readonly Candidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)
   const replaces = ({ endpoints, voters, isRestored }: Candidate): boolean => {
     if (recorded.clusterId === null) return true
     const hasMostEndpoints = endpoints * 2 > recorded.endpoints
-    // Both clusters are up. Switch only if the recorded one is a stray member. A stray member can have been recorded
-    // because nothing else was up at first contact.
+    // Both clusters are up. Switch only if the candidate has most endpoints and more voters. The recorded cluster is
+    // then a stray member, which was chosen because nothing else was up at first contact.
     if (current !== undefined) return hasMostEndpoints && current.endpoints > 0 && voters > current.voters
     if (isRestored) return true
     if (recorded.voters > 0 && voters > 0) return voters * 2 > recorded.voters

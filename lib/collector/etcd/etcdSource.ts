@@ -45,7 +45,7 @@ interface ConnectOptions extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
 
 /** Records etcd directly, with range reads and watches. It needs only read permission. See lib/collector/README.md. */
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
-  /** Set once the watches on all endpoints have skipped revisions up to `through`. A snapshot then bridges the gap. */
+  /** Set if the watches on all endpoints skipped revisions up to `through`. The keyspace is then read in full. */
   let omitted: { readonly epoch: number; readonly through: bigint } | null = null
   /** The last watched endpoint. It is preferred, because another member may have diverged from its history. */
   let lastEndpoint: string | null = null
@@ -146,14 +146,14 @@ async function* watch(
     newestRevision,
     hasDiverged,
     async continues(connection, header, through, ended) {
-      // Waits until `through` is stored. With one watch per prefix, that never happens if a slower watch ends first.
+      // Wait until `through` is stored. With one watch per prefix, it may never be, so also stop when the watch ends.
       while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)
       if (ended.aborted) return null
       try {
         return await findDivergence(connection, header, { through, epoch: cursor.epoch }, options)
       } catch (error) {
         if (!(error instanceof RevisionCompactedError)) throw error
-        // Later revisions may be compacted too. The next contact determines what was missed.
+        // Later revisions may be compacted too, so abandon the watch. The next connection determines what was missed.
         abandoned.abort()
         return null
       }

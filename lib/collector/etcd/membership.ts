@@ -19,7 +19,7 @@ export class Membership {
   /** The member that last responded at each endpoint. Null marks a configured endpoint whose member has left it. */
   #reached = new Map<string, string | null>()
 
-  /** The stored snapshot is ignored once the endpoints were edited, because they may now name a different cluster. */
+  /** Restores the stored membership, unless the configured endpoints changed. They may now name another cluster. */
   constructor(configured: readonly string[], snapshotDocument?: unknown) {
     this.configured = configured
     const stored = clusterSnapshot.pick({ membership: true }).safeParse(snapshotDocument).data?.membership
@@ -99,8 +99,8 @@ export class Membership {
   }
 
   /**
-   * Returns one URL for each voter that has no configured endpoint. A configured endpoint may be a tunnel, so it is
-   * never bypassed.
+   * Returns one URL for each voter that has no configured endpoint. The advertised URL of any other voter is not used,
+   * because its configured endpoint may be a tunnel.
    */
   #discovered(): string[] {
     const covered = new Set(this.configured.map((url) => this.memberAt(url)?.id))

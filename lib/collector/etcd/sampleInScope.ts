@@ -4,7 +4,7 @@ import { scopeFilter } from '../../kubernetes'
 
 const sampledKeys = 32
 const pageKeys = 1_000n
-/** Sampling is repeated for as long as a different cluster responds, so it must not list a large keyspace. */
+/** Limits the pages read, because sampling is repeated for as long as an endpoint serves a different cluster. */
 const maxPages = 20
 
 /** Reads the first few keys that the scope includes, with their values. */

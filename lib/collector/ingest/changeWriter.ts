@@ -18,7 +18,7 @@ interface EventsToStore {
   readonly timing: EventTiming
 }
 
-/** The state that timestamping carries from one batch to the next. */
+/** The state that is carried from one batch to the next to assign times to changes. */
 export type TimestampState = Required<Pick<EventTiming, 'lastAtMs' | 'hasTimestamps'>>
 
 /** Redacts, describes and stores raw events. Arguments and results are plain data, so it can run in another thread. */
@@ -28,7 +28,7 @@ export interface ChangeWriter {
     target: WriteTarget,
     batch: EventsToStore & { readonly after: bigint; readonly through: bigint },
   ): Promise<TimestampState & { readonly changes: number }>
-  /** Stores changes below the cursor, without modifying existing ones. */
+  /** Stores changes that arrived after later revisions were stored. Existing changes are not modified. */
   appendLate(target: WriteTarget, late: EventsToStore): Promise<void>
   /** Stages a page's differences from the recorded state. Returns the reason if the page contradicts that state. */
   appendPage(target: WriteTarget, page: PageToStore): Promise<string | null>

@@ -40,7 +40,7 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
       followed.set(owned.cluster.id, createChangeWriter(writer, createDescriber(options), deriver.wake))
       await deriver.run().finally(() => followed.delete(owned.cluster.id))
     },
-    // `catchUp` logs nothing. It rejects instead.
+    // The logger is a no-op, because `catchUp` reports errors by rejecting.
     deriveStored: (owned, signal) => deriverOf(owned, () => {}, signal).catchUp(),
     append: async (target, batch) => writerOf(target.cluster).append(target, batch),
     appendLate: async (target, late) => writerOf(target.cluster).appendLate(target, late),

@@ -5,7 +5,7 @@
 
 let lastTurn: Promise<void> = Promise.resolve()
 
-/** Resolves in a later iteration of the event loop. Each caller gets its own, however many clusters are waiting. */
+/** Resolves in a later iteration of the event loop. No two callers resume in the same iteration. */
 export function nextTurn(): Promise<void> {
   lastTurn = lastTurn.then(() => new Promise((resolve) => setImmediate(resolve)))
   return lastTurn
@@ -16,7 +16,7 @@ interface Sized {
   readonly value: Uint8Array | null
 }
 
-/** Describing this much takes some tens of milliseconds. */
+/** The work per event loop iteration. Describing this many changes takes some tens of milliseconds. */
 const describedPerTurn = { changes: 200, bytes: 512 * 1024 }
 
 /** Splits changes into slices that end as soon as they reach one of the limits. */

@@ -98,7 +98,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       previousLeaseId: before?.leaseId ?? 0n,
     })
     return changeOf(event, described, {
-      // The store numbers the changes of a revision, because other pages can contain some of them.
+      // The store assigns the real ordinal, because the changes of one revision can be spread over several pages.
       ordinal: 0,
       // Pages are in key order, so `finishResync` later makes the times consistent with revision order.
       atMs: plausibleTimeMs(described.written, page.latestMs) ?? 0,

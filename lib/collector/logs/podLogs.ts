@@ -27,7 +27,7 @@ export interface EtcdPod {
   readonly member: string
 }
 
-/** More Pods than etcd can have members mean that the selector is wrong. */
+/** An etcd cluster never has this many members, so matching more Pods means that the selector is wrong. */
 const maxPods = 15
 
 export async function findPods(
@@ -51,7 +51,7 @@ export async function findPods(
   }
   return items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
     const etcd = containers.find((one) => one.name === (wanted.container ?? 'etcd')) ?? containers[0]
-    // The flag can be a variable, such as `--name=$(POD_NAME)`. RKE2 adds a suffix to the name of the node.
+    // `--name` may be unusable, as in `--name=$(POD_NAME)`. On RKE2, the member name is the node name plus a suffix.
     const flag = /--name[= ]([\w.-]+)(?: |$)/.exec([...(etcd?.command ?? []), ...(etcd?.args ?? [])].join(' '))?.[1]
     const known =
       memberNames.find((one) => one === name) ??
@@ -60,7 +60,7 @@ export async function findPods(
   })
 }
 
-/** The time that the kubelet put before a line, in microseconds. */
+/** Parses the timestamp that the kubelet prepends to a log line, in epoch microseconds. */
 function microsOf(line: string): number {
   const [, seconds, fraction = '', zone] = /^([\d:T-]{19})(?:\.(\d+))?(Z|[+-][\d:]{5}) /.exec(line) ?? []
   return Date.parse(`${seconds}${zone}`) * 1000 + Number(fraction.slice(0, 6).padEnd(6, '0'))

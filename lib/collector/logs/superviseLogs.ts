@@ -77,7 +77,7 @@ async function openSource(id: LogSourceId, timeZone: string | undefined, context
   const { scope = null, kubernetesPrefixes } = settings
   const stored = (await reader.logSources(cluster)).find((one) => one.name === id.name && one.member === id.member)
   const nowMs = clock.nowMs()
-  // A member's clock can have been ahead, and must not hide the lines that follow.
+  // Cap the last line's time at the time it was stored. Otherwise a fast member clock would skip later lines.
   const sinceMs = Math.max(Math.min(stored?.lastLineMs ?? 0, stored?.updatedMs ?? 0), nowMs - keepMsOf(settings))
   return { ingest: createLogIngest({ store, cluster, scope, kubernetesPrefixes }, id, timeZone), sinceMs }
 }

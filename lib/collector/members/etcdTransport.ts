@@ -101,8 +101,8 @@ class EtcdMemberSource implements MemberSource {
     try {
       return await call(connection)
     } catch (error) {
-      // These calls involve no other member, so any error except a denial means that the connection failed. The
-      // connection is replaced, because a new one has no backoff and reaches a recovered member at the next request.
+      // These calls involve no other member, so any error except an auth error means that the connection failed.
+      // Replace the connection: a new one has no backoff, so the next request reaches a member that has recovered.
       if (error instanceof ScopeError && authErrorCodes.has(error.code)) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()

@@ -36,8 +36,8 @@ export interface RevisionHash {
 }
 
 /**
- * Returns the newest revision that all members have, or null if there is none. Members behind the compact revision are
- * ignored, because the others have already discarded their revisions.
+ * Returns the newest revision that all members have, or null if there is none. A member that is behind the compact
+ * revision is ignored, because the other members can no longer hash its revision.
  */
 export function pinnedRevision(revisions: readonly bigint[], compactRevision: bigint): bigint | null {
   const available = revisions.filter((revision) => revision > 0n && revision >= compactRevision)

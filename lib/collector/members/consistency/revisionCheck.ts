@@ -5,10 +5,10 @@ import type { MemberStatus } from '../memberTransport'
  * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
  * has diverged, and the check does not need the root role.
  *
- * Readings are never compared by time, because writes continue between them. Instead, two consecutive readings A and B
- * of one member give two bounds. The entries up to B's committed index were enough to reach A's revision. At A's
- * applied index, the revision was at most B's revision. Two members conflict if one has applied all the entries that
- * took the other to a revision, but is still below that revision.
+ * Writes continue during the check, so readings are compared by Raft index instead of by time. Two consecutive readings
+ * A and B of one member give two bounds. The member reached A's revision no later than B's committed index. At A's
+ * applied index, its revision was at most B's revision. For example, if one member reached revision 50 by index 100, a
+ * member that has applied index 100 and is still at revision 49 conflicts with it.
  */
 
 export interface IndexReading {
@@ -67,13 +67,13 @@ export function areIdleAndEqual(a: readonly IndexReading[] = [], b: readonly Ind
 
 export interface RevisionTarget {
   readonly memberId: string
-  /** Null if the member does not respond or Status is denied. `scraped` is used instead. */
+  /** Null if the member does not respond or Status is denied. The readings then come from `scraped`. */
   readonly status: (() => Promise<MemberStatus>) | null
   /** Returns the readings from metrics that have not been returned before. */
   scraped(): readonly IndexReading[]
 }
 
-/** Consecutive Status requests per member. The closer together they are, the smaller the detectable difference. */
+/** The consecutive Status requests per member. Less time between them lets the check detect smaller differences. */
 const readingsPerRound = 4
 
 /** Queries all members in lockstep, so that a nearby member does not finish before a distant one starts. */

@@ -56,7 +56,6 @@ export class RevisionChecker {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    // A single member has nothing to be compared with.
     const isSingleMember = () => this.#targets().length === 1
     while (!signal.aborted) {
       const hasUnconfirmed = [...this.#seen.values()].some(({ rounds }) => rounds === 1)

@@ -5,7 +5,7 @@ import type { KnownMember } from '../polling/knownMembers'
 import type { Disconnect } from './leaderTransition'
 import type { TermLeader } from './leaderView'
 
-/** If the leader still responds this long after a disconnect, a proxy closed the connection and it is not stopping. */
+/** A leader that still responds this long after a disconnect is not stopping. A proxy closed the connection. */
 const survivedMs = 1_000
 const retryMs = 10_000
 /** A handover takes a few milliseconds, so a poll after this delay normally sees its result. */

@@ -7,9 +7,9 @@ import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeade
  * A pure reducer that derives leader changes from each member's (term, leader). `leader_changes_seen_total` is not
  * used, because it resets when a member restarts.
  *
- * A change is reported once two consecutive polls agree on the successor and the old leader's state is known. Its time
- * is that of the first poll that saw the successor. Elections between two polls show as skipped terms. The leaderless
- * time is an upper bound: it starts at the last proof that the old leader led, and excludes collector stalls.
+ * A change is reported once two consecutive polls agree on the new leader and the old leader's state is known. It is
+ * dated at the first poll that saw the new leader. Elections between two polls appear as skipped terms. The time
+ * without a leader is an upper bound, counted from when the old leader was last confirmed, minus collector stalls.
  */
 
 /** The result of polling all members at the same time. */
@@ -41,7 +41,7 @@ export interface LeaderState {
   readonly readMs: number | null
   /** How long the collector was stalled since `lastLedMs`. */
   readonly unobservedMs: number
-  /** Loaded from the database and not yet seen to lead by this process. */
+  /** True if the leader was loaded from the database, and this process has not yet confirmed that it leads. */
   readonly isResumed: boolean
   readonly symptoms: Symptoms
   /** This leader or its successor was leading at the last poll. */
@@ -55,11 +55,11 @@ interface Successor {
   /** The time of the first poll that saw it. */
   readonly atMs: number
   readonly revision: bigint | null
-  /** Polling was paused before that poll, so nothing is known about the time in between. */
+  /** True if polling was paused just before the successor was first seen, so that interval is unobserved. */
   readonly afterPause: boolean
   /** The linearizable read of the first poll that saw the successor stalled. */
   readonly stalled: boolean
-  /** In that poll, the old leader responded much later than another member, so it may have been paused. */
+  /** True if the old leader was much slower than another member in the same poll, so it may have been paused. */
   readonly wasOldLate: boolean
 }
 
@@ -151,13 +151,13 @@ function successorOf(
     (reported.term > leader.term || (reported.term === leader.term && reported.memberId !== leader.memberId)) &&
     (successor === null || reported.term >= successor.leader.term)
   if (!isNewer) {
-    // A successor in the old leader's term should soon report a newer term. Discard the successor if it does not.
+    // A successor that still reports the old leader's term after `settledAfterMs` is discarded.
     const isStale = successor?.leader.term === leader.term && poll.atMs - successor.atMs > settledAfterMs
     return isStale ? null : successor
   }
   if (successor?.leader.memberId === reported.memberId) return { ...successor, leader: reported }
   const afterPause = successor?.afterPause ?? poll.startedMs - polledMs > pausedAfterMs
-  // The first response that names the successor dates the change. The poll can end much later, if the old leader is slow.
+  // The change is dated at the first response that names the successor. A slow old leader can delay the poll's end.
   const responsesMs = poll.members.flatMap((m) => (reportsLeader(m, reported) ? (m.respondedMs ?? []) : []))
   const atMs = Math.min(poll.atMs, Math.max(polledMs + 1, Math.min(...responsesMs)))
   return {
@@ -221,14 +221,14 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
   const leadership = leadershipOf(leader, poll.members)
   const isLeading = leadership === 'confirmed' || leadership === 'named'
   const itself = poll.members.find((m) => m.memberId === leader.memberId)
-  // A leader that refuses clients still leads while its followers serve linearizable reads. A read counts as proof only
-  // at the next poll, when it is certain that no successor served the read.
+  // A leader that refuses clients still leads if its followers serve linearizable reads. Such a read counts as proof
+  // only at the next poll, which shows that a new leader did not serve it.
   const provenMs =
     leadership === 'confirmed' ? (itself?.requestedMs ?? poll.startedMs) : isLeading ? state.readMs : null
   const ledMs = provenMs ?? (isLeading ? poll.startedMs - maxElectionTimeoutMs : state.lastLedMs)
   const before = provenMs === null ? state : { ...state, symptoms: noSymptoms, unobservedMs: 0, isResumed: false }
   const stalled = isLeading && poll.readPrompt === false
-  // A leader whose response is merely late, or a cluster that cannot be reached, is no evidence of an election.
+  // A late response or an unreachable cluster does not prove that there is no leader.
   const isLeaderless = !isLeading && (poll.disconnect !== null || poll.members.some((m) => m.reachable && !m.hasLeader))
   const deserted =
     itself !== undefined && hasSteppedDown(itself, leader) ? poll.members.filter((m) => reportsLeader(m, leader)) : []
@@ -300,7 +300,7 @@ function memberStateOf(member: MemberLeaderView, leader: TermLeader | null): Mem
   if (member.isLearner) return state('learner')
   if (member.leader !== memberId) return state('follower')
   if (leader === null || reportsLeader(member, leader)) return state('leader')
-  // The member claims to lead. It either won a term that it does not report yet, or has not noticed its term's end.
+  // The member claims to lead. It either has not reported its new term yet, or has not noticed that it was replaced.
   return term === leader.term ? null : state('no-leader')
 }
 
