@@ -52,7 +52,7 @@ export interface ChartScopeProps {
 
 export function ChartScope({ cluster, span: given, marks = noMarks, gaps, children }: ChartScopeProps) {
   const range = useRange()
-  // A chart with a range of its own zooms without changing the page.
+  // If the scope has its own range, the zoom is kept here, so that zooming does not change the page's range.
   const [ownZoom, setOwnZoom] = useState<Span | null>(null)
   const isOwn = given !== undefined
   const span = isOwn ? (ownZoom ?? given) : range.span
@@ -85,7 +85,7 @@ function useAnchors(cluster: string | null, span: Span, storedRevision: string |
   const revisions = useRevisionsAt(cluster, cluster === null ? [] : anchorTimes)
   const key = [...revisions].join(' ')
   return useMemo(() => {
-    // The time axis needs no anchors. A constant result keeps each new revision from rebuilding its scale.
+    // The time axis needs no anchors. Return a constant, so that a new revision does not rebuild the time scale.
     if (cluster === null) return noAnchors
     const anchors = [...revisions].map(([ms, revision]) => ({ ms, revision: Number(revision) }))
     if (storedRevision !== null && nowMs <= span.toMs + stepMs)

@@ -7,7 +7,7 @@ import { Revision } from '../_ui/Figures'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
 
-/** A marker this close to the cursor, as a share of the width, is named in the tooltip. */
+/** The tooltip names a marker that is within this distance of the cursor, as a fraction of the plot width. */
 const MAX_MARK_DISTANCE = 0.015
 const MAX_MARKS = 3
 

@@ -55,7 +55,7 @@ export default memo(function Drawing(props: DrawingProps) {
   const xTicks = useMemo(() => scale?.ticks(Math.max(4, Math.floor(width / 100))) ?? [], [scale, width])
   const tickPositions = useMemo(() => xTicks.map(({ position: place }) => place), [xTicks])
   const shown = thresholds.filter(({ value, onMove }) => onMove !== undefined || value / prepared.scale <= high * 2)
-  // A threshold that can be dragged needs room above it.
+  // Extend the axis 25% above a draggable threshold, so that the user can drag it higher.
   const top = Math.max(high, ...shown.map(({ value, onMove }) => (value / prepared.scale) * (onMove ? 1.25 : 1)))
   const values = useMemo(() => (log ? logAxis(low, top) : { domain: [0, 'auto'] as const }), [log, low, top])
   const padding = useMemo(() => ({ top: headPx }), [headPx])
@@ -189,7 +189,7 @@ function Bars({ points, color, width }: { points: readonly LinePoint[]; color: s
   return <Bar dataKey={dataKey} barSize={1} shape={shape} isAnimationActive={false} />
 }
 
-/** The label of a low line is drawn above it, where the axis cannot cross it. */
+/** If the line is in the lower half (`isLow`), its label goes above it, so that it does not overlap the axis. */
 function ThresholdLine({ value, label, severity, isLow }: Threshold & { isLow: boolean }) {
   const text = {
     value: label,

@@ -43,7 +43,7 @@ export function Swatch({
   )
 }
 
-/** The time of an event whose values legends show instead of the newest ones. */
+/** If set, legends show the values at this time, such as the time of an event, instead of the newest values. */
 export const ReadingTime = createContext<number | null>(null)
 
 /** The value under the cursor. Without a cursor, it is the last value up to the `ReadingTime`, or the newest value. */
@@ -91,6 +91,6 @@ export function Legend({ series, unit, box, title }: LegendProps) {
 export function Reading({ series, unit }: { series: ChartSeries; unit: string }) {
   const value = useReading(series)
   if (value !== null) return <b>{formatMetric(value, unit)}</b>
-  // A series that is drawn has data, although not at this time.
+  // Show "no data" only if the series is empty. A dash means that it has no value at this time.
   return <b className="dim">{newestValue(series) === null ? 'no data' : '–'}</b>
 }

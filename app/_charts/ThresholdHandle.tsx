@@ -14,7 +14,7 @@ interface ThresholdHandleProps {
   readonly onMove: (value: number) => void
 }
 
-/** Arrow keys move by this share of the axis, with Shift by ten times that. */
+/** An arrow key moves the threshold by this fraction of the axis. With Shift, it moves ten times as far. */
 const KEY_STEP = 0.01
 
 /** A threshold that can be dragged. It snaps to round values. It must be a child of the Recharts chart. */

@@ -8,7 +8,7 @@ export const leaderChangeLabels = {
   unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
 } as const
 
-/** Names the new term. Only a change that was imported from Prometheus has none. */
+/** Formats "term 118". A leader change that was imported from Prometheus has no term, which is stored as "0". */
 export const termText = ({ term }: Pick<LeaderChange, 'term'>) => (term === '0' ? 'from Prometheus' : `term ${term}`)
 
 export function leaderlessText({ classification, leaderlessMs }: LeaderChange): string {
@@ -16,7 +16,7 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
   return classification === 'unknown' ? 'type unknown' : `no leader for up to ${formatDuration(leaderlessMs)}`
 }
 
-/** Counts leader changes by classification, such as ["1 unplanned", "2 planned"]. Imported ones have none. */
+/** Counts leader changes by classification: ["1 unplanned", "2 planned"]. Imported changes are counted separately. */
 export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification' | 'imported'>[]): string[] {
   return ['unplanned', 'unknown', 'planned', 'from Prometheus'].flatMap((name) => {
     const count = changes.filter(

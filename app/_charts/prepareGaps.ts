@@ -31,7 +31,7 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
 
 function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
   if (cluster.firstTime === null) return []
-  // The objects that an API server lists at the start are dated earlier, but nothing was recorded before that.
+  // Objects in an API server's first list can be older than the recording, so use the time of the first connection.
   const connected = cluster.source === 'apiserver' && cluster.epoch === 1 ? cluster.epochs[0]?.startedAt : undefined
   const firstMs = Date.parse(connected ?? cluster.firstTime)
   if (firstMs <= span.fromMs) return []

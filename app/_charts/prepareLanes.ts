@@ -44,7 +44,7 @@ const stateLabels: Readonly<Record<LaneState['state'], string>> = {
 
 export const laneStateLabel = (state: LaneState['state'] | null) => (state === null ? 'unknown' : stateLabels[state])
 
-/** The members of one poll are observed within this time. */
+/** The tolerance for treating two observations as part of the same poll of the members. */
 const SAME_POLL_MS = 10_000
 
 /** `order` lists the member IDs. It determines the order and colours of the lanes. */
@@ -60,7 +60,7 @@ export function prepareLanes(
   return ids.map((id, index): Lane => {
     const own = states.filter((state) => state.memberId === id).sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
     const newest = own.findLast(({ state }) => state !== 'leaderless-bound')
-    // A state that is no longer observed must not be labelled as the present one.
+    // If the member is no longer observed, its last known state must not be shown as its current state.
     const current = newest && !endsInGap && Date.parse(newest.to) >= latestMs - SAME_POLL_MS ? newest : undefined
     return {
       id,

@@ -14,7 +14,7 @@ import type { XScale } from './xScale'
 export interface LinePoint {
   readonly x: number
   readonly y: number | readonly [number, number] | null
-  /** Where a bar ends. */
+  /** The right edge of a bar, on the same scale as `x`. */
   readonly endX?: number
 }
 

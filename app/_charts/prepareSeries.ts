@@ -122,8 +122,8 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
 }
 
 /**
- * Returns the gaps in which samples are hidden. The time before recording is excluded, because the bucket of the first
- * sample starts before the recording does.
+ * Returns the gaps in which samples must be hidden. The time before recording began is not such a gap. The first sample
+ * is dated at the start of its bucket, which can be before recording began, and it must stay visible.
  */
 export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 

@@ -5,7 +5,7 @@ export interface PrintedUnit {
   readonly scale: number
 }
 
-/** The unit of a value axis, chosen by its largest value. Values are drawn in it, so that the ticks are round. */
+/** Chooses an axis unit, such as MiB, from the largest value. Values are converted to it, so that ticks are round. */
 export function printedUnit(unit: string, high: number, log = false): PrintedUnit {
   switch (unit) {
     case 'bytes':

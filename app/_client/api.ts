@@ -24,7 +24,7 @@ type ClientParam<SchemaInput, SchemaOutput> = unknown extends SchemaInput
   : [NonNullable<SchemaOutput>] extends [readonly (infer Item)[]]
     ? readonly Item[] | undefined
     : SchemaInput
-/** Maps zod's type for an empty schema to `unknown`. That type allows no fields, which would break `Input`. */
+/** Replaces zod's type for an empty schema with `unknown`. zod's type forbids all fields, which would break `Input`. */
 type Fields<T> = string extends keyof T ? unknown : T
 type ClientParams<SchemaInput, SchemaOutput> = Fields<{
   readonly [K in keyof SchemaInput]: ClientParam<

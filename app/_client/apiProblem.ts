@@ -26,7 +26,7 @@ export class ApiProblem extends Error {
   }
 }
 
-/** Converts a failed response, even if it is not a problem document. */
+/** Converts a failed response to an `ApiProblem`, even if its body is not an RFC 9457 problem document. */
 export async function problemOf(response: Response): Promise<ApiProblem> {
   const body: unknown = await response.json().catch(() => null)
   if (isProblem(body)) return new ApiProblem(body)

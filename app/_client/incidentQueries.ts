@@ -6,7 +6,7 @@ import { keepAcrossRanges } from './keepAcrossRanges'
 import { useClustersSelector } from './queries'
 import { useDenialReason } from './session'
 
-/** Incidents are derived from metrics and member states. They also change when no member can be scraped. */
+/** Refetch on these topics as well as on `metrics`, because incidents also change while no member can be scraped. */
 const followMembers = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
 
 /** True if the user may read incidents and the cluster's source has member metrics. */

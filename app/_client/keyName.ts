@@ -73,7 +73,7 @@ export function bytesOfBase64(base64: string): Uint8Array {
   return Uint8Array.from(binary, (char) => char.charCodeAt(0))
 }
 
-/** Returns the part of a key after its prefix. */
+/** Returns the part of a key after its prefix, escaped for display. */
 export function showName(name: KeyName, prefixBytes: number, prefix: string): EscapedText {
   if (name.keyBase64 !== undefined) return showBytes(bytesOfBase64(name.keyBase64).subarray(prefixBytes))
   return showText((name.key ?? '').slice(prefix.length))
@@ -81,7 +81,7 @@ export function showName(name: KeyName, prefixBytes: number, prefix: string): Es
 
 export const showKey = (name: KeyName): EscapedText => showName(name, 0, '')
 
-/** A string that identifies a key. */
+/** Returns the key's text, or its base64 form if the key is not valid UTF-8. */
 export const keyText = (name: KeyName): string => name.key ?? name.keyBase64 ?? ''
 
 /** Formats a lease ID like `etcdctl lease list`, as 16 hex digits. */

@@ -139,7 +139,7 @@ export const useMembers = (cluster: string) =>
   useQuery({
     queryKey: ['members', cluster, 'members'],
     queryFn: async ({ signal }) => (await request('members', { cluster }, signal)).items,
-    // The `members` topic covers only state changes. Latency, raft lag and sizes change with every poll.
+    // `members` events report only state changes. Also refetch on `metrics` to update latency, raft lag and sizes.
     meta: { topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
   })
 

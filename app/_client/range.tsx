@@ -117,7 +117,7 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
     [urlState, screenDefault, usual],
   )
   const lengthMs = state.range.kind === 'relative' ? (durationMs(state.range.duration) ?? 0) : 0
-  // The clock stops while the server is unreachable, so that the charts stay with the last known data.
+  // Stop the clock while the server is unreachable, so that the last known data does not scroll out of the charts.
   const isCurrent = useConnectivity().asOfMs === null && state.pausedAtMs === null
   // Tick often enough that a live chart moves by only one or two pixels.
   const nowMs = useClock(Math.min(60_000, Math.max(minTickMs, lengthMs / 450)), isCurrent)

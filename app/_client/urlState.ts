@@ -147,7 +147,7 @@ export function durationLabel(duration: string): string {
 
 export const offeredDurations = ['5m', '15m', '1h', '6h', '24h', '7d', '30d'] as const
 
-/** Returns the shortest offered duration that covers `ms`, or else a number of days. */
+/** Returns the shortest of `offeredDurations` that covers `ms`. If none does, returns a number of days, like `45d`. */
 export function durationCovering(ms: number): string {
   return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / 86_400_000)}d`
 }
@@ -183,7 +183,7 @@ export function defaultRange(
     return { kind: 'absolute', fromMs: firstMs - marginMs, toMs: toMs + marginMs }
   }
   const connected = cluster?.epochs?.[0]?.startedAt
-  // An API server has no earlier history to backfill. Its first time is only the age of the oldest listed object.
+  // With an API server as the source, `firstTime` is only the date of the oldest listed object, not recorded history.
   const startsAtConnection = fits === 'members' || firstMs === null || cluster?.source === 'apiserver'
   const startMs = connected !== undefined && startsAtConnection ? Date.parse(connected) : firstMs
   const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs

@@ -5,7 +5,7 @@ import { useRange } from '@/app/_client/range'
 import { Status } from '@/app/_ui/StatusMark'
 import { prometheusNote } from '@/lib/format/prometheusStatus'
 
-/** Shows the progress or the error of a cluster's Prometheus source. With `always`, it also says what came from it. */
+/** Shows the progress or error of a cluster's Prometheus source. With `always`, it also shows the normal status. */
 export function PrometheusNote({ cluster, always = false }: { cluster: string; always?: boolean }) {
   const status = useCluster(cluster).data?.prometheus
   const { nowMs } = useRange()

@@ -80,7 +80,7 @@ function createRefetchScheduler(client: QueryClient) {
       void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false })
     if (plan.laterMs !== null) runBy(lastRefetchMs + plan.laterMs)
   }
-  /** Keeps the earliest due time, so that a throttled query never delays an urgent one. */
+  /** Schedules a refetch for `atMs` unless an earlier one is scheduled, so a throttled query never delays another. */
   const runBy = (atMs: number) => {
     if (atMs >= dueMs) return
     dueMs = atMs

@@ -37,7 +37,7 @@ export interface RefreshPlan<Q> {
   readonly now: readonly Q[]
   /** The milliseconds until the first postponed query is due, or null if there is none. */
   readonly laterMs: number | null
-  /** Frames that postponed queries still wait for. */
+  /** The frames to keep for the next plan, because a postponed query has not been refetched for them yet. */
   readonly waiting: readonly ReceivedFrame[]
 }
 

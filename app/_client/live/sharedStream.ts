@@ -8,7 +8,7 @@ import { type OpenStream, openStream, type StreamEvents } from './eventStream'
  */
 type Message =
   | { readonly kind: 'who' }
-  /** The owner's reply to `who`. It is also repeated as a heartbeat. */
+  /** The reply to `who` from the tab that owns the stream. That tab also repeats it as a heartbeat. */
   | { readonly kind: 'here'; readonly id: number; readonly position: string; readonly nextTryAtMs: number | null }
   | { readonly kind: 'gone' }
   | { readonly kind: 'frame'; readonly frame: ChangedFrame }

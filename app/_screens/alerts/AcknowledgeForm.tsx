@@ -20,7 +20,7 @@ export function AcknowledgeForm({ alerts, onDone }: { alerts: readonly Alert[]; 
       try {
         for (const { id } of alerts) await request('acknowledgeAlert', { id, body })
       } finally {
-        // After a failure, the list shows which alerts of a group remain.
+        // Refetch even after a failure, so that the list shows which alerts are still unacknowledged.
         await client.invalidateQueries({ queryKey: ['alerts'] })
       }
     },

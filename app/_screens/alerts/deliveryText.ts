@@ -37,11 +37,11 @@ export function deliveryText(alert: Alert, nowMs: number): string {
   ]
   if (parts.length > 0) return parts.join('. ')
   if (alert.state === 'pending') return 'Not sent while pending'
-  // Sent notifications are deleted after a week, so an old alert without one may have been sent.
+  // Notification records are deleted after a week. For an older alert, it is unknown whether one was ever sent.
   return nowMs - Date.parse(alert.startsAt) > 7 * 86_400_000 ? 'Not sent in the last 7 days' : 'Not sent'
 }
 
-/** Gives the status that the alerts share, or else counts them: "1 of 3 sent, next notification at 07:00:00". */
+/** Returns the delivery status if all alerts have the same, or else "1 of 3 sent, next notification at 07:00:00". */
 export function groupDeliveryText(alerts: readonly Alert[], nowMs: number): string {
   const [first = '', ...others] = new Set(alerts.map((alert) => deliveryText(alert, nowMs)))
   if (others.length === 0) return first
@@ -53,7 +53,7 @@ export function groupDeliveryText(alerts: readonly Alert[], nowMs: number): stri
   return `${formatCount(sent.length)} of ${formatCount(alerts.length)} sent${when}`
 }
 
-/** Names who acknowledged the alerts last, and counts them if some are not acknowledged. Null if none is. */
+/** Describes the latest acknowledgement: "2 of 3 acknowledged by alice at 13:21:19". Null if there is none. */
 export function acknowledgementText(alerts: readonly Alert[], nowMs: number): string | null {
   const all = alerts.flatMap(({ acknowledged }) => acknowledged ?? []).sort((a, b) => b.at.localeCompare(a.at))
   const [last] = all

@@ -4,7 +4,7 @@ import type { StatusTone } from '@/lib/format/statusTone'
 
 /** How far back to look for the cause of a leader change. A lease can expire up to a minute after a failed renewal. */
 const lookBackMs = 90_000
-/** Disk latency counts as slow from this value. Less does not affect clients, whose timeouts are several seconds. */
+/** Disk latency is reported as slow from this value. Lower latency is harmless, as client timeouts last seconds. */
 const slowSeconds = 0.1
 
 export function windowBefore({ at, leaderlessMs, unavailableAtMostMs }: HolderChange) {
@@ -21,8 +21,8 @@ export interface Finding {
 }
 
 /**
- * Reports etcd's elections and disk latency before an application changed its leader. If there are no disk samples, the
- * members were not observed, so an election may have been missed.
+ * Reports etcd's elections and disk latency before an application changed its leader. Without disk samples, etcd's
+ * members were not being observed. In that case, the result is "unknown" instead of "no election".
  */
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],

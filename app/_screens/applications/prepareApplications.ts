@@ -51,7 +51,7 @@ export function takeoversOf(items: readonly Application[]): Takeover[] {
     )
 }
 
-/** Formats the time without a leader. A failed leader's key remains for a while, so `leaderlessMs` is a lower bound. */
+/** Formats the time without a leader. `leaderlessMs` is a lower bound, because a leader's key outlives its failure. */
 export function formatLeaderlessTime({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
   if (unavailableAtMostMs !== null)
     return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`

@@ -27,7 +27,7 @@ interface CompareControlsProps {
   readonly onNoise: (on: boolean) => void
   /** The number of differences that are hidden as noise. */
   readonly hidden: number
-  /** When true, the prefix field is hidden while it is empty, because the namespace already narrows the keys. */
+  /** True if a namespace filter is set. The prefix field is then hidden while it is empty. */
   readonly hasNamespace: boolean
   readonly children: ReactNode
 }

@@ -15,7 +15,7 @@ interface CompareScopeProps {
   readonly onApp: (app: string | null, entry?: 'push' | 'replace') => void
 }
 
-/** Filters by namespace and then by app, which are the units that users usually roll back. */
+/** Filters the comparison by namespace and then by app, because users usually roll back one namespace or app. */
 export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: CompareScopeProps) {
   if (namespace === null) {
     const body = (done: () => void) => (

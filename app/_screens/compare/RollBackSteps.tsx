@@ -44,7 +44,7 @@ export function RollBackSteps(target: RollBackTarget) {
 function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBackTarget, { named: KeyName }>) {
   const key = keyParams(named)
   const isCurrentEpoch = useCluster(cluster).data?.epoch === epoch
-  // A version from an earlier epoch is identified by its time, because its revision means nothing in the current one.
+  // Revisions are not comparable across epochs (such as after a restore), so use the time for an earlier epoch.
   const query = useDiff(cluster, { ...key, from: 'now', to: isCurrentEpoch ? at : time })
   const { data } = query
   const rows = useMemo(() => (data === undefined ? [] : parseUnified(data)), [data])

@@ -36,8 +36,8 @@ export function isNoise(item: CompareItem): boolean {
 export const itemId = (item: CompareItem): string => item.key ?? `base64 ${item.keyBase64}`
 
 /**
- * Links to the key's page with the older version as From. If the key exists on only one side, only that version is
- * selected.
+ * Links to the key's history page, with its two versions selected and the older version as "From". If the key exists on
+ * only one side of the comparison, only that version is selected.
  */
 export function itemHref(
   cluster: string,

@@ -87,9 +87,9 @@ interface DefaultCompareTimes {
 }
 
 /**
- * If the URL has no `from`, sets it to the earliest recorded time in the range, and `to` to the end of the range.
- * Returns both times while the asynchronous URL update is pending. Returns null before they are known and after the
- * update.
+ * Fills in the URL's comparison times if `from` is missing. `from` becomes the earliest recorded time in the page's
+ * range, and `to` defaults to the end of the range. The URL updates asynchronously, so the hook returns the two times
+ * until the URL has them. At any other time, it returns null.
  */
 export function useDefaultCompareTimes(cluster: string): DefaultCompareTimes | null {
   const [from] = useUrlParam('from')

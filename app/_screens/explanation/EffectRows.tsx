@@ -10,11 +10,11 @@ interface EffectRowsProps {
   readonly cluster: string
   readonly change: { readonly revision: string; readonly epoch: number }
   readonly label: string
-  /** The key of the object whose page this is. */
+  /** An object key to leave out of the list. An object's own page passes its key. */
   readonly except?: string
 }
 
-/** Rows for a description list with the objects that a change broke. Renders nothing if there are none. */
+/** Lists the objects that a change broke, as `<dt>` and `<dd>` elements. Renders nothing if there are none. */
 export function EffectRows({ cluster, change, label, except }: EffectRowsProps) {
   const shared = useSharedSearch()
   const { data } = useEffects(cluster, change)

@@ -1,7 +1,7 @@
 import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
 
-/** A point in the history. Without one, the present is explained. */
+/** The point in history at which to explain an object. The default is the present. */
 export interface ExplainedPoint {
   readonly at: string
   readonly epoch: number

@@ -74,10 +74,10 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/** The default range grows this early, so that the oldest changes do not drop out of it between two clock ticks. */
+/** The default range is computed this far ahead, so that the oldest changes stay inside it until the next tick. */
 const AGE_MARGIN_MS = 10_000
 
-/** Widens the default time range: to all history for a search, and otherwise back to the latest matching change. */
+/** Widens the default time range. A search covers all history. Otherwise, the range includes the latest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data

@@ -3,7 +3,7 @@ import { Panel } from '@/app/_ui/Panel'
 import type { FieldProps } from './fields'
 import { needsKubernetes, templateOf, templates } from './templates'
 
-/** Choosing a template replaces the condition. A name and texts that were already typed stay. */
+/** Choosing a template replaces the rule's condition. It keeps the name and the notification texts. */
 export function TemplatePicker({ cluster, draft, change }: FieldProps & { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const current = templateOf(draft.measure)

@@ -9,9 +9,7 @@ import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } fr
 
 const MAX_LINES = 8
 const DEFAULT_INTERVAL_MS = 60_000
-/**
- * Short ranges use these evaluation intervals, which are closer to the alert engine's. Longer ranges use one minute.
- */
+/** Backtest intervals for ranges up to `spanMs`. They are closer to live evaluation than the default of 1 minute. */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
   [12 * 3_600_000, 30_000],
@@ -53,7 +51,7 @@ export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): numbe
   const value = rule.thresholds[0]?.value ?? 0
   if (value === 0) return []
   const values = [0.2, 0.5, 1, 2, 4].map((factor) => (factor === 1 ? value : roundFigure(value * factor)))
-  // An integer threshold is usually a count, and 0.6 leader changes is not a useful suggestion.
+  // An integer threshold is usually a count, so round up. "0.6 leader changes" is not a useful suggestion.
   return Number.isInteger(value) && value > 1 ? [...new Set(values.map(Math.ceil))] : values
 }
 
@@ -136,7 +134,7 @@ export interface FiringRow {
   readonly leaderChange: LeaderChange | null
 }
 
-/** A firing is shown with a leader change that happened up to this long before the alert became active. */
+/** A firing's row also lists the leader changes from up to this long before the alert became active. */
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */

@@ -1,6 +1,6 @@
 import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
 
-/** When a rule fires. A threshold only makes sense for its own measure, so a template replaces both together. */
+/** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
 export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
 
 const MINUTE_MS = 60_000
@@ -18,7 +18,7 @@ interface StateDefaults {
   readonly windowMs?: number
 }
 
-/** The default condition for each "state", a value that etcdscope computes. An unlisted state fires above 0. */
+/** The default condition for each state. A state is a value that etcdscope computes. The fallback is "above 0". */
 const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
   'leader-changes': { value: 3, windowMs: HOUR_MS },
   'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },

@@ -3,7 +3,7 @@ import { useAlertRules, useSteadyCluster } from '@/app/_client/queries'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { needsKubernetes } from './templates'
 
-/** The groups of built-in rules that never have data with each source. */
+/** For each data source, the groups of built-in rules that are hidden because the source has no data for them. */
 const unusedGroups = {
   etcd: ['API server storage'],
   apiserver: ['Members and quorum', 'Leadership', 'Certificates'],
