@@ -13,13 +13,13 @@ export function replacementOf(
   const shown = clusters.filter((one) => name === null || one.name === name)
   const [first] = shown
   if (first === undefined || /^(alerts|settings|$)/.test(path)) return null
-  // Members can respond although history cannot be read, for example if the user may not read any keys.
+  // Keep the member screens if there is member data. That needs no history, such as when etcd denies reading keys.
   const hasPrometheus = first.prometheus !== undefined
   const showsMembers =
     (first.quorum.voters > 0 || hasPrometheus) && /^(members(?!\/leases)|metrics|incidents)/.test(path)
   if (shown.every(hasNeverConnected) && !showsMembers) return { path: 'not-connected', cluster: first.name }
   if (first.source !== 'apiserver') return null
   if (path === 'members') return { path: 'nodes', cluster: first.name }
-  // With Prometheus, the cluster has etcd's own metrics.
+  // Keep the Metrics screen if Prometheus supplies etcd's own metrics.
   return path === 'metrics' && !hasPrometheus ? { path: 'storage', cluster: first.name } : null
 }

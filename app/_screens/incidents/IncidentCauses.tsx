@@ -2,7 +2,7 @@ import { plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import type { Incident, IncidentCause } from '@/lib/contract'
 
-/** Shows the first cause with its evidence and next step. Observations are folded unless the cause is unknown. */
+/** Shows the most likely cause, its evidence and the next step. Observations start expanded if the cause is unknown. */
 export function IncidentCauses({ incident: { causes, observations } }: { incident: Incident }) {
   const [first, ...others] = causes
   const isUnknown = first?.kind === 'unknown'

@@ -16,7 +16,7 @@ interface BranchActionsProps {
   readonly onPrefix: (prefix: string) => void
 }
 
-/** Shows the full path and the actions of the focused row, so that the tree needs no tab stops of its own. */
+/** Shows the full path and the actions of the focused row. They are outside the tree to keep it a single tab stop. */
 export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActionsProps) {
   if (row === null || !('node' in row)) {
     return (

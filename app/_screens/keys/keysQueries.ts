@@ -19,7 +19,7 @@ export interface BranchName {
   readonly prefixBase64?: string | undefined
 }
 
-/** A branch's ID in maps and URLs. Text and base64url IDs cannot collide, because only text IDs end in "/". */
+/** A branch's ID in maps and URLs. A text prefix ends in "/", so it cannot collide with a `base64:` ID. */
 export const branchId = ({ prefix, prefixBase64 }: BranchName): string =>
   prefixBase64 === undefined ? prefix : `base64:${prefixBase64}`
 
@@ -62,7 +62,7 @@ export function levelQuery(client: QueryClient, levelRequest: LevelRequest) {
     queryFn: async ({ signal }: { signal: AbortSignal }): Promise<Level> => {
       const cached = client.getQueryData<Level>(keyOf(levelRequest.pages))
       const shorter = client.getQueryData<Level>(keyOf(levelRequest.pages - 1))
-      // To load one more page, extend the cached pages. Their cursor keeps the new page at the same revision.
+      // To load one more page, append it to the cached pages. Continuing from their cursor reads the same revision.
       const canExtend = cached === undefined && shorter !== undefined && shorter.nextCursor !== null
       return canExtend ? await nextPage(levelRequest, shorter, signal) : await readLevel(levelRequest, signal)
     },

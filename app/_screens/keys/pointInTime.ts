@@ -44,7 +44,7 @@ export function parseTypedPointInTime(typed: string, nowMs: number): PointInTime
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 
-/** `nearest` is a recorded range that the server suggests. Returns its boundary that is closest to `point`, or null. */
+/** Returns the boundary of `nearest`, a recorded range suggested by the server, that is closest to `point`, or null. */
 export function nearestRecordedPoint(
   point: PointInTime,
   nearest: Problem['nearest'],

@@ -104,7 +104,7 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
   }
 }
 
-/** Labels start after the last slash, so that a prefix that ends in the middle of a name does not truncate it. */
+/** Labels start after the prefix's last slash, so the prefix `/a/we` shows the key `/a/web` as "web", not "b". */
 const labelStart = (prefix: string): number => prefix.lastIndexOf('/') + 1
 
 export const keyNodeId = (name: KeyName): string =>

@@ -6,7 +6,7 @@ import { useUrlList } from '@/app/_client/useUrlState'
 /** A longer list of open branches is kept in component state instead of the URL. */
 const MAX_BRANCHES_IN_URL = 12
 const MAX_URL_PARAM_LENGTH = 1500
-/** Means "all closed" in the URL, because an absent list selects the default branches. */
+/** The URL value for "all branches closed". An empty list cannot be used, because it opens the default branches. */
 const NONE = '-'
 
 /** Tracks the open branches. `initiallyOpen` applies until the user opens or closes one. */

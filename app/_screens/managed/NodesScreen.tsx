@@ -15,7 +15,7 @@ const MAX_ROWS = 200
 
 const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders')).PrometheusLeaders, { ssr: false })
 
-/** Takes the place of Members if the source is the API server, which does not expose etcd's members. */
+/** Replaces the Members screen if the source is the API server, which does not expose etcd's members. */
 export function NodesScreen({ cluster }: { cluster: string }) {
   const prometheus = useSteadyCluster(cluster)?.prometheus
   return (

@@ -34,10 +34,10 @@ const panels: readonly (readonly [title: string, query: MetricQuery, note: strin
   ['Failed etcd requests', { metric: storageErrorsMetric, agg: 'rate' }, 'Expected: 0.'],
 ]
 
-/** Takes the place of Metrics if the source is the API server. A metric that it never reported gets no panel. */
+/** Replaces the Metrics screen if the source is the API server. Metrics that were never reported get no panel. */
 export function StorageScreen({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
-  // Unlike `useMetrics`, this follows new samples, so that panels appear once the permission is granted.
+  // Unlike `useMetrics`, this query refetches as samples arrive, so panels appear once access to metrics is granted.
   const metrics = useQuery({
     queryKey: ['metrics', name, 'names'],
     queryFn: async ({ signal }) => (await request('metrics', { cluster: name }, signal)).items,
@@ -47,7 +47,7 @@ export function StorageScreen({ cluster: name }: { cluster: string }) {
   const fallback = queryState(metrics, { failed: 'The metrics could not be loaded' })
   if (fallback !== null || cluster === undefined) return fallback
   const usage = formatQuotaUsage(cluster)
-  // The headline already says that the quota is assumed.
+  // Pass `quotaAssumed: false` to omit the note that the quota is assumed, because the headline already has it.
   const { tone, label } = quotaStatus({ ...cluster, quotaAssumed: false }, nowMs)
   const reasons = [
     label && `${label.charAt(0).toUpperCase()}${label.slice(1)}.`,

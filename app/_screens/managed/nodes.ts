@@ -7,7 +7,7 @@ import type { WorkloadsResponse } from '@/lib/contract'
 export const useNodes = (cluster: string, limit: number, enabled = true) =>
   useQuery({ ...searchWorkloadsQuery(cluster, { kind: ['Node'], limit }), enabled })
 
-/** Without a live connection, the counts are only the last recorded state. */
+/** Summarizes how many Nodes are ready. If `isLive` is false, the counts are labelled as the last recorded state. */
 export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {
   const notReady = counts.total - counts.Current
   const value = `${formatCount(counts.Current)} of ${formatCount(counts.total)} ready`

@@ -31,12 +31,12 @@ export interface LeaderPanelProps {
   readonly onSelect: (term: string) => void
 }
 
-/** A leader change's chart mark has this prefix and its `leaderChangeId` as its ID. Clicking any other mark does nothing. */
+/** The ID of a leader change's chart mark is this prefix followed by its `leaderChangeId`. */
 const LEADER_MARK_PREFIX = 'leader-'
 
 /**
- * Shows member roles over time. A selected leader change adds the metrics that can explain it. Memoized so that member
- * polls do not redraw it.
+ * Shows member roles over time. If a leader change is selected, it also charts the metrics that can explain the change.
+ * The component is memoized, so that polling the members does not redraw it.
  */
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   const { cluster, members, changes, selected, onSelect } = props

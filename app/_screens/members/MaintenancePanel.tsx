@@ -15,7 +15,7 @@ import './maintenance.css'
 export function MaintenancePanel({ name, members }: { name: string; members: readonly Member[] }) {
   const { nowMs } = useRange()
   const cluster = useCluster(name).data
-  // Store the open procedure itself. Following its steps changes the cluster, which can remove it from the list.
+  // Store the procedure, not its ID. It must stay open even if running its steps removes it from the list.
   const [open, setOpen] = useState<Procedure | null>(null)
   if (cluster === undefined || cluster.state === 'archived') return null
   const current = maintenanceProcedures(cluster, members)

@@ -65,7 +65,7 @@ export function MetricTracks({
 /** Queries a metric for the page's time range, at a step that fits the chart width. */
 function usePageSeries(cluster: string, metric: string, agg: 'p99' | 'max', everyMs = 0) {
   const { params, span } = useRange()
-  // Group round trips by destination. A stalled member raises the values that its peers report for it.
+  // Group round trips by destination, because a stalled member shows up in the times that its peers measure to it.
   const by = metric === memberMetrics.roundTrip ? 'destination' : undefined
   const stepMs = Math.max(everyMs, stepForSpan(span.toMs - span.fromMs))
   return useSeries(cluster, { metric, ...params, stepMs, agg, by })
@@ -142,7 +142,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   )
 }
 
-/** Charts changes per second. They come from the history, so the chart shows gaps in recording, not in polling. */
+/** Charts changes per second from the recorded history. Its gaps are gaps in the history, not in member polling. */
 export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
   const { params, span } = useRange()
   const query = useActivity(cluster, {
@@ -151,7 +151,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     ...params,
     stepMs: stepForSpan(span.toMs - span.fromMs),
   })
-  // The last bucket is partial. Its rate must use the time elapsed when it was fetched, not the current time.
+  // The last bucket is partial. Compute its rate up to the time of the fetch, not up to the current time.
   const fetchedAtMs = query.dataUpdatedAt
   const series = useMemo(
     () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, fetchedAtMs) }],

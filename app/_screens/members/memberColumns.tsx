@@ -40,7 +40,7 @@ function latencyColumn(
   }
 }
 
-/** `nowMs` is used to show how long the leader has been in office. */
+/** `nowMs` is used to show how long the current leader has been the leader. */
 export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
   return [
     {

@@ -21,7 +21,7 @@ export interface MatrixRow {
 }
 
 const shadeThresholdSeconds = [0.001, 0.005, 0.02, 0.05]
-/** The default election timeout. A heartbeat that takes this long triggers an election. */
+/** etcd's default election timeout. A heartbeat that takes this long triggers an election. */
 const ROUND_TRIP_CRITICAL_SECONDS = 1
 
 export function prepareMatrix(

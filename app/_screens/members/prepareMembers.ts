@@ -85,8 +85,8 @@ function lagBehind(newest: bigint | null, index: string | null): bigint | null {
 }
 
 /**
- * Whether a bug makes this etcd version critical. The bug must lose data. In addition, a patch release of the same
- * minor version must fix it, or the running version must be older than 3.4. Other bugs are only listed.
+ * Whether a known bug makes this etcd version critical. That requires a bug that loses data, and one of two conditions:
+ * a patch release of the same minor version fixes the bug, or the running version is older than 3.4.
  */
 export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
   return losesData && (minorVersion(fixedIn) === minorVersion(version) || compareVersions(version, '3.4') < 0)

@@ -8,7 +8,7 @@ import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 /** A shorter interval without states is the normal time between polls, not a gap. */
 const MIN_GAP_MS = 15_000
 
-/** Replaces `MIN_GAP_MS` if the collector stalled. The collector does not extend a state across a longer pause. */
+/** The minimum gap length if the collector stalled. The collector starts a new state after a longer pause. */
 const MIN_STALL_GAP_MS = 5_000
 /**
  * A stall explains a gap if it lasted at least this fraction of the gap. The fraction is small, because a process that
@@ -37,7 +37,7 @@ export function unobservedGaps(
     .sort((a, b) => a.fromMs - b.fromMs)
   const gaps: ChartGap[] = []
   const add = (fromMs: number, toMs: number) => {
-    // A stall is reported right after it ends, when polling resumes. A short stall does not explain a long gap.
+    // Look slightly past the gap, because a stall is reported only after it ends. It must also be long enough.
     const within = stalls.filter((one) => one.fromMs <= toMs + MIN_STALL_GAP_MS && one.toMs > fromMs)
     const isStall = within.some((one) => one.forMs >= (toMs - fromMs) * MIN_STALL_SHARE)
     if (toMs - fromMs <= (isStall ? MIN_STALL_GAP_MS : MIN_GAP_MS)) return
@@ -63,7 +63,7 @@ export function markRecordingStart(gaps: readonly ChartGap[], connected: string 
 export function stallsOf(response: SeriesResponse | undefined): readonly Stall[] {
   const points = response?.series[0]?.points ?? []
   return points.flatMap(([fromMs, value], at) => {
-    // A sample is repeated over several buckets. The first of them is when the stall was reported.
+    // One sample fills several consecutive buckets. Only the first bucket marks when the stall was reported.
     const isNewReport = value !== null && points[at - 1]?.[1] !== value
     return isNewReport ? [{ fromMs, toMs: fromMs + (response?.stepMs ?? 0), forMs: value * 1000 }] : []
   })

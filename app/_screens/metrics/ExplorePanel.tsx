@@ -26,7 +26,7 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
   const metric = metrics.find((one) => one.name === name) ?? (similar.length === 1 ? similar[0] : undefined)
   const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
   const query = metric && { metric: metric.name, agg: offered.find((one) => one === aggParam) ?? offered[0] ?? 'max' }
-  // A word is a search for a metric. Anything else is PromQL.
+  // Input that could be a metric name is treated as a metric search. Anything else is treated as PromQL.
   const expr = name !== null && /[^\w:]/.test(name) ? name : null
   const charted = expr === null ? query : { expr }
   return (

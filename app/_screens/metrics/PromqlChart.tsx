@@ -20,7 +20,7 @@ interface PromqlChartProps {
   readonly expr: string
 }
 
-/** Charts a PromQL expression, as the backtest of a rule that never fires. */
+/** Charts a PromQL expression. It gets the values by backtesting an alert rule that never fires. */
 export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
   const { span } = useRange()
   const intervalMs = Math.min(86_400_000, Math.max(MIN_STEP_MS, stepForSpan(span.toMs - span.fromMs)))
@@ -36,7 +36,7 @@ export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
   })
   const { data } = query
   const series = useMemo(() => {
-    // The page already names the cluster, and the member's name replaces its address.
+    // Drop `job`, because the page already names the cluster. Drop `instance` if a `member` label names the member.
     const named = (data?.series ?? []).map(({ labels: { job: _job, instance, ...labels }, points }) => ({
       labels: instance === undefined || 'member' in labels ? labels : { ...labels, instance },
       points,

@@ -80,7 +80,7 @@ function useOpen(cluster: string) {
   }
 }
 
-/** Charts revisions per second. Without member metrics it charts changes, of which a revision can have several. */
+/** Charts revisions per second. Without member metrics, it charts recorded key changes per second instead. */
 function Revisions({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { open, around } = useOpen(cluster)
@@ -159,7 +159,7 @@ function Leaders({ cluster }: ClusterProps) {
   )
 }
 
-/** Draws the leaders of applications. Kubernetes Leases are drawn only in place of etcd's members. */
+/** Draws the leaders of applications. Kubernetes Leases are included only if the source is the API server. */
 function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: boolean }) {
   const all = useApplications(cluster).data?.items
   const items = useMemo(

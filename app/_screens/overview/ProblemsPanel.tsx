@@ -21,7 +21,7 @@ import { groupAlerts } from '../alerts/groupAlerts'
 
 const MAX_PROBLEMS = 5
 const MAX_LINKS = 4
-/** Every open incident is shown, and ended ones up to this total. */
+/** Ended incidents are added until the list has this many incidents. Open incidents are always shown. */
 const MAX_INCIDENTS = 2
 const REFETCH_MS = 15_000
 
@@ -85,7 +85,7 @@ interface RowProps {
   readonly title: string
   readonly detail?: ReactNode
   readonly since: string
-  /** The cause. */
+  /** The cause of the problem. */
   readonly children: ReactNode
 }
 
@@ -178,7 +178,7 @@ function ProblemRow({ cluster, problem }: { cluster: string; problem: Kubernetes
   )
 }
 
-/** All alerts share one row, because most of them repeat an incident or a problem. */
+/** Shows all firing alerts in one row, because most of them duplicate an incident or problem that is listed. */
 function AlertsRow({ cluster, alerts }: { cluster: string; alerts: readonly Alert[] }) {
   const shared = useSharedSearch()
   const groups = groupAlerts(alerts)

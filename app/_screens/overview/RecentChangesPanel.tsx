@@ -53,7 +53,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
     enabled: clusters.length > 0,
     meta: { everyMs: REFRESH_MS },
   })
-  // Updates have their own query, so that a program that keeps creating keys cannot crowd them out of the limit.
+  // Fetch updates separately. Otherwise, a program that keeps creating keys could fill the whole result limit.
   const updates = useQuery(queryOf(['update']))
   const others = useQuery(queryOf(['create', 'delete']))
   const items = [...(updates.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>

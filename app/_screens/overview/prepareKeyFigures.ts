@@ -30,7 +30,7 @@ export function prepareKeyFigures(
   const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
   if (cluster.source === 'apiserver') {
     const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')
-    // A figure that cannot be read is left out. If a permission is missing, a note above the figures names it.
+    // Omit values that cannot be read. If a missing permission is the reason, a separate note on the screen says so.
     return [
       { title: 'Control plane', screen: 'metrics', tone, value: words, detail },
       ...(nodes?.counts.total === 0 ? [] : [{ title: 'Nodes', screen: 'members', ...nodesFigure }]),

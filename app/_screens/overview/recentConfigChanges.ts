@@ -28,7 +28,7 @@ const derived = new Set(derivedResources)
 export const withoutDerived = derivedResources.map((resource) => `-${resource}`)
 
 function isDerived({ resource, significance }: Change): boolean {
-  // Leaders and members of applications have their own panels.
+  // Exclude leader and membership changes of applications, because other panels show them.
   if (isApplicationResource(resource)) return significance !== 'spec'
   return derived.has(resource?.split('.')[0] ?? '')
 }
@@ -98,7 +98,7 @@ function oncePerRelease(changes: readonly Change[]): readonly Change[] {
     if (release === null) return true
     const id = `${change.namespace}/${release.name}`
     const known = latest.get(id)
-    // A revision that was deleted earlier belongs to a previous installation, even if its number is higher.
+    // A release revision that was deleted earlier is from a previous installation. Skip it even if it is higher.
     if (known !== undefined && change.op === 'delete') deleted.add(keyOf(change))
     if (known === undefined || (release.version > known.version && !deleted.has(keyOf(change))))
       latest.set(id, { change, version: release.version })

@@ -21,7 +21,7 @@ export function coverageHeadline(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'e
     : { tone: 'warn', sentence: `${plural(gaps, 'gap')}, each declared with its reason` }
 }
 
-/** Summarizes a verification. Set `hasExpectedHead` if the user gave an earlier head hash that the chain must hold. */
+/** Summarizes a verification. Set `hasExpectedHead` if the user entered a saved hash that the chain must contain. */
 export function verifyOutcome(result: VerifyResponse, hasExpectedHead: boolean): StatusMessage {
   const { firstBad, chain, audit } = result
   if (firstBad !== null) {

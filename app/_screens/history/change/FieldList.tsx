@@ -62,7 +62,7 @@ const Added = ({ parts }: { parts: readonly WordPart[] }) => (
   </ins>
 )
 
-/** Shows the changed lines of plain text, or of JSON that has no fields. */
+/** Shows the changed lines when the diff has no changed fields, as with plain text. */
 function Lines({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
   const pairs = useMemo(() => changedPairs(diff), [diff])
   if (pairs.length === 0) return <h3>The value is the same as before</h3>

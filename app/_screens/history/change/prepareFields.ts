@@ -30,7 +30,7 @@ const serverManagedPath = /^metadata\.(resourceVersion|managedFields|generation)
 
 export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   const important = changes.filter(({ path }) => !serverManagedPath.test(path))
-  // If only server-managed fields changed, list those.
+  // If only server-managed fields changed, list them anyway, except for `managedFields`.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
   return {
     fields: listed.slice(0, MAX_FIELDS).flatMap(({ path, op, before, after }) => {
@@ -47,7 +47,7 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   }
 }
 
-/** Diffs two texts by line. Returns null unless one has several lines, or if too many lines differ. */
+/** Diffs two strings by line. Returns null if both are single lines, or if too many lines differ. */
 function changedLines(path: string, before: unknown, after: unknown): FieldChange[] | null {
   if (typeof before !== 'string' || typeof after !== 'string' || !`${before}${after}`.includes('\n')) return null
   const steps = diffArrays(before.split('\n'), after.split('\n'), { maxEditLength: MAX_LINE_EDITS })
@@ -78,7 +78,7 @@ function valueText(value: unknown): string {
 
 /** Formats both values of a field so that their first difference is visible. */
 function replacedTexts(before: unknown, after: unknown): [string, string] {
-  // Only the quotes tell 80 from "80".
+  // If both values print the same, as 80 and "80" do, use JSON so that the quotes show the difference.
   const format = valueText(before) === valueText(after) ? (value: unknown) => stringifyExactJson(value, 2) : valueText
   const [old, now] = [format(before), format(after)]
   const equal = commonPrefixLength(old, now)
@@ -100,7 +100,7 @@ export interface RedactedSizes {
   readonly changed: boolean
 }
 
-/** Extracts the size of each redacted side, such as "14.2 KiB". The values are equal if their fingerprints are. */
+/** Reads the sizes, such as "14.2 KiB", from two redacted values. `changed` is true if their fingerprints differ. */
 export function redactedSizes(diff: Pick<DiffResponse, 'before' | 'after'>): RedactedSizes {
   const size = (text: string) => /redacted, ([\d.]+ [KMGi]*B)/.exec(text)?.[1] ?? null
   return { before: size(diff.before), after: size(diff.after), changed: diff.before !== diff.after }

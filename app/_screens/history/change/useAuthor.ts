@@ -10,7 +10,7 @@ export function useAuthor(cluster: string, change: Pick<Change, 'revision' | 'ep
       change === null
         ? skipToken
         : ({ signal }) => request('author', { cluster, revision: change.revision, epoch: change.epoch }, signal),
-    // Live updates refetch the author, because an audit event can arrive 30 seconds after its change.
+    // Keep refetching, because the audit event that names the author can arrive 30 seconds after the change.
     meta: { everyMs: 10_000 },
   })
 }

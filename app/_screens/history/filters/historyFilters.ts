@@ -81,7 +81,7 @@ export function hidesNoise(filters: HistoryFilters): boolean {
   return filters.lists.significance.length === 0 && shownSignificances(filters) !== null
 }
 
-/** Whether significance is the only filter. The server's totals for the whole cluster then match the log. */
+/** True if no filter other than significance is set. The server's cluster-wide totals then apply to the log. */
 export function isClusterWide(filters: HistoryFilters): boolean {
   const { resource, namespace, manager, op } = filters.lists
   const lists = [resource, namespace, manager, op]

@@ -15,7 +15,7 @@ interface WriteSharesProps {
   readonly actions: FilterActions
 }
 
-/** Shows what a spike consists of. It has shares instead of counts, because the totals are stored per ten seconds. */
+/** Shows the top sources of writes in percent. Counts would be inexact, as totals are stored per 10 seconds. */
 export function WriteShares({ cluster, by, actions }: WriteSharesProps) {
   const rows = useTopWriters(cluster, { by, limit: 1000, ...useRange().params }).data ?? []
   const total = rows.reduce((sum, { changes }) => sum + changes, 0)

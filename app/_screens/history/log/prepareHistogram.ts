@@ -136,6 +136,6 @@ export function formatCategoryCount(category: ChangeCategory, count: number): st
   return `${formatCount(count)} ${category === 'delete' && count === 1 ? 'delete' : categoryLabels[category]}`
 }
 
-/** Renames "spec" to "config" and "metadata" to "event", the labels for keys that are not Kubernetes objects. */
+/** Relabels the series for keys that are not Kubernetes objects: "spec" as "config" and "metadata" as "event". */
 export const withPlainKeyLabels = (series: readonly ChartSeries[]): ChartSeries[] =>
   series.map((one) => ({ ...one, name: one.name.replace('spec', 'config').replace('metadata', 'event') }))

@@ -17,7 +17,7 @@ const BARS = 90
 
 export interface HistogramResult {
   readonly histogram: ChangeHistogram | null
-  /** The number of heartbeat and status writes in the time range. Null while it is unknown, and with a filter. */
+  /** The number of heartbeat and status writes in the range. Null if unknown, or if `isClusterWide` is false. */
   readonly hiddenNoise: number | null
   readonly stepMs: number
 }
@@ -34,7 +34,6 @@ export function useHistogram(
 ): HistogramResult {
   const { span, params: range } = useRange()
   const stepMs = stepForSpan(span.toMs - span.fromMs, BARS)
-  // Unless the page is zoomed, this shares its request with the time ruler.
   const activity = useActivity(cluster, { metric: 'changes', by: 'significance', ...range, stepMs, top: 8 })
   const partial = log !== undefined && log.nextCursor !== null
   const counted = useQuery({

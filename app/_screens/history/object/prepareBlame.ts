@@ -16,7 +16,7 @@ export type BlameItem =
   | { readonly kind: 'fold'; readonly id: string; readonly name: string; readonly lines: number }
 
 export type BlameLine = BlameResponse['lines'][number]
-/** The shade of a line, from 3 for the newest version to 0 for the oldest or for one that was not examined. */
+/** How recently a line changed, from 0 (oldest version, or unknown) to 3 (newest version). It sets the shade. */
 export type Age = 0 | 1 | 2 | 3
 
 export interface BlameOptions {
@@ -59,7 +59,7 @@ function sectionsOf(lines: readonly BlameLine[]): readonly (string | null)[] {
   )
 }
 
-/** Assigns ages by rank among this value's versions, so that the scale works whether they span hours or years. */
+/** Assigns each line an `Age` by version order instead of time, so the scale works for both hours and years. */
 function agesOf(lines: readonly BlameLine[]): (line: BlameLine) => Age {
   const times = [...new Set(lines.flatMap(({ at }) => (at === null ? [] : [Date.parse(at)])))].sort((a, b) => a - b)
   const ranks = new Map(times.map((ms, rank) => [ms, rank]))

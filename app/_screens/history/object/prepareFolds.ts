@@ -117,7 +117,7 @@ export function serverManagedSections(rows: readonly LineRow[]): readonly (strin
   const [left, right] = sectionsOfSides(rows)
   return rows.map((row, index) => {
     const [a, b] = [left[index] ?? null, right[index] ?? null]
-    // Keep a row visible if it is server-managed on only one side.
+    // A row that is server-managed on only one side gets null, so that it is not folded.
     return row.left === null ? b : row.right === null || a === b ? a : null
   })
 }

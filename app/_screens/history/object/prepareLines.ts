@@ -56,7 +56,7 @@ export function parseUnified({ before, after, unified, language }: Texts): reado
       flush()
       const match = /^@@ -(\d+)(?:,(\d+))? /.exec(line)
       const start = Number(match?.[1] ?? 0)
-      // If the old side of a hunk is empty, its start refers to the line before the hunk.
+      // In a unified diff, a hunk with no old lines gives the number of the line before it as its start.
       equalUpTo(match?.[2] === '0' ? start : Math.max(0, start - 1))
     } else if (line.startsWith('-')) {
       removed.push({ number: left + 1, text: line.slice(1), changed: true })
@@ -81,8 +81,8 @@ export function sectionsOfSides(rows: readonly LineRow[]) {
 }
 
 /**
- * A line diff can pair a user's line with a server-managed one, such as `replicas: 3` under `spec` and under `status`.
- * Such a row becomes a removal and an addition, because it would otherwise look unchanged.
+ * Splits a row into a removal and an addition if its two lines are in different sections. For example, a line diff can
+ * match `replicas: 3` under `spec` with the same text under `status`, which would hide a change.
  */
 function splitAcrossSections(rows: readonly LineRow[]): readonly LineRow[] {
   const [leftSections, rightSections] = sectionsOfSides(rows)

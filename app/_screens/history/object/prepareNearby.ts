@@ -2,7 +2,7 @@ import { keyText } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
 
-/** A key that changed near a given change. Each key has one row, with its change that is closest in time. */
+/** A key that changed at about the same time as the selected version. `change` is its closest change in time. */
 
 export interface NearbyRow {
   readonly change: Change

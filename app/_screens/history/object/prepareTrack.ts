@@ -78,8 +78,8 @@ export function nearestVersion(
 }
 
 /**
- * A key is idle if its oldest version is this many times older than the time between its oldest and newest version. The
- * axis of an idle key ends at its newest version instead of now.
+ * A key is idle if the age of its oldest version exceeds this factor times the time from its oldest to its newest
+ * version. The time axis of an idle key ends at its newest version instead of now.
  */
 const IDLE_FACTOR = 20
 /** The padding at both ends as a fraction of the span, so that the handles are not clipped. */

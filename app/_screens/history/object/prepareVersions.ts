@@ -12,9 +12,9 @@ export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'
 }
 
 /**
- * Whether the version list shows this version by default. It shows spec changes, metadata changes and deletions. It
- * also shows deletion requests, because they name the user who deleted the object. For a controller's Pod, that request
- * is classified as a status write.
+ * Whether the version list shows this version by default. Status writes are hidden, with one exception. The request to
+ * delete a controller's Pod is classified as a status write, but it names the user who deleted the Pod. Deletion
+ * requests are therefore always shown.
  */
 export const isSignificant = (version: Change): boolean =>
   shapeOf(version) !== 'status' || version.summary?.startsWith('deletion requested') === true

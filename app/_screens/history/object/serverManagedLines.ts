@@ -1,4 +1,4 @@
-/** kubectl's copy of the whole object, which repeats every difference on one very long line. */
+/** kubectl stores a copy of the whole object in this annotation, so it repeats every change on one very long line. */
 const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:/
 const metadataField = /^ {2}(managedFields|resourceVersion|selfLink):( |$)/
 

@@ -15,13 +15,13 @@ export const requestLabel = ({
   everywhere,
 }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string => `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
-/** Names a client by its program. Kubernetes controllers share one program, so their service account is used. */
+/** Returns a client's program name. Kubernetes controllers share a program, so they are named by service account. */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
   user.startsWith('system:serviceaccount:kube-system:') || tool === ''
     ? shortUser(user).replace('kube-system/', '')
     : tool
 
-/** Builds series for the busiest clients. A minute without requests is zero only within the range of the audit log. */
+/** Charts the busiest clients. A minute without requests is 0 if the audit log covers it, and null otherwise. */
 export function clientSeries(
   clients: readonly Client[],
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
@@ -40,7 +40,7 @@ export function clientSeries(
   })
 }
 
-/** A client is reported from this many failed watches. Fewer may just be users who interrupted a command. */
+/** A client is reported once this many of its watches fail. A few failures can come from users pressing Ctrl+C. */
 const minFailedWatches = 10
 
 /** Describes the client whose watches fail most often, or returns "". Each failure costs a new list request. */

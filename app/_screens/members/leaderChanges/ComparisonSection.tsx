@@ -7,7 +7,7 @@ import type { LeaderChange } from '@/lib/contract'
 import { memberMetrics } from '../memberMetrics'
 import { changesPerSecond, comparisonWindows, memberPoints, prepareComparison } from './prepareComparison'
 
-/** The step for metrics matches the scrape interval, and the step for changes matches their stored buckets. */
+/** Query steps. Metrics are scraped every 5 seconds, and change counts are stored in 10-second buckets. */
 const STEP_MS = 5_000
 const ACTIVITY_STEP_MS = 10_000
 

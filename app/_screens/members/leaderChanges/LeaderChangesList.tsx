@@ -120,7 +120,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
   ]
 }
 
-/** Samples can miss elections, so the number of an imported change is a lower bound. */
+/** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
 export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
 
 const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0]?.kind ?? 'unknown')

@@ -6,7 +6,7 @@ import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
 const AROUND_MS = 60_000
 const BASELINE_MS = 30 * 60_000
-/** The gap between the baseline and the window around the change. The problem may have started before that window. */
+/** The baseline ends this long before the window around the change, in case the problem began before that window. */
 const BASELINE_MARGIN_MS = 30_000
 
 export interface ComparisonWindows {
@@ -44,7 +44,7 @@ interface Rule {
   readonly label: string
   readonly unit: string
   readonly usual: 'median' | 'highest'
-  /** Lower values are never highlighted, regardless of the baseline. */
+  /** A value below this floor is never highlighted, even if it is far above the baseline. */
   readonly floor: number
   /** The critical threshold from etcd's own alerts, if the metric has one. */
   readonly critical?: number

@@ -9,7 +9,7 @@ import { leaderChangeId } from '@/lib/contract/plain'
 export interface SelectedChange {
   readonly term: string | null
   readonly change: LeaderChange | null
-  /** True if no leader change to this term is recorded. */
+  /** True if the requested leader change is not in the history. */
   readonly missing: boolean
   readonly error: unknown
 }

@@ -4,7 +4,7 @@ import { keepPreviousData, useInfiniteQuery, useQuery } from '@tanstack/react-qu
 import { type Query, type RangeParams, request } from '@/app/_client/api'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 
-// The log has no stream topic, because members that are down produce no events. These queries poll instead.
+// These queries poll, because the change stream has no topic for etcd's log and a stopped member triggers no events.
 const pollMs = 5_000
 const summaryPollMs = 15_000
 const pageSize = 200
@@ -25,7 +25,7 @@ export const useLogLines = (cluster: string, filter: LogFilter) =>
       request('logLines', { cluster, ...filter, limit: pageSize, cursor: pageParam }, signal),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page) => page.nextCursor ?? undefined,
-    // A refetch reloads every page, so polling stops once the user has scrolled back.
+    // Stop polling once the user has loaded a second page, because each refetch would reload all pages.
     refetchInterval: ({ state }) => ((state.data?.pages.length ?? 0) > 1 ? false : pollMs),
     placeholderData: keepPreviousData,
   })
