@@ -51,7 +51,7 @@ export interface ScreenProps {
 }
 
 export interface FoundScreen {
-  /** Empty for the table of all clusters. */
+  /** Empty for the landing page, which lists all clusters. */
   readonly path: ScreenPath
   readonly cluster: string | null
   /** The segments that matched each `*`. */

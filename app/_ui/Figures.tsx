@@ -14,7 +14,7 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/** The components in this file show a value in readable units, with the exact value on hover. Null shows this text. */
+/** The placeholder for null. The components below show a value in readable units, and the exact value on hover. */
 
 const Unknown = () => <span className="dim">unknown</span>
 

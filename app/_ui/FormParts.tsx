@@ -46,7 +46,7 @@ export function errorForField(
 ): string | null {
   const at = problem?.parameter
   if (problem === null || (at !== field && at?.startsWith(`${field}.`) !== true)) return null
-  // Remove the API name of the field, which is redundant next to the field.
+  // Remove the field's name from the start of the message, because the message is shown next to that field.
   const prefix = [`${at}: `, `${at} `].find((name) => problem.detail.startsWith(name)) ?? ''
   if (prefix === '') return problem.detail
   const message = problem.detail.slice(prefix.length)

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { useSession } from '../_client/session'
 import { UnknownState } from './States'
 
-/** Reports a missing object. Users limited to some namespaces are told that it may exist outside them. */
+/** Reports a missing object. If the user is limited to some namespaces, it adds that the object may be in another. */
 export function NotFound({ title, children }: { title: string; children: ReactNode }) {
   const namespaces = useSession().data?.user?.namespaces
   if (namespaces == null) return <UnknownState title={title}>{children}</UnknownState>

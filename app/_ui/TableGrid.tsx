@@ -36,7 +36,7 @@ interface TableGridProps<T> extends ListProps<T> {
 export function TableGrid<T>(props: TableGridProps<T>) {
   const { rows, columns, rowKey, selectedKey, onOpen, onEnd, spanning, twoLines = false } = props
   const scroller = useRef<HTMLDivElement>(null)
-  // A new function would make the virtualizer recompute all row positions on every scroll event.
+  // Memoized, because a new key function makes the virtualizer recompute all row positions on every scroll event.
   const keyOf = useCallback(
     (index: number) => {
       const row = rows[index]

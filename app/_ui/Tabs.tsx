@@ -13,12 +13,12 @@ export interface Tab {
 export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }) {
   const bar = useRef<HTMLElement>(null)
   const chosen = tabs.find(({ isChosen }) => isChosen)?.href
-  // Counts load later and can push the selected tab out of view.
+  // Scroll again when the counts load, because they widen the tabs and can push the selected one out of view.
   const counts = tabs.map(({ count }) => count).join()
   useEffect(() => {
     const link = chosen === undefined ? null : bar.current?.querySelector<HTMLElement>('[aria-current]')
     if (!link || bar.current === null) return
-    // scrollIntoView would scroll the page too.
+    // Set `scrollLeft` directly, because `scrollIntoView` would also scroll the page.
     bar.current.scrollLeft = link.offsetLeft - (bar.current.clientWidth - link.offsetWidth) / 2
   }, [chosen, counts])
   return (

@@ -59,8 +59,8 @@ export interface StableRows<T> {
 }
 
 /**
- * Hides the rows that were added above `firstKey`. The other rows are still updated. If that row is gone, all rows
- * are shown.
+ * Hides new rows above the row with the key `firstKey`. The visible rows keep their latest content. If no row has that
+ * key any more, all rows are shown.
  */
 export function hideNewRows<T>(rows: readonly T[], keyOf: (row: T) => string, firstKey: string | null): StableRows<T> {
   if (firstKey === null) return { shown: rows, waiting: 0 }

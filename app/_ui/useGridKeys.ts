@@ -22,7 +22,7 @@ interface GridKeysOptions {
 export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptions) {
   const [active, setActive] = useState<number | null>(null)
   useLayoutEffect(() => {
-    // Scrolling mounts new rows. Their controls are reached with arrow keys, not with Tab.
+    // Remove the controls of newly mounted rows from the tab order. The user reaches them with the arrow keys.
     for (const one of scroller.current?.querySelectorAll<HTMLElement>(inTabOrder) ?? []) one.tabIndex = -1
   })
 

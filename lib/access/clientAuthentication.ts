@@ -10,7 +10,7 @@ export function clientAuthentication({ issuer, clientSecret, clientAuthMethod }:
     const needsPost = supported.includes('client_secret_post') && !supported.includes('client_secret_basic')
     const usesPost = clientAuthMethod ? clientAuthMethod === 'client_secret_post' : needsPost || isGoogleIssuer(issuer)
     if (usesPost) return oidc.ClientSecretPost(clientSecret)(server, client, body, headers)
-    // openid-client's header would also escape "-", "." and "_", which fails at providers that do not decode it.
+    // Build the header here. openid-client also escapes "-", "." and "_", and some providers do not decode them.
     const credentials = [client.client_id, clientSecret].map(encodeURIComponent).join(':')
     headers.set('authorization', `Basic ${btoa(credentials)}`)
   }

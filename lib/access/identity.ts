@@ -14,7 +14,7 @@ export interface Identity {
 
 export type Claims = Readonly<Record<string, unknown>>
 
-/** `sources` are the ID token and, if it was requested, the UserInfo response. The first that has a claim applies. */
+/** `sources` are the ID token and, if requested, the UserInfo response. Each claim comes from the first that has it. */
 export function identityOfClaims(
   sources: readonly Claims[],
   { issuer, groupsClaim }: Pick<OidcSettings, 'issuer' | 'groupsClaim'>,
@@ -61,7 +61,7 @@ function domainOf(email: string | null): string | null {
 
 /** Accepts a list, or a string with commas or semicolons. */
 function groupsOf(claim: unknown): string[] | null {
-  // A list of objects has an unknown format and could name any group, so the groups count as unknown.
+  // The format of object entries is unknown and they could name any group, so treat the groups as unknown.
   if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
   const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null

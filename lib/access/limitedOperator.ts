@@ -14,7 +14,7 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
     const documents = [...(before === undefined ? [] : [before.document]), ...(document === null ? [] : [document])]
-    // An unedited built-in rule has no row, and applies to all clusters.
+    // Built-in rules apply to all clusters, so they are denied. An unedited one has no stored document to check.
     const isAllowed =
       documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleWithinGrant(grant, one))
     if (!isAllowed)

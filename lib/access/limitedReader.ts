@@ -34,7 +34,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
   const requireCluster =
     <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     async (cluster, ...rest) => {
-      // Queries only get references to accessible clusters. This check prevents a leak in case of a bug.
+      // Queries should only ever get accessible clusters. This check prevents a data leak if a bug breaks that rule.
       if (!isAllowed(cluster))
         throw new ScopeError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
       return read(cluster, ...rest)
@@ -244,7 +244,7 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<StoreReader['
   return [...counts.values()]
 }
 
-/** Removes the inaccessible clusters from a stored rule, or returns null if none remains. An empty list is kept. */
+/** Removes inaccessible clusters from a rule, or returns null if none remain. A rule that lists none is unchanged. */
 function restrictRuleClusters(document: unknown, isAllowed: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document

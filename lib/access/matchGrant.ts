@@ -4,7 +4,7 @@ import type { Identity } from './identity'
 
 export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; readonly lacks: MissingClaim | null }
 
-/** The part of an identity that was needed to decide, but is unknown. */
+/** A claim that is needed to choose the user's grant, but that the identity provider did not send. */
 export type MissingClaim = 'groups' | 'email'
 
 /**
@@ -18,7 +18,7 @@ export function matchGrant(entries: readonly GroupGrant[], identity: Identity): 
     const isMatch = matches(entry, identity)
     if (isMatch === null) undecided.push(entry)
     if (isMatch !== true) continue
-    // If the token omitted the groups because there are too many, even a smaller grant is probably the wrong one.
+    // With too many groups for the token, the user may well be in an earlier entry's group. Deny even a lesser grant.
     const blocking = undecided.find(
       (earlier) => !isWithin(entry, earlier) || (identity.hasGroupOverage && earlier.group !== undefined),
     )

@@ -180,7 +180,7 @@ function nameOf(sources: readonly Claims[]): string | undefined {
     .find((value) => typeof value === 'string')
 }
 
-/** SameSite is `lax` because the request comes from the provider's page. */
+/** SameSite is `lax`, so that the browser sends the cookie when the provider redirects back from its own site. */
 function attemptCookie(value: string, maxAge: number, request: Headers): string {
   const path = `${basePathOf(request)}${callbackPath}`
   return stringifySetCookie(cookieName, value, {

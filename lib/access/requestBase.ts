@@ -1,4 +1,4 @@
-/** These functions describe the browser's URL. The headers are trusted, because the server overwrites them. */
+/** These functions read the browser's URL from forwarding headers. The server overwrites those, so they are trusted. */
 
 export const isHttps = (request: Headers): boolean => request.get('x-forwarded-proto') === 'https'
 

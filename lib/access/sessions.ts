@@ -30,8 +30,8 @@ export function createSessions(options: {
   settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs' | 'groups'>
 }): Sessions {
   const { store, clock, settings } = options
-  // A change to `settings.groups` ends all SSO sessions. Their roles cannot be recomputed, because the claims are not
-  // stored. This digest is part of the session's secret, so a browser cannot change it.
+  // Changing `settings.groups` ends all SSO sessions, because their roles cannot be recomputed without the claims. Each
+  // SSO session's secret ends with this digest. A browser that alters the digest invalidates the secret.
   const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>
@@ -96,7 +96,7 @@ function cookieOf(request: Headers, name: string): string | null {
   return parseCookie(request.get('cookie') ?? '')[name] ?? null
 }
 
-/** Marks a known browser. The HMAC's key is the password hash, so it needs no storage and a new password voids it. */
+/** Creates the token that marks a known browser. Its HMAC key is the password hash, so a new password revokes it. */
 function browserToken(passwordHash: string, nonce: string): string {
   return `${nonce}.${createHmac('sha256', passwordHash).update(nonce).digest('base64url')}`
 }

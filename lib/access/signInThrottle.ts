@@ -2,10 +2,10 @@ import { RateLimiterMemory } from 'rate-limiter-flexible'
 import { ScopeError } from '../core/errors'
 
 /**
- * A password attempt. The main limit is per pair of IP address and username, so that an attacker cannot lock a user
- * out. Many attempts on a name from other addresses lower that limit, but never to zero.
- * A browser from which the user has signed in before has its own counter. The user can therefore still sign in from an
- * address that an attacker also uses.
+ * A password attempt. The main limit counts attempts per IP address and username together, so that an attacker
+ * elsewhere cannot lock the user out. If a username gets many attempts in total, that limit is lowered, but never to
+ * zero. A browser from which the user has signed in before has a separate counter. The user can therefore sign in even
+ * from an address that an attacker also uses.
  */
 export interface SignInAttempt {
   readonly name: string
@@ -17,7 +17,7 @@ export interface SignInAttempt {
 export interface SignInThrottle {
   /** Counts an attempt before the password is checked. Rejects with TOO_MANY_REQUESTS and a retry delay. */
   take(attempt: SignInAttempt): Promise<void>
-  /** Takes an attempt back after the password turned out to be correct. */
+  /** Call after a successful sign-in. Resets the counter for this address and name, and refunds the other counters. */
   forget(attempt: SignInAttempt): Promise<void>
 }
 

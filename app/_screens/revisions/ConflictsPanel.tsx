@@ -11,7 +11,7 @@ import { objectHref } from '@/lib/contract/plain'
 
 const examined = 'the newest changes of this range'
 
-/** Lists the fields that field managers fight over. A conflict shows as a value that is changed back repeatedly. */
+/** Lists field manager conflicts: fields that are repeatedly changed back to an earlier value. */
 export function ConflictsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()

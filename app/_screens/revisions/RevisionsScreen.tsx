@@ -52,7 +52,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/** Returns the length of the recorded part of the range. Dividing by the whole range would understate the rates. */
+/** Returns the length of the recorded part of the range. Rates use it, because the full range would understate them. */
 function recordedSpan(spanMs: number, toMs: number, firstTime: string | null): number {
   if (firstTime === null) return spanMs
   return Math.max(10_000, Math.min(spanMs, toMs - Date.parse(firstTime)))

@@ -47,7 +47,7 @@ export function prepareActivity(
   return [...coloured, ...rest.map((row) => ({ ...row, color: 'var(--chart-other)' }))]
 }
 
-/** A colour depends on the name instead of the rank, so that it stays between visits. A taken colour is skipped. */
+/** Picks each colour from a hash of the name, so that it is stable across visits. A collision takes the next colour. */
 function colorsByName(names: readonly string[]): Map<string, string | undefined> {
   const colors = new Map<string, string | undefined>()
   for (const name of names.toSorted()) {

@@ -13,7 +13,7 @@ const minRewrites = 20
 /** A key counts as a hot loop if at least this fraction of its writes changed nothing meaningful. */
 const minMeaninglessShare = 0.9
 
-/** Keys that are rewritten by design, because they are renewed or track Pods. */
+/** These keys are not hot loops, as frequent writes are normal: leases are renewed, and endpoints track Pods. */
 const rewrittenByDesign = /\/(leases|masterleases|peerserverleases|events|endpointslices|services\/endpoints)\//
 
 export function hotLoops(rows: readonly LedgerRow[], spanMs: number): readonly HotLoop[] {

@@ -29,7 +29,7 @@ export function LifecyclePanels({ cluster: name }: { cluster: string }) {
 
 const third = 'col-span-12 lg:col-span-4'
 
-/** The server's notes about the last rename. They are kept here, because the new URL remounts the screen. */
+/** The server's notes about the last rename. A rename remounts the screen, so they cannot be kept in React state. */
 let lastRename: { readonly name: string; readonly notes: readonly string[] } | null = null
 
 const scrollIntoView = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'center' })

@@ -10,7 +10,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { suggestedRule } from './prepareRedaction'
 
-/** The scan reads every current value, so it starts only on request. */
+/** Scans for values that look like credentials. It reads every current value, so it starts only on request. */
 export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
   const [isRequested, setRequested] = useState(false)
   const { data, isError, error, refetch, isFetching } = useProbableCredentials(cluster, isRequested)

@@ -18,7 +18,7 @@ export interface RetentionClassRowProps {
   readonly retention: RetentionResponse
   readonly totalBytes: number
   readonly keptMs: number | null
-  /** What the draft policy would free in this class. Undefined without a draft or a preview. */
+  /** The space that the edited policy would free in this class. Undefined until there is an edit and its preview. */
   readonly freed: RetentionPreview['classes'][number] | undefined
   /** Called with the new retention period, where null means forever. If this prop is null, the row is read-only. */
   readonly onChange: ((keptMs: number | null) => void) | null

@@ -169,7 +169,7 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   )
 }
 
-/** `isBrief` shows only the counts. Table rows use it, because the labels appear above the table. */
+/** Shows the count of each rollout outcome. Table rows set `isBrief` to omit the labels, which are above the table. */
 function Outcomes({ outcomes, isBrief = false }: { outcomes: WorkloadGroup['outcomes']; isBrief?: boolean }) {
   const parts = outcomeParts(outcomes)
   if (parts.length === 0) return <span className="dim">no rollouts</span>

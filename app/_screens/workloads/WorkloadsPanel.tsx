@@ -19,7 +19,7 @@ import { workloadColumns } from './workloadColumns'
 interface WorkloadsPanelProps {
   readonly cluster: string
   readonly query: UseQueryResult<WorkloadList>
-  /** Identifies the filters and the time range. Rows keep their positions only while it stays the same. */
+  /** Identifies the current filters and time range. When it changes, the table resets its frozen row order. */
   readonly listKey: string
   readonly onClear: (() => void) | undefined
 }

@@ -1,10 +1,10 @@
 import type { WorkloadItem } from '@/lib/contract'
 import { insightLabels } from './workloadLabels'
 
-/** These codes of kstatus appear in no Kubernetes object. Their message says the same with numbers. */
+/** Matches reasons such as `LessReplicas`, which kstatus generates. They only repeat the counts in the message. */
 export const isCountReason = (reason: string): boolean => /^(Less[A-Z]\w+|ExtraPods)$/.test(reason)
 
-/** Returns the reason to show before a workload's message, or null if it is a code that Kubernetes does not use. */
+/** Returns the reason to show before a workload's message. Null if it is a kstatus or etcdscope code with a message. */
 export function shownReason({ healthReason: reason, healthMessage, insights }: WorkloadItem): string | null {
   if (reason === null) return null
   const kind = insights.find((one) => one.kind === reason)?.kind

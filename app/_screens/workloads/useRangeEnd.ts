@@ -11,7 +11,7 @@ export interface RangeEnd {
   readonly live: boolean
   /** The same time as an API parameter, or `now` while the page follows the clock. */
   readonly at: string
-  /** False until the cluster has loaded. Until then `endMs` may be too late, because the cluster may be an archive. */
+  /** False until the cluster has loaded. Before that, `endMs` is not yet capped at the last change of an archive. */
   readonly known: boolean
 }
 

@@ -7,7 +7,7 @@ import { needsAttention } from '@/lib/core/cluster/healthRule'
 
 /** A rollout is overdue once it takes this multiple of its usual duration. */
 const OVERDUE_RATIO = 2
-/** Without an earlier rollout to compare with, Kubernetes' default progress deadline applies. */
+/** A rollout with no earlier one to compare with is overdue after Kubernetes' default progress deadline. */
 const DEFAULT_DEADLINE_MS = 600_000
 
 export function isOverdue(sinceMs: number, usualMs: number | null): boolean {

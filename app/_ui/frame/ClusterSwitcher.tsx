@@ -12,7 +12,7 @@ import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 import { type NavSection, navSections, sectionPath } from './navSections'
 
-/** Takes two letters from the last word of a cluster's name, so that prod-eu-1 and prod-us-1 differ. */
+/** Abbreviates a cluster's name to two letters of its last word: "eu" for prod-eu-1 and "us" for prod-us-1. */
 export function clusterGlyph(name: string | null): string {
   if (name === null) return 'All'
   const parts = name.split(/[^A-Za-z0-9]+/).filter((part) => /[A-Za-z]/.test(part))

@@ -43,7 +43,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
       onOpenChange={onOpenChange}
       label="Search or jump to"
       shouldFilter={false}
-      // Results arrive in parts. The first one stays selected until the user moves the selection.
+      // Results arrive in batches. Keep the top result selected until the user moves the selection.
       value={isSearching ? '' : ids.includes(chosen) ? chosen : (first?.id ?? '')}
       onValueChange={(id) => {
         // Ignore cmdk's automatic selection of whichever result arrived first.

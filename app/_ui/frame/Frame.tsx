@@ -29,7 +29,7 @@ import { DemoStarting, Tour } from './Tour'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
-/** These sections chart member measurements, so their default range starts when polling began. */
+/** These sections chart member metrics, so their default range starts when etcdscope began to poll the members. */
 const measuredSections = ['overview', 'members', 'metrics']
 
 /** Screens with many charts advance their clock less often. */
@@ -144,7 +144,7 @@ function Title({ cluster, section }: { cluster: string | null; section: NavSecti
   return <title>{parts.join(' · ')}</title>
 }
 
-/** Finding operations reads many metrics, so only the screens with charts of the members do it. */
+/** Detecting maintenance operations reads many metrics, so only the screens that chart members mark them. */
 const screensWithOperations = /^(overview|incidents\/\*|members|members\/incidents\/\*|metrics)?$/
 
 /** Marks the leader changes and operations on every chart of the page. */

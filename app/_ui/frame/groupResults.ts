@@ -32,7 +32,7 @@ export interface ClusterResults {
 
 const MAX_GROUP_ITEMS = 8
 
-/** Deleted objects (`gone`) are separate, because the palette shows `live`, then links to screens, then `gone`. */
+/** Existing objects are in `live` and deleted ones in `gone`. The palette lists links to screens between the two. */
 export interface ResultGroups {
   readonly live: readonly PaletteGroup[]
   readonly gone: PaletteGroup

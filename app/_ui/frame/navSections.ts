@@ -117,7 +117,7 @@ export function adaptTitle(section: NavSection, hasKubernetes: boolean, isManage
   return section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
 }
 
-/** Providers do not give access to etcd's log. If a cluster has one, the command palette still finds its screen. */
+/** Managed Kubernetes has no tab for etcd's log, because providers hide it. The command palette can still open it. */
 const managedTabs: NonNullable<NavSection['tabs']> = [
   ['members', 'Nodes', 'workloads'],
   ['members/leases', 'Controller leaders', 'leases'],

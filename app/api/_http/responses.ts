@@ -40,7 +40,7 @@ function isClientAbort(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
-/** Logs the stack frames, and the message only for a ScopeError, because parser messages can quote input. */
+/** Logs the stack frames. Only a ScopeError's message is logged, because other messages can quote the input. */
 function logInternalError(error: unknown, endpoint: string): void {
   const detail = error instanceof ScopeError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error

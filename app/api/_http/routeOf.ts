@@ -110,7 +110,7 @@ async function authorize(endpoint: RequiredPermissions & { path: string }, reque
   })
 }
 
-/** Limits apply per user, or else per client address, which the server puts in X-Forwarded-For. */
+/** Returns the key for request limits: the user, or for an anonymous caller the address in X-Forwarded-For. */
 function limitKeyOf({ via, name }: Caller, request: Request): string {
   return name === null ? (request.headers.get('x-forwarded-for') ?? '') : `${via} ${name}`
 }
@@ -152,7 +152,7 @@ function guarded(name: string, handler: Handler): Handler {
 
 async function respond(name: string, handler: Handler, ...input: Parameters<Handler>): Promise<Response> {
   try {
-    // The server already checked the host before Next.js, but handlers must not depend on which server runs them.
+    // etcdscope's own HTTP server checks the host too. Check again, in case a different server runs the handlers.
     const names = serverContextIfProvided()?.names ?? loopbackHostPolicy
     if (!names.isOwnHost(input[0].headers.get('host'))) return problemResponse(requestProblem('FOREIGN_HOST'))
     checkWrite(input[0].method, input[0].headers, names)

@@ -16,7 +16,7 @@ import {
 /** Rules for clusters whose source is the API server. The database rules apply to those clusters too. */
 
 const total = (metric: string, windowMs: number) => aggregated('sum', rate(metric, windowMs))
-/** Without this condition, one burst of errors would stay in the five-minute rate for the whole pending period. */
+/** Requires errors in the last 2 minutes. Otherwise, one burst keeps the 5-minute rate high long enough to fire. */
 const stillFailing = compared(total(storageErrorsMetric, 2 * minute), '>', number(0))
 const failedShare = divided(total(storageErrorsMetric, 5 * minute), total(storageLatencyMetric, 5 * minute))
 

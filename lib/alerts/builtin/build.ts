@@ -77,7 +77,7 @@ export function rule(
     clusters: [],
     missingData: 'resolve',
     labels: {},
-    // The `runbook` annotation serves readers who cannot open etcdscope, such as users of the Prometheus export.
+    // Copy the mitigation into an annotation for readers who cannot open etcdscope, as with exported Prometheus rules.
     annotations: { summary, description, runbook: runbook.mitigation.join(' ') },
     runbookUrl: null,
     ...overrides,

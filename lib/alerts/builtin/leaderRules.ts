@@ -28,7 +28,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfLeaderChanges',
-    // etcd's own counter is not used: it rises with every handover and restart, so a rolling upgrade would fire.
+    // etcd's own counter also counts planned handovers and restarts, so it would fire during a rolling upgrade.
     stateMeasure('recent-leader-changes'),
     '>=',
     [['warning', 4, 5 * minute]],

@@ -18,7 +18,7 @@ export const memberRules: readonly BuiltInRule[] = [
     'etcdIncident',
     stateMeasure('incident-severity'),
     '>=',
-    // The pending period gives the evidence time to arrive, so that the notification names the cause.
+    // Wait 10 seconds for evidence to arrive, so that the notification can name the incident's cause.
     [
       ['warning', 1, 10 * second],
       ['critical', 2, 10 * second],
@@ -35,7 +35,7 @@ export const memberRules: readonly BuiltInRule[] = [
       ],
       mitigation: ['Follow the next step of the first cause.'],
     },
-    // In a shared group, a new incident would wait for the group interval of the previous one.
+    // Give each incident its own notification group, so that it does not wait for the previous one's group interval.
     { groupBy: ['incident'] },
   ),
   rule('etcdMembersDown', expression(state('members-down')), '>', [['warning', 0, 20 * minute]], {
@@ -86,7 +86,7 @@ export const memberRules: readonly BuiltInRule[] = [
       ],
     },
   ),
-  // The pending period ignores a restore, where all members have a new cluster ID just before the new epoch starts.
+  // Wait 30 seconds, because after a restore all members report a new cluster ID until etcdscope starts a new epoch.
   rule('etcdClusterIdMismatch', { kind: 'state', state: 'cluster-id-mismatch' }, '>', [['critical', 0, 30 * second]], {
     summary:
       '{{ cluster }}: endpoint {{ labels.endpoint }} belongs to cluster {{ labels.cluster_id }}, expected {{ labels.expected_cluster_id }}',

@@ -26,7 +26,7 @@ const quantile99 = (metric: string) => metricMeasure(metric, 'p99', 5 * minute, 
 const calls = aggregated('sum', rate(handled, 5 * minute), { without })
 const failedCalls = (windowMs: number) =>
   aggregated('sum', rate(handled, windowMs, [{ name: 'grpc_code', op: '=~', value: failedCodes }]), { without })
-/** Without this condition, one burst of errors would stay in the five-minute rate for the whole pending period. */
+/** Requires errors in the last 2 minutes. Otherwise, one burst keeps the 5-minute rate high long enough to fire. */
 const stillFailing = compared(failedCalls(2 * minute), '>', number(0))
 /** The share of failed requests, for methods that are called more often than `callsPerSecond`. */
 const failedShareAbove = (callsPerSecond: number) =>
@@ -48,7 +48,7 @@ const failedRequestsRunbook = {
 export const performanceRules: readonly BuiltInRule[] = [
   rule(
     'etcdHighNumberOfFailedGRPCRequests',
-    // 0.01/s is 3 calls per window. Without a minimum, one denied call, such as etcdscope's HashKV, is 100% failures.
+    // Require 3 calls per window (0.01/s). Otherwise, one denied call, such as etcdscope's HashKV, is a 100% failure.
     failedShareAbove(0.01),
     '>',
     [

@@ -52,7 +52,7 @@ export function openAlert(
     severity: state.severity,
     rule: rule.name,
   })
-  // Custom rules keep the grouping that their author chose.
+  // `problem` merges the notifications of related alerts. Custom rules omit it to keep their author's grouping.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
   return {

@@ -2,7 +2,7 @@ import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../..
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
-/** A cluster whose rules this process evaluates. A new lease gets a new object, so its rule state is reloaded. */
+/** A cluster whose rules this process evaluates. Each new lease creates a new object, which reloads the rule state. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease
@@ -14,7 +14,7 @@ export class ClusterShare {
   leased: readonly LeasedCluster[] = []
   latest: AlertShare | null = null
   #known: readonly ClusterRef[] = []
-  /** The inputs of the last lookup of `#known`. Renaming or deleting a cluster increments `rulesRevision`. */
+  /** `#known` is looked up again when these values change. Renaming or deleting a cluster changes `rulesRevision`. */
   #lookedUp: { readonly names: readonly string[]; readonly rulesRevision: number } | null = null
 
   constructor(private readonly options: EngineOptions) {}

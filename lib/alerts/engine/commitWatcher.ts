@@ -11,24 +11,24 @@ interface Options {
 }
 
 /**
- * Returns a function that waits until one of the topics or a rule has changed since its last call. It also resolves at
- * `untilMs` and on abort.
+ * Returns a function that waits until data of one of the topics, or a rule, has changed since its previous call. The
+ * wait also ends at `untilMs` and on abort.
  */
 export function watchCommits({ reader, clock, topics, signal }: Options): (untilMs: number) => Promise<void> {
   const waker = new Waker(clock, signal)
-  // A changed rule is announced as `alerts`.
+  // A rule change is announced on the `alerts` topic.
   const isRelevant = (topic: StreamTopic) => topic === 'alerts' || topics.includes(topic)
   const stopListening = reader.onCommit((changed) => changed.some(isRelevant) && waker.wake())
   signal.addEventListener('abort', stopListening)
   let seen = ''
-  // The first call reads the counters at once, because it has nothing to compare them with.
+  // Do not sleep in the first call, because no earlier change counters exist to compare with.
   waker.wake()
 
   return async (untilMs) => {
     for (;;) {
       await waker.sleep(untilMs - clock.nowMs())
       if (signal.aborted) return
-      // A commit can be announced twice, so the counters decide whether anything is new.
+      // A commit can be announced twice, so compare the database's change counters to see whether anything is new.
       const newest = (await reader.pulses()).findLast(({ topic }) => topics.includes(topic))
       const before = seen
       seen = `${newest?.seq} ${(await reader.alertEngine()).rulesRevision}`

@@ -13,7 +13,7 @@ import { sourceName } from '@/lib/format/clusterHealth'
 import { ConnectionOutcome } from './ConnectionOutcome'
 import './connect.css'
 
-/** Replaces the screens that need history until the first connection succeeds. They would look like an idle cluster. */
+/** Replaces the history screens until the first connection, because empty screens would suggest an idle cluster. */
 export function NotConnectedScreen({ cluster: name }: { cluster: string }) {
   const cluster = useSteadyCluster(name)
   const mayTest = useDenialReason('checkConnection') === null
@@ -41,7 +41,7 @@ function ConnectionTest({ cluster }: { cluster: string }) {
   const test = useQuery({
     queryKey: ['connection-test', cluster],
     queryFn: ({ signal }) => request('checkConnection', { body: { cluster } }, signal),
-    // Moving between screens does not repeat the test. Only the button does.
+    // Keep the result when the user moves between screens. Only the button repeats the test.
     staleTime: Number.POSITIVE_INFINITY,
   })
   return (

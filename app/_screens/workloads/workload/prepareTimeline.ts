@@ -15,7 +15,7 @@ const replicaCounts = [
   { id: 'available', color: 'var(--chart-1)', style: 'solid' },
 ] as const
 
-/** The style of the count that best shows the actual state: the last one in `replicaCounts` that is reported. */
+/** Highlights the count that best shows the actual state. It is the last of `replicaCounts` that the kind reports. */
 const actualStyle = { color: 'var(--chart-1)', style: 'solid' } as const
 
 /** A Job counts completions, so its series have different names. */
