@@ -68,8 +68,8 @@ async function coordinate(ownership: Ownership, held: AbortSignal, options: Coor
   let storedRules: EngineSettings['rules'] | null = null
   let configured: string | null = null
   /**
-   * Applies the configuration at startup and after a reload. A reload by another instance is detected as a change in
-   * the configured clusters.
+   * Applies the configuration at startup and after a reload. It also ends orphaned alerts whenever the set of
+   * configured clusters changes, which covers a reload by another instance.
    */
   async function syncConfiguration() {
     const { rules } = options.settings()
@@ -107,8 +107,8 @@ const keyOf = (clusterIds: readonly number[]) => clusterIds.toSorted().join()
 async function endOrphanedAlerts(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
   const { store, reader, clock, share } = options
   const open = await store.openAlerts()
-  // Read the configured clusters after the alerts. The list then includes the clusters of every process that opened one
-  // of these alerts.
+  // Read the configured clusters after the alerts. Otherwise, an alert from a process that started in between would
+  // appear to belong to no configured cluster, and would be ended.
   const { configured } = await share.renew(leaseTtlMs, options.report())
   const atMs = clock.nowMs()
   const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))

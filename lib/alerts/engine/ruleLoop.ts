@@ -29,7 +29,7 @@ export interface LoopOptions extends EngineOptions {
 /** Unchanged open alerts are rewritten this often, so that the UI shows their current value. */
 const refreshAfterMs = 5_000
 const retryAfterMs = 2_000
-/** Without a commit, rules are evaluated after this many intervals. That is slightly after the next scrape is due. */
+/** If no data arrives, rules are still evaluated after this many intervals, just after the next scrape is due. */
 const idleIntervals = 1.2
 /** The loop pauses after each cycle, so that it uses at most 1/`cpuShareDivisor` of a core. */
 const cpuShareDivisor = 4
@@ -70,7 +70,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
 async function evaluateAll(options: LoopOptions, entries: WeakMap<LeasedCluster, ClusterEntry>): Promise<void> {
   const failures: unknown[] = []
   for (const [index, leased] of options.leased().entries()) {
-    // The stores block this thread. Yielding lets it renew its leases and send notifications.
+    // Database calls block this thread. Yield between clusters, so that lease renewals and notifications can run.
     if (index > 0) await new Promise(setImmediate)
     try {
       const entry = entries.get(leased) ?? (await resume(options, leased))

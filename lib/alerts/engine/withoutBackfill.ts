@@ -25,6 +25,6 @@ export function withoutBackfill(reader: StoreReader, usesPrometheus: (cluster: s
     leaderChanges: async (cluster, fromMs, toMs) =>
       reader.leaderChanges(cluster, Math.max(fromMs, await firstMsOf(cluster)), toMs),
   }
-  // The masked reader inherits most of its methods, so a copy would lack them.
+  // Inherit from `reader` instead of spreading it, because a spread would lose the methods on its prototype.
   return Object.assign(Object.create(reader), limited)
 }

@@ -12,9 +12,9 @@ import type { RuleState } from './ruleState'
 import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } from './stateMachine'
 
 /**
- * A backtest replays a rule over a stored range with the live engine's evaluator and state machine, at multiples of the
- * interval. A warm-up as long as the longest pending period precedes the range, to find conditions that were already
- * true. An alert that fired before the range is reported from the start of the range.
+ * A backtest replays a rule over stored data with the same evaluator and state machine as live alerting. It evaluates
+ * at multiples of the interval. It starts early by the rule's longest pending period (the warm-up), to find conditions
+ * that were already true. An alert that fired before the range is reported from the start of the range.
  */
 
 export interface BacktestOptions {
@@ -32,7 +32,7 @@ export interface BacktestOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Samples are prefetched for this many evaluations, but for no longer than `maxPrefetchMs`. */
+/** One read prefetches the samples for this many evaluations, covering at most `maxPrefetchMs`. */
 const prefetchEvaluations = 360
 const maxPrefetchMs = 12 * 3_600_000
 /** Caps the warm-up, because a pending period of a month would double the work of a one-month backtest. */
@@ -70,7 +70,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(measured, nowMs, stepOptions)
-    // Before the recording, a count of 0 only means that nothing was observed, unless samples were imported.
+    // Before recording began, a 0 means "not observed" and is left out of the chart, unless imported samples exist.
     const isObserved =
       nowMs >= startMs || sampled.some((metric) => now.series(metric).some((one) => one.firstAfter(nowMs) > 0))
     if (nowMs >= firstMs) points?.record(isObserved ? measured : measured.filter(({ value }) => value !== 0), nowMs)

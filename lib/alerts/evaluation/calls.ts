@@ -55,7 +55,7 @@ function histogramQuantiles(quantile: number, buckets: readonly Measured[]): Mea
 
 type Relabelling = Extract<Call, { texts: string[] }>
 const regexes = new WeakMap<Relabelling, LinearRegex>()
-/** Nested calls can multiply the length of a value. */
+/** Label values are cut to this length, because nested function calls can make them grow exponentially. */
 const maxLabelLength = 4_000
 
 function relabelled(node: Relabelling, labels: Labels): Labels {

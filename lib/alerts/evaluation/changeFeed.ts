@@ -24,7 +24,7 @@ export class ChangeFeed {
   #after: ChangePosition | null = null
   #started = false
   #newestMs = Number.NEGATIVE_INFINITY
-  /** In live mode, later change times are clamped to this time. A fast clock can date a stored change in the future. */
+  /** In live mode, change times are capped at this time, because a fast clock can date a change in the future. */
   #latestMs = Number.POSITIVE_INFINITY
 
   constructor(
@@ -47,7 +47,7 @@ export class ChangeFeed {
     const fromMs = Math.max(0, nowMs - Math.max(...this.#tallies.map(({ windowMs }) => windowMs)))
     const filter = this.#started ? this.#filter : { ...this.#filter, fromMs }
     const reachedEnd = await this.#read(filter, nowMs, isBacktest || !this.#started, signal)
-    // The filter excluded all remaining changes up to `head`, the newest one, so the next read can start after it.
+    // No further change up to `head` (the newest one) matches the filter, so the next read can start after it.
     if (head !== undefined && reachedEnd && isAfter(head, this.#after)) this.#after = positionOf(head)
     this.#started = this.#after !== null
   }

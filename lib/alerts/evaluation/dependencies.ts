@@ -47,7 +47,7 @@ function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void 
     }
     case 'select':
       metric(node.metric, lookbackMs)
-      // A member's last values end when it goes down.
+      // Also load `up` for the earlier time, because a member's last sample stops being valid when it goes down.
       if (earlierMs > 0) metric('up', lookbackMs)
       return
     case 'range':

@@ -71,7 +71,7 @@ const vectorOf = (node: Expression, view: View) => asVector(operandOf(node, view
 
 const viewAt = (view: View, nowMs: number): View => ({ ...view, nowMs, memo: new Map() })
 
-/** An expression about another cluster has no result. Otherwise, `absent(up{job="prod"})` would fire for staging. */
+/** Returns nothing if the expression selects another cluster. Otherwise, `absent(up{job="prod"})` fires for staging. */
 function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, view: View): Measured[] {
   const { target } = view
   const isSelected = selectors.every((selector) =>

@@ -28,15 +28,15 @@ export interface Evaluated extends RuleUpdate {
   readonly measured: readonly Measured[]
 }
 
-/** Members count as unobserved when no sample has arrived for this long, and also for several scrape intervals. */
+/** Members count as unobserved after this long without a sample, or `unobservedAfterScrapes` scrapes if longer. */
 const unobservedAfterMs = 15_000
 const unobservedAfterScrapes = 2.5
 const intervalSamples = 10
 
 /**
  * Decides whether the time since the last evaluation counts toward the pending period. For a rule that reads member
- * metrics, time does not count while no member is scraped. Samples stay valid for minutes, so that a slow scrape does
- * not end an alert. Without this check, those old samples could make a pending alert fire.
+ * metrics, it does not count while no member is being scraped. Samples stay valid for minutes to tolerate slow scrapes,
+ * so without this check, stale samples could make a pending alert fire.
  */
 export function stepOptionsAt({ dependencies }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
   const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))

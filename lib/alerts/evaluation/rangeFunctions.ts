@@ -19,7 +19,7 @@ export function rangeValue({ fn, windowMs, parameter = 0 }: RangeCall, series: S
       const samples = rows()
       const [first, last] = [samples[0], samples.at(-1)]
       if (first === undefined || last === undefined || first === last) return null
-      // A decrease is a counter reset, after which the counter starts at 0.
+      // A decrease means that the counter was reset to 0, so add back the value that it had before the reset.
       const lost = samples.map(({ value }, index) => (value > (samples[index + 1]?.value ?? value) ? value : 0))
       const increase = lost.reduce((sum, value) => sum + value, last.value - first.value)
       const sinceZeroMs =

@@ -8,7 +8,7 @@ import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObj
 export function widensAccess(before: JsonObject | null, after: JsonObject): boolean {
   if (Array.isArray(after.rules) || isJsonObject(after.aggregationRule)) {
     if (before === null) return aggregatesIntoOthers(after)
-    // The rules of a built-in aggregated role are copies. The change is reported for the role that they come from.
+    // A built-in aggregated role only copies rules from other roles. The change is reported for the source role.
     if (isJsonObject(after.aggregationRule) && hasLabel(after, isBuiltIn)) return false
     return rulesWidened(permissionsOf(before), permissionsOf(after))
   }

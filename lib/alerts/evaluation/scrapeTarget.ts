@@ -5,8 +5,8 @@ import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import type { Labels } from './measured'
 
 /**
- * Presents a cluster as a Prometheus job, so that PromQL sees the labels that its author expects. Stored series name a
- * member by `member` and `member_id`, and a peer by name. Prometheus has `job` and `instance`, and names a peer by ID.
+ * Presents a cluster as a Prometheus job, so that Prometheus rules find the labels that they expect. Stored series use
+ * `member`, `member_id` and peer names. Prometheus uses `job`, `instance` and peer IDs.
  */
 
 export interface LabelledCluster {
@@ -72,8 +72,8 @@ export class ScrapeTarget {
   }
 
   /**
-   * Tests a matcher on a series, given by its stored labels. A job or an instance has several names. A positive matcher
-   * must match one of them, and a negative matcher must exclude none.
+   * Tests a matcher against a series' stored labels. `job` and `instance` can have several aliases, such as `etcd` and
+   * `kube-etcd`. `=` and `=~` must be true for at least one alias. `!=` and `!~` must be true for all of them.
    */
   matches(matcher: LabelMatcher, metric: string, stored: Labels): boolean {
     const names = this.#namesOf(matcher.name, metric, stored)

@@ -40,10 +40,10 @@ function measureEach(
   return [...found.values()]
 }
 
-/** A series belongs to one cluster. Its selection is computed again when that cluster's members change. */
+/** Caches `selectedLabels` by selector and series. An entry is recomputed when the cluster's `ScrapeTarget` changes. */
 const selections = new WeakMap<Selector, WeakMap<SampleSeries, { target: ScrapeTarget; selected: (Labels | null)[] }>>()
 
-/** Returns the labels of the series, or of each of its buckets. Null stands for one that the selector does not match. */
+/** Returns one label set for the series, or one per histogram bucket. An entry is null if the selector rejects it. */
 function selectedLabels(selector: Selector, series: SampleSeries, target: ScrapeTarget): (Labels | null)[] {
   const cache = selections.get(selector) ?? new WeakMap()
   selections.set(selector, cache)

@@ -159,7 +159,7 @@ function seriesInputs(
   return [...inputs.values()]
 }
 
-/** If a rule fires on missing data, the alert lasts only as long as its series is in `known`. */
+/** Whether an absent series still counts as missing. With `missingData: 'fire'`, it does until it leaves `known`. */
 function stillMissing(
   rule: RuleCondition,
   labels: Labels,

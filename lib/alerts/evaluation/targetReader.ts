@@ -5,7 +5,7 @@ import { ScrapeTarget } from './scrapeTarget'
 
 const refreshMs = 10_000
 
-/** Keeps a cluster's `ScrapeTarget` up to date. It is replaced only when it changes, because results are cached by it. */
+/** Keeps a cluster's `ScrapeTarget` up to date. The object is a cache key, so it is replaced only if it has changed. */
 export class TargetReader {
   current: ScrapeTarget
   readonly #reader: Pick<StoreReader, 'cluster'>
@@ -26,7 +26,7 @@ export class TargetReader {
     if (this.#readMs !== null && (!this.#isLive || Math.abs(nowMs - this.#readMs) < refreshMs)) return
     const row = await this.#reader.cluster(this.#name)
     const { members = [], labels = {} } = (row && snapshotOf(row, nowMs)?.document) ?? {}
-    // A snapshot without members says nothing about their addresses. Alerts keep their `instance` label meanwhile.
+    // If the member list is empty, keep the previous addresses, so that alerts keep their `instance` label.
     if (members.length > 0) this.#members = members.map(({ id, name, clientUrls }) => ({ id, name, clientUrls }))
     if (members.length > 0 || !this.#isLive) this.#readMs = nowMs
     const text = JSON.stringify([labels, this.#members])

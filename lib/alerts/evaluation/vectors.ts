@@ -92,7 +92,7 @@ export function binaryOperation(node: BinaryOperation, left: Operand, right: Ope
   const holds = (a: number, b: number) =>
     (node.comparesNaN === true || !(Number.isNaN(a) || Number.isNaN(b))) && comparisonOperators[node.fn](a, b)
   if (node.bool) return combine(left, right, node, (a, b) => Number(holds(a, b)))
-  // A comparison keeps the series that pass, with the leftmost vector's value.
+  // A comparison keeps the series that pass. The value comes from the left side, unless that is a scalar.
   return combine(left, right, node, (a, b) => (holds(a, b) ? ('scalar' in left ? b : a) : null))
 }
 

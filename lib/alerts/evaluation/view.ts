@@ -64,7 +64,7 @@ export class SampleSeries {
 
   dropThrough(atMs: number): void {
     const first = this.firstAfter(atMs)
-    // Removing rows copies the rest of the array, so it is only done when enough rows can go.
+    // Removing rows copies the rest of the array, so wait until over 64 rows and over a quarter of them have expired.
     if (first <= 64 || first * 4 <= this.rows.length) return
     this.rows.splice(0, first)
     // The sums restart at zero, so that large old values do not reduce the precision of small new ones.

@@ -12,8 +12,8 @@ export type AlertWithContext = { row: AcknowledgeableAlert; context: AlertContex
 type ContextLookup = (alerts: readonly AcknowledgeableAlert[]) => Promise<AlertWithContext[]>
 
 /**
- * Returns a function that looks up the matching silence and the delivery status of each alert. A CLI that reads the
- * database directly does not know the channels of the server's configuration, so it gets no `unsent`.
+ * Returns a function that looks up the matching silence and the delivery status of each alert. Without `scope.notify`,
+ * as in a CLI that reads the database directly, the configured channels are unknown and `unsent` is omitted.
  */
 export async function alertContext(scope: Scope & Partial<Pick<WriteScope, 'notify'>>): Promise<ContextLookup> {
   const { reader, nowMs, notify } = scope

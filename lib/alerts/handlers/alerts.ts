@@ -62,7 +62,7 @@ export async function acknowledgeAlert(
   scope: WriteScope,
   input: InputOf<'acknowledgeAlert'>,
 ): Promise<ResponseOf<'acknowledgeAlert'>> {
-  // The reader hides alerts of clusters that the caller may not access, so reading first enforces that limit.
+  // Read the alert first as an access check. The reader hides alerts of clusters that the caller may not access.
   const known = (await scope.reader.alert(input.id)) !== null
   if (known) {
     // A signed-in user cannot acknowledge under another name.

@@ -82,7 +82,7 @@ function parseRules(text: string, clusters: readonly LabelledCluster[]): AlertRu
   const { value, fault } = parseYaml(text)
   const read = ruleCode.safeParse(value)
   if (!read.success) {
-    // Only a Prometheus file may have several documents.
+    // Several YAML documents are a parse error here, but valid in a Prometheus rule file, which is tried next.
     if (fault !== null && !/^---/m.test(text)) throw badRequest(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
     const found = rulesOfFile('File', text)
     if (found !== null) return checkedPrometheusRules(found, clusters)

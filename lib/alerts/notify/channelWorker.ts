@@ -143,8 +143,8 @@ export class ChannelWorker {
     const outcome = await this.#attempt(row, failures)
     if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
       return
-    // Try the next message immediately. If it were tried later, it could succeed only because an outage has ended, and
-    // the failed message would then be dropped as outdated.
+    // Try the next message immediately. If it succeeds, the failed message is dropped as outdated. After a delay, a
+    // success might only mean that an outage has ended, and the failed message would be dropped wrongly.
     if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures)
   }
 

@@ -10,9 +10,9 @@ import { documentOf, routesOf } from './routes'
 type Unsent = NonNullable<Alert['unsent']>
 
 /**
- * Returns a function that says, for each channel that has not received a firing alert, when it will or why it will
- * not. It reads the planner's stored groups and applies the planner's rules to them. The alert must not be muted by a
- * silence or a more severe alert.
+ * Returns a function that predicts the delivery of a firing alert. For each channel that has not received the alert, it
+ * reports when it will be sent or why it will not. It applies the planner's rules to the planner's stored groups. Do
+ * not call it for an alert that is muted by a silence or by a more severe alert.
  */
 export function deliveryOutlook(reader: StoreReader, channels: readonly DecryptedChannel[], nowMs: number) {
   const routes = routesOf(channels)

@@ -133,8 +133,8 @@ export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], 
 }
 
 /**
- * Tests whether a new alert is more severe than every alert that the channel still considers firing. If there is none,
- * it is compared with the last message, so that an alert that flaps at one severity still waits.
+ * Tests whether a new alert is more severe than all alerts that the channel still considers firing. If the channel has
+ * none, the severity of the last message is used. A flapping alert therefore does not count as an escalation.
  */
 function isEscalation(unsent: readonly GroupMember[], { members, lastSeverity = 'info' }: GroupDocument): boolean {
   const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]

@@ -263,7 +263,7 @@ function groupKeyOf(
   return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 }
 
-/** Lists the label names in a group key, which contains the rule's key and pairs of name and value. A hash has none. */
+/** Lists the label names in a group key, which is JSON with `[name, value]` pairs. A hashed key gives an empty list. */
 function labelNamesIn(groupKey: string): string[] {
   try {
     const [inner, ...parts] = JSON.parse(groupKey)

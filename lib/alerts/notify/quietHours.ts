@@ -1,8 +1,8 @@
 import type { ChannelInput, Severity } from '../../contract'
 
 /**
- * Quiet hours are compared with the wall-clock time of their time zone, so daylight saving time needs no special case.
- * A skipped hour is not waited for, and a repeated hour is quiet both times.
+ * Quiet hours use the wall-clock time of their time zone, so daylight saving time needs no special case. An hour that
+ * the clock change skips does not extend them, and an hour that it repeats is quiet both times.
  */
 type Hours = ChannelInput['quietHours'][number]
 

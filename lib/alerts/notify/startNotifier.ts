@@ -104,7 +104,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
         if (!expected) failureLog.failed(failureMessage, error)
         waitMs = retryAfterMs
       }
-      // The stores block this thread, so even a wait of zero must let other work run.
+      // Sleep even if `waitMs` is 0. Database calls block this thread, so other work needs a chance to run.
       await waker.sleep(waitMs)
     }
     stopListening()

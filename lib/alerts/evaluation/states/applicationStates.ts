@@ -12,7 +12,7 @@ import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
 
-/** The health checks that an application fails from `atMs` until its next result. */
+/** The result of an application's health checks. It applies from `atMs` until the next result. */
 interface CheckResult {
   readonly atMs: number
   readonly unmet: readonly string[]
@@ -31,7 +31,7 @@ interface ApplicationHistory {
 /** Applications are read for at least this window, so that live rules with shorter windows share one cached read. */
 const sharedWindowMs = 900_000
 const cacheTtlMs = 3_000
-/** A collector reports its progress only every few seconds, so the last result stays valid this long after a report. */
+/** A collector reports only every few seconds, so the last result stays valid this long after its latest report. */
 const knownAheadMs = 15_000
 const maxCheckResults = { live: 12, backtest: 200 } as const
 
@@ -98,7 +98,7 @@ async function readApplicationHistories(
   return histories
 }
 
-/** Runs an application's checks at each change, newest first. Stops at a change before the range where all pass. */
+/** Runs an application's checks at each change, newest first. Stops once all checks pass at a time before the range. */
 async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,
@@ -120,7 +120,7 @@ async function checkResultsOf(
       unmet: unmet.map(({ title, desired, actual }) => `${title}: ${actual} (desired: ${desired})`),
     }
   }
-  // An application that passes all checks now is the usual case. It needs no search through its heartbeat writes.
+  // Usually all checks pass now. Return early then, to avoid searching through the application's heartbeat writes.
   const newest = isNow ? await checkAt(span.toRevision, span.from.atMs) : null
   if (newest?.unmet.length === 0) return [newest]
   for (const { revision, atMs } of await reader.changes(
@@ -143,7 +143,7 @@ function countState(counts: (change: HolderChange) => boolean): RecordedState {
       return ({ nowMs }) =>
         histories.map(({ labels, changes }) => {
           const isWithin = (atMs: number) => atMs > nowMs - range.windowMs && atMs <= nowMs
-          // Changes with an estimated time are skipped. A backfill would otherwise count years of them as recent.
+          // Skip changes with an estimated time. Otherwise, years of backfilled changes would count as recent.
           const found = changes.filter(
             (change) =>
               !change.estimated &&

@@ -7,14 +7,14 @@ import type { RecordedState } from './state'
 
 const levels = { info: 0, warning: 1, critical: 2 } as const
 const maxIncidents = 500
-/** Rules are evaluated more often than the engine looks at new samples. */
+/** In live mode, incidents are cached this long, because rules are evaluated more often than new samples arrive. */
 const freshForMs = 5_000
 
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
 /**
- * The severity of each open incident. Only the incident's ID identifies the series, so a better cause sends no second
- * notification. An incident stays in the result for as long as it could reopen, for the same reason.
+ * The severity of each open incident. The series is identified only by the incident's ID, so a revised cause does not
+ * send a second notification. An ended incident stays in the result while it could reopen, which also avoids one.
  */
 export const incidentSeverity: RecordedState = {
   kind: 'record',
@@ -29,7 +29,7 @@ export const incidentSeverity: RecordedState = {
     if (isNow && !isFresh) latest.set(cluster, { atMs: fromMs, incidents })
     return (view) =>
       incidents
-        // A backtest sees finished incidents, which the live engine would have found slightly after their start.
+        // In a backtest, delay each incident by `sustainedMs`, because live alerting would not have detected it sooner.
         .filter(({ from }) => isNow || Date.parse(from) + sustainedMs <= view.nowMs)
         .filter(({ to }) => to === null || view.nowMs < Date.parse(to) + recurrenceMs)
         .map(({ id, severity, title, causes }) => ({

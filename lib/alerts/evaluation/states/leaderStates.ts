@@ -18,7 +18,7 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
-/** The longest usual scrape interval. The old leader may have exited at any time within it. */
+/** An inferred leader change uses the longest usual scrape interval as the bound on its time without a leader. */
 const maxScrapeIntervalMs = 60_000
 /** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
 const crashLoopMs = 3_600_000
@@ -42,7 +42,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
       return (view) => {
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
         const recorded = rows.filter(({ atMs }) => within(atMs))
-        // A change from Prometheus is both stored and visible in the samples.
+        // A leader change imported from Prometheus is both stored and inferred from samples, so drop the duplicate.
         const inferred = inferLeaderChanges(view).filter(
           ({ atMs }) => within(atMs) && !recorded.some((one) => one.atMs === atMs),
         )
@@ -54,7 +54,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
   }
 }
 
-/** A change of unknown type counts, but the texts call it unknown, as Members does. */
+/** Builds the alert's text. A leader change of unknown type is labelled "unknown", as on the Members screen. */
 function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Measured, 'details'> {
   const newest = found.at(-1)
   if (newest === undefined) return {}

@@ -6,7 +6,7 @@ import type { ClusterRow, StoreReader } from '@/lib/store'
 import type { Measured } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
 
-/** A backtest searches for problems at this interval, because each search explains objects. */
+/** A backtest searches for problems only at this interval, because finding the causes of problems is expensive. */
 const backtestStepMs = 5 * 60_000
 
 /**
@@ -68,7 +68,7 @@ function measure(problems: readonly KubernetesProblem[], wanted: ProblemSymptom[
     symptoms
       .filter(({ type }) => type === wanted)
       .map(({ kind, namespace, name, key, summary, since }) => ({
-        // A `kind` label would link the alert to a workload page.
+        // Use `object_kind`, because a `kind` label would make the alert link to a workload page.
         labels: { object_kind: kind, ...(namespace === null ? {} : { namespace }), name },
         value: Math.max(0, (nowMs - Date.parse(since)) / 1000),
         details: { message: summary, problem: id, ...(key === null ? {} : { key }) },
@@ -86,7 +86,7 @@ export async function sharedProblems(reader: StoreReader, cluster: Pick<ClusterR
   const found = row && (await liveProblems(reader, row, range.fromMs).catch(() => null))
   const idOf = ({ kind, namespace, name }: Pick<ProblemSymptom, 'kind' | 'namespace' | 'name'>) =>
     `${kind} ${namespace} ${name}`
-  // A single symptom of another type, such as runaway ReplicaSets, can name a workload that also has its own alert.
+  // Keep a problem with one non-workload symptom, such as runaway ReplicaSets. Its workload may have an alert too.
   const shared = (found?.items ?? []).filter(({ symptoms }) => symptoms.length > 1 || symptoms[0]?.type !== 'workload')
   const details = new Map(shared.flatMap(({ id, symptoms }) => symptoms.map((one) => [idOf(one), { problem: id }])))
   return (workload: Parameters<typeof idOf>[0]) => details.get(idOf(workload))

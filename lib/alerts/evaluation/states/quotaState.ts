@@ -5,8 +5,8 @@ import { newestWithin } from './sampledStates'
 import type { RecordedState, StateView } from './state'
 
 /**
- * The hours until the first member's database reaches its quota, by the forecast that the pages show. There is no value
- * without a forecast. The details name the growing prefix.
+ * The hours until the first member's database reaches its quota, according to the same forecast as in the web UI. There
+ * is no value without a forecast. `details` names the key prefix that is growing.
  */
 
 const sizeMetric = 'etcd_mvcc_db_total_size_in_bytes'
@@ -21,7 +21,7 @@ export const quotaHoursLeft: RecordedState = {
     return (view) => {
       const hours = hoursLeft(view)
       if (hours === null) return []
-      // The prefix describes the end of the range, so a backtest does not attach it to earlier times.
+      // The growing prefix is computed for the end of the range, so a backtest attaches it only to times near that end.
       const isCurrent = prefix !== null && toMs - view.nowMs < fitWindowMs
       return [{ labels: {}, value: hours, ...(isCurrent && { details: { prefix } }) }]
     }

@@ -31,7 +31,7 @@ export type Sender<K extends ChannelTarget['kind']> = (
   network: Network,
 ) => Promise<SendOutcome>
 
-/** Returns the URL of the alert's page, which stays valid after it ends. An unstored alert links to the start page. */
+/** Returns the URL of the alert's page, or of the start page if the alert is not in the database. */
 export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluster' | 'id' | 'isStored'>): string =>
   externalHref(externalUrl, alert.isStored === false ? '/' : alertHref(alert))
 

@@ -18,14 +18,14 @@ interface ExplainInput {
   readonly nowMs: number
 }
 
-/** A condition becomes true some time after the event behind it, because metrics are scraped at intervals. */
+/** How long a rule's condition can lag behind the event that caused it, because metrics are scraped at intervals. */
 const detectionLagMs = 2 * 60_000
 /** At most this many leader changes are analysed, because each takes several queries that delay the notification. */
 const rankedChangesLimit = 10
 
 export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
-/** Returns one line of evidence, or null. The rule's topic selects it, so a database alert cites no leader change. */
+/** Returns one line of evidence for an alert, or null. It uses only the rule's topic, such as leadership. */
 export async function explain(input: ExplainInput): Promise<string | null> {
   const { cluster, rule } = input
   switch (topicOf(rule.measure)) {
@@ -82,10 +82,10 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }
 
-/** Gives the forecast in the words of the overview, or the usage if the quota is not near. */
+/** Returns the same quota forecast text as the overview screen, or the usage if the quota is not nearly reached. */
 async function databaseUsage({ reader, row, cluster, nowMs }: ExplainInput): Promise<string | null> {
   const { quota } = cluster
-  // The cached forecast has no prefix yet if the database filled up within seconds.
+  // If the database filled up within seconds, the cached forecast does not name the growing key prefix yet.
   const current = {
     ...cluster,
     quota: { ...quota, mainPrefix: quota.mainPrefix ?? (await mainPrefix(reader, row, nowMs)) },

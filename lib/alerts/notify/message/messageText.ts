@@ -52,7 +52,7 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
     titleLimit,
   )
   const isInTitle = ({ summary }: NotifiedAlert) => title === undefined && alerts.length === 1 && line.endsWith(summary)
-  // Alerts of one group usually share their health and cause, which are then given once.
+  // Alerts of one group usually have the same health and cause lines, so print those only for the first alert.
   const firstDetails = first === undefined ? [] : detailLines(first)
   const linesOf = (alert: NotifiedAlert) => [
     ...(isInTitle(alert) ? [] : [`${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),

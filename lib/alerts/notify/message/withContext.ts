@@ -44,7 +44,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const rule = (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
     const row = await clusterOf(scope, cluster.name)
     if (rule === undefined) return null
-    // The cause or the forecast may have changed since the rule was evaluated, and the summary must agree with the text.
+    // Replace the summary too, because the cause or forecast may have changed since the rule was evaluated.
     const summarized = (text: string) => {
       const summary = `${cluster.name}: ${text}`
       return { summary, annotations: { ...alert.annotations, summary } }
@@ -78,7 +78,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
 
 /** The line includes its time, because a receiver that was down gets the notification later. */
 function healthLine(current: Cluster, nowMs: number, surroundings: string): string {
-  // A forecast that the next line gives is not repeated.
+  // Omit the quota forecast from the health line if `surroundings`, the next line, already contains it.
   const isRepeated = quotaProblems(current, nowMs).some(({ label }) => surroundings.includes(label))
   const cluster = isRepeated ? { ...current, quota: { ...current.quota, fullAt: null } } : current
   const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]

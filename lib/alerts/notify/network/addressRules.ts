@@ -44,7 +44,7 @@ for (const [network, bits] of blockedV6) blocked.addSubnet(network, bits, 'ipv6'
 const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
-/** Tests a host and its resolved address. An unknown address (null) passes only if the host is allowed by itself. */
+/** Whether a host and its resolved address are allowed. If the address is null (unknown), only the host decides. */
 export type AddressCheck = (host: string, address: string | null) => boolean
 
 /** Returns a function that tests whether a connection to a host may use one of its resolved addresses. */

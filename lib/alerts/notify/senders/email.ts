@@ -122,8 +122,8 @@ function failureOf(error: unknown, host: string): SendOutcome {
   const status = numberOf(error, 'responseCode')
   const reason =
     reasonByCode[code] ?? (status === null ? describeConnectionError(error) : 'the SMTP session was aborted')
-  // A 5xx response to the email itself is final. Other 5xx responses, such as a failed login, are retried rarely,
-  // because many servers lock an account after repeated failures. Saving the channel retries immediately.
+  // A 5xx response to the email itself is not retried. Other 5xx responses, such as a failed login, wait for the
+  // maximum delay, because repeated failures can lock the account. Saving the channel retries at once.
   const isFinal = status !== null && status >= 500
   const refused = isFinal && (code === 'EENVELOPE' || code === 'EMESSAGE')
   return notSent(`${host} did not accept the email: ${reason}${status === null ? '' : ` (${status})`}.`, {

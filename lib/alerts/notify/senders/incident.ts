@@ -15,7 +15,7 @@ export interface IncidentStep {
 
 const severities = ['critical', 'warning', 'info'] as const
 
-/** Lists the requests in sending order. The trigger precedes the resolves, so that an incident is always open. */
+/** Lists the requests in sending order. A new incident opens before the old one is resolved, to leave no gap. */
 export function incidentSteps(notification: Notification): IncidentStep[] {
   const { reason, groupKey } = notification
   const step = (action: IncidentStep['action'], severity: Severity) => ({
