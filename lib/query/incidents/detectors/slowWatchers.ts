@@ -4,6 +4,9 @@ import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
 
+/** etcd counts etcdscope's watches too. It opens one for each prefix of its scope, and all of them can fall behind. */
+const maxOwnWatchers = 10
+
 export const slowWatchers: Detector = {
   kind: 'slow-watchers',
   isChronic: true,
@@ -13,8 +16,10 @@ export const slowWatchers: Detector = {
       const names = listText(episode.members)
       const slow = compare(timeline, 'slowWatchers', episode)
       const most = highest(episode.members.map((member) => timeline.peak('slowWatchers', member, episode)))
-      const mayBeOwn = most <= 1
-      const hasStalled = timeline.peak('ownStall', '', widened(episode, sustainedMs)) > 0
+      const around = widened(episode, sustainedMs)
+      const wasBehind = timeline.peak('ownLag', '', around) * 1000 >= sustainedMs
+      const hasStalled = timeline.peak('ownStall', '', around) > 0
+      const mayBeOwn = most <= (wasBehind ? maxOwnWatchers : 1)
       return {
         ...episode,
         opens: episode.activeMs < sustainedMs ? null : mayBeOwn ? 'info' : 'warning',
@@ -26,6 +31,9 @@ export const slowWatchers: Detector = {
           mayBeOwn &&
             hasStalled &&
             metricClue(-0.4, 'ownStall', 'etcdscope was stalled, so the slow watcher may be its own.'),
+          mayBeOwn &&
+            wasBehind &&
+            metricClue(-0.4, 'ownLag', 'The recording was behind, so the slow watchers may be those of etcdscope.'),
         ],
       }
     }),

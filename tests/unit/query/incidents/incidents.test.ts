@@ -39,6 +39,17 @@ const link =
   (name, member, seconds, peer) =>
     name === signal && member === from && peer === to && seconds > 60 && seconds <= 120 ? value : undefined
 
+it.each([
+  [0, ['warning']],
+  [40, []],
+])('for two slow watchers during a recording lag of %i s, opens the incidents %j', async (lag, severities) => {
+  const cluster = await db.addModel(fault('m0', { slowWatchers: 2 }))
+  const sample = { metric: 'etcdscope_recording_lag_seconds', labels: {}, kind: 'gauge', spanMs: 0, value: lag }
+  await db.writer.importSamples(cluster, [{ atMs: at(100), samples: [sample] }])
+  const found = await listAt(cluster, at(150))
+  expect(found.map((one) => one.severity)).toEqual(severities)
+})
+
 describe('the first cause', () => {
   it.each<[string, Model, string]>([
     ['all disks are slow', fault('m0 m1 m2', { fsync: 0.2, readLatency: 0.4 }), 'slow-disk m0,m1,m2'],

@@ -34,6 +34,7 @@ const healthy: Partial<Record<Signal, Healthy>> = {
   hostCpuSteal: ['gauge', 0],
   hostClockOffset: ['gauge', 0],
   watchers: ['gauge', 600],
+  slowWatchers: ['gauge', 0],
   compactedKeys: ['counter', 0],
   bytesIn: ['counter', 3_000],
   puts: ['counter', 1.5],
