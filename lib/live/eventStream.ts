@@ -3,7 +3,7 @@ import type { Frame, Subscription } from './subscription'
 
 /** An idle stream gets a keep-alive this often, because proxies commonly close a connection after 30 idle seconds. */
 const keepAliveMs = 15_000
-/** Streams are closed regularly, so that the reconnect path is exercised all the time. */
+/** Streams are closed after this time. Clients then reconnect routinely, so a bug in reconnecting cannot hide. */
 const maxLifetimeMs = 5 * 60_000
 const reconnectAfterMs = 1_000
 

@@ -9,7 +9,7 @@ export interface LiveOptions {
   readonly pollMs?: number
 }
 
-/** Returns the highest sequence number, which is the ID of the newest possible frame. */
+/** Returns the highest sequence number of the updates. No event has a higher ID. */
 export const newestSeq = (updates: readonly Pick<TopicUpdate, 'seq'>[]): string =>
   String(updates.reduce((max, { seq }) => Math.max(max, seq), 0))
 
@@ -69,7 +69,7 @@ export class LiveHub {
       return subscription
     }
     this.#subscriptions.add(subscription)
-    // The loop may have read a state newer than `updates` before this client was added, so it must read again.
+    // Make the loop read again. It may have seen a newer state than `updates` before this client was added.
     this.#wake()
     this.#start()
     return subscription

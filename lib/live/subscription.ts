@@ -22,7 +22,7 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
 }
 /** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000
-/** A client with more waiting frames gets a resync. Only one frame can wait per cluster and topic. */
+/** If more frames are waiting, the client is told to refetch everything. One frame waits per cluster and topic. */
 export const waitingLimit = 256
 
 interface WaitingFrame {
@@ -138,7 +138,7 @@ export class Subscription {
       this.#waiting.delete(key)
       this.#sentAtMs.set(key, nowMs)
     }
-    // The connection may break between two frames, so only the last one carries the new cursor.
+    // Only the last frame carries the new cursor. If the connection breaks earlier, the client resumes at the old one.
     const before = this.#sentThrough
     this.#sentThrough = Math.min(this.#seenThrough, ...[...this.#waiting.values()].map((w) => w.sentThrough))
     return due.map(([, { frame }], i) => ({

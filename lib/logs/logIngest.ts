@@ -4,7 +4,7 @@ import { keyPrefixes, parseKeyText } from '../kubernetes/decode/parseKey'
 import type { ClusterRef, LogEntry, LogSourceId, LogWriter } from '../store'
 import { createLogParser } from './parse/logParser'
 
-/** The one path from the raw lines of any source to the store. */
+/** Parses and stores raw log lines. Every log source goes through this module. */
 
 export interface LogTarget {
   readonly store: LogWriter
@@ -63,14 +63,14 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
   }
 }
 
-/** Removes a key that is outside the recorded scope, and adds the namespace that decides who may see any other key. */
+/** Hides an entry's key if it is outside the recorded scope. Otherwise adds its namespace, for access control. */
 function keyRestriction({ scope, kubernetesPrefixes }: LogTarget): (entry: LogEntry) => LogEntry {
   const isRecorded = scopeFilter(scope, kubernetesPrefixes)
   const prefixes = keyPrefixes(kubernetesPrefixes)
   return (entry) => {
     const { key, prefix, ...fields } = entry.fields
     if (key === undefined) return entry
-    // A list of one namespace has no object name, so it is judged by a key within it.
+    // A prefix such as /registry/pods/shop/ has no object name. Append one, so that it parses like an object's key.
     const sample = fields.isRange && key.endsWith('/') ? `${key}x` : key
     if (!isRecorded(Buffer.from(sample))) return { ...entry, fields: { ...fields, isKeyHidden: true } }
     const namespace = parseKeyText(sample, prefixes)?.namespace

@@ -7,9 +7,9 @@ export const slowRequestKinds: readonly LogKind[] = ['slow-apply', 'slow-trace',
 export interface SlowRequest {
   readonly atMs: number
   readonly member: string
-  /** The fields of all its lines. `tookMs` is the longest of their durations. */
+  /** The merged fields of the request's log lines. `tookMs` is the longest duration among them. */
   readonly fields: LogFields
-  /** False for a small request, which something else delayed, and for one whose size etcd did not log. */
+  /** True for a large request. A small request is slow only because something else delayed it. False if unknown. */
   readonly isExpensive: boolean
 }
 

@@ -9,7 +9,7 @@ import { type TemplateValue, templateFunctions, templateText } from './templateF
 export interface TemplateData {
   readonly value: number
   readonly labels: Readonly<Record<string, string>>
-  /** The cluster's labels. They also stand in for labels that the series lacks. */
+  /** The cluster's labels. `$labels.x` falls back to them if the series has no label `x`. */
   readonly externalLabels: Readonly<Record<string, string>>
   /** Returns the text of one of etcdscope's own placeholders. */
   placeholder(name: string): string
@@ -25,7 +25,7 @@ const action = /\{\{(-\s)?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/sy
 const token = /"(?:[^"\\]|\\.)*"|`[^`]*`|[()|]|[^\s()|]+/gs
 const maxNesting = 20
 
-/** Throws a `PositionedError` if the template is invalid. `placeholders` are the names of etcdscope's own. */
+/** Throws a `PositionedError` if the template is invalid. `placeholders` names etcdscope's extra variables. */
 export function compileTemplate(text: string, placeholders: readonly string[]): (data: TemplateData) => string {
   const parts: (string | Term)[] = []
   let at = 0
@@ -82,7 +82,7 @@ function command(tokens: Token[], piped: Term | null, context: Context): Term {
   return (data) => called.run(args.map((one) => one(data)))
 }
 
-/** The values of string literals, so that a format or a regular expression is checked before it is used. */
+/** Maps string literals to their values, so that formats and regular expressions can be validated at compile time. */
 const constants = new WeakMap<Term, string>()
 
 function term(first: Token, tokens: Token[], context: Context): Term {

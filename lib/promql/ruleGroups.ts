@@ -12,7 +12,7 @@ export type Path = readonly (string | number)[]
 
 export interface ConvertedRule {
   readonly rule: AlertRuleInput
-  /** The path of the first Prometheus rule that it was made from. */
+  /** The location in the YAML document of the first Prometheus rule that this rule was converted from. */
   readonly path: Path
 }
 

@@ -41,7 +41,7 @@ export function translatePromql(text: string): Translation {
   const root = translator.operand(syntax)
   const { selectors } = translator
   const expression = { op: 'promql' as const, of: root, selectors }
-  // With `!=`, Prometheus also fires for NaN, which a threshold never does.
+  // `!=` cannot become a threshold, because Prometheus also fires for NaN and a threshold never does.
   const isThreshold = root.op === 'compare' && !root.bool && root.fn !== '!=' && syntax.name === 'BinaryExpr'
   if (!isThreshold || root.right.op !== 'number' || !Number.isFinite(root.right.value)) {
     return { expression, selectors, threshold: null }
@@ -73,7 +73,7 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
 }
 
-/** Labels that identify a member in some Prometheus setups. Grouping by one would merge all members here. */
+/** Some Prometheus setups identify members by these labels. Series here lack them, so grouping would merge members. */
 const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host|hostname|member|member_id)$/
 
 const maxDurationMs = 31 * 86_400_000
@@ -204,13 +204,13 @@ class Translator {
     }
   }
 
-  /** `areKept` is true for `by` and `on`, which drop all other labels. */
+  /** Reads a list of label names. `areKept` is true for `by` and `on`, which keep only these labels. */
   #labels(list: Syntax, areKept: boolean): string[] {
     const names = list.children.map(labelNameOf)
     for (const [index, name] of names.entries()) {
       const at = childOf(list, index)
       if (name === '__name__') throw new PositionedError(at, 'grouping by __name__ is not supported')
-      // label_replace and label_join name the label that they create in quotes.
+      // A label that appears in quotes may be created by label_replace or label_join, so it is accepted.
       const isCreated = ['"', "'", '`'].some((quote) => this.#text.includes(quote + name + quote))
       if (areKept && otherMemberLabels.test(name) && !names.includes('instance') && !isCreated) {
         throw new PositionedError(at, `series have no ${name} label. Use instance, which identifies the member`)
@@ -253,7 +253,7 @@ class Translator {
         return { op: 'call', fn, args: [this.#vector(argument(0))] }
       case 'histogram_quantile':
         return { op: 'call', fn, args: [this.#scalar(argument(0)), this.#vector(argument(1))] }
-      // Results have no order.
+      // Sorting does nothing, because the evaluator's results have no order.
       case 'sort':
       case 'sort_desc':
         return this.#vector(argument(0))

@@ -113,15 +113,15 @@ function segmentsConsumed(name: string, part: unknown, path: PathSegments, isEle
   if (isElement && first.startsWith('=')) {
     return isJsonObject(part) && String(part.name).toLowerCase() === first.slice(1) ? 1 : null
   }
-  // For a list of users, `users.password` matches the password of each user.
+  // A list consumes no segment unless the path has an index, so `users.password` matches every user's password.
   if (isElement) return /^\d+$/.test(first) ? (first === name ? 1 : null) : 0
   const segments = segmentsOfName(name)
   return segments.length > 0 && segments.every((segment, i) => path[i] === segment) ? segments.length : null
 }
 
 /**
- * Checks whether the path can continue inside a string, such as YAML. After a wildcard, the string must mention the
- * remaining segments, because wildcards also reach unrelated strings.
+ * Whether the rest of the path may continue inside a string, such as embedded YAML. Wildcards also reach unrelated
+ * strings, so after a wildcard the string must contain the remaining segments.
  */
 function mayContainPath(part: unknown, rest: PathSegments, byWildcard: boolean): boolean {
   if (!byWildcard || isPlaceholder(part)) return true

@@ -14,7 +14,7 @@ export interface TextPattern {
 
 const inlinePlaceholder = (secret: string, key: Uint8Array) => `[${placeholderOf(secret, key)}]`
 
-/** The lookbehind skips the inside of a run of backslashes, which would otherwise be scanned once per backslash. */
+/** Decodes JSON escapes. The lookbehind keeps the time linear by matching a run of backslashes only from its start. */
 const unescaped = (text: string) =>
   text.replace(/\\(?<!\\\\)\\*(?:u(00[0-9a-f]{2})|(\/)|[nrt])/gi, (_, code, slash) =>
     code === undefined ? (slash ?? '') : String.fromCharCode(Number.parseInt(code, 16)),
@@ -32,7 +32,7 @@ const base64Run =
 const minBase64 = 128
 
 const anyBoundary = (word: string) => `-----${word}[A-Z0-9 +%]{1,30}PRIVATE(?:[ +]|%20)KEY[A-Z0-9 +%]{0,8}-----`
-/** Everything between the boundaries, whatever separates the lines: XML entities, percent escapes or program code. */
+/** Matches all text from BEGIN to END, even if XML entities, percent escapes or program code separate the lines. */
 const pemSpan = new RegExp(
   `${anyBoundary('BEGIN')}((?:(?!-----(?:BEGIN|END))[^]){0,20000})(${anyBoundary('END')})?`,
   'g',
@@ -85,7 +85,7 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
     while (end < text.length && isRunCharacter[text.charCodeAt(end)] === 1) end++
     for (let padding = 0; padding < maxPadding && text[end] === '='; padding++) end++
     const span = text.slice(start, end)
-    // A span without escapes can be checked at once: if it contains no key, none of its runs does.
+    // Skip a span that has no escapes and no key, because none of the base64 runs in it can contain a key.
     if (span.includes('\\') || encodesPem(span, depth)) {
       replaced += text.slice(copiedTo, start)
       replaced += span.replace(base64Run, (run) =>
@@ -98,14 +98,14 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
   return replaced + text.slice(copiedTo)
 }
 
-/** Matches `PRIVATE KEY` in base64, at each of the three positions in a group of bytes. */
+/** Matches `PRIVATE KEY` in base64. It has three encodings, depending on its offset in a 3-byte group. */
 const encodedMarker = /UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW/
-/** The characters that can start a group of four whose first byte is ASCII. */
+/** The characters with which a 4-character base64 group starts if its first byte is ASCII. */
 const startsAscii = tableOf(/[A-Za-f]/)
-/** The shortest span that `replaceEncodedKeys` examines contains the first byte of this many groups. */
+/** Nested base64 of the minimum length is spread over at least this many groups of the outer encoding. */
 const groupsPerRun = (minBase64 - maxPadding) / 3
 
-/** Whether base64 may encode a long span of ASCII. On random data, this reads a few characters instead of decoding all. */
+/** A quick test for whether base64 text may decode to a long run of ASCII. On random data, it reads few characters. */
 function mayEncodeRun(compact: string): boolean {
   const reach = 4 * (groupsPerRun - 1)
   for (let offset = 0; offset < 4; offset++) {
@@ -122,9 +122,9 @@ function mayEncodeRun(compact: string): boolean {
 /** Checks whether base64 text hides a private key, directly or in up to `depth` further layers of base64. */
 function encodesPem(encoded: string, depth: number): boolean {
   const compact = (encoded.includes('\\') ? unescaped(encoded) : encoded).replace(/\s/g, '')
-  // Decoding skips the characters that escapes leave behind, so the quick test does not apply to them.
+  // Skip the quick tests for text with escapes. Leftover characters could defeat them, whereas decoding ignores those.
   if (!encoded.includes('\\') && !encodedMarker.test(compact) && !(depth > 0 && mayEncodeRun(compact))) return false
-  // A run can begin with a few unrelated characters, which shifts the encoding.
+  // Try all four alignments, because unrelated characters may precede the base64 text.
   return [0, 1, 2, 3].some((offset) => {
     const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
     return text.includes('PRIVATE KEY') || (depth > 0 && replaceEncodedKeys(text, depth - 1, () => '') !== text)

@@ -158,7 +158,7 @@ function containsCredential(value: Uint8Array): boolean {
   const texts = Object.entries({ ...(isJsonObject(data) ? data : {}), '': annotations[lastApplied] })
   return (
     texts.some(([name, text]) => typeof text === 'string' && !mayQuote(name, text)) ||
-    // Only the names of binary entries are checked, because all of their values would look random.
+    // For binary entries, check only the names. Their base64 values would all look like random tokens.
     (isJsonObject(binaryData) && Object.keys(binaryData).some((name) => !mayQuote(name, '')))
   )
 }

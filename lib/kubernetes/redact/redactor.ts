@@ -30,8 +30,8 @@ export interface RedactorOptions {
 }
 
 /**
- * What to store. Null means the unchanged value. Bytes are the value with placeholders for its redacted parts. `secret`
- * means only a fingerprint and the Secret's metadata, and `whole` means only a fingerprint.
+ * What to store for a value. Null: the value itself. Bytes: the value with its redacted parts replaced by placeholders.
+ * `secret`: only a fingerprint and the Secret's metadata. `whole`: only a fingerprint.
  */
 export type Redacted = Uint8Array | 'secret' | 'whole' | null
 
@@ -73,7 +73,7 @@ export function redactorOf(
     redact(subject, value) {
       const plan = rules.planFor(subject, bufferOf(value))
       if (plan === 'whole') return 'whole'
-      // On a Secret, a path rule can only target the metadata. If such a rule applies, the metadata is dropped too.
+      // A Secret's data is never stored, so a path rule can only be meant for its metadata. Drop that too.
       if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
       return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
     },
@@ -95,7 +95,7 @@ const isCredential = (part: unknown) => typeof part === 'string' && !/^$|^\$(sec
 function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') {
-    // Default rules leave a value that is encrypted at rest alone. Any other unparsed value is redacted entirely.
+    // Paths cannot be matched in this value, so redact all of it. An encrypted value is kept if `paths` is empty.
     return paths.length === 0 && recognised.encoding === 'encrypted' ? null : 'whole'
   }
   const redact = (part: unknown) => (isPlaceholder(part) ? null : placeholderOf(part, key))
@@ -104,8 +104,8 @@ function redactPaths({ paths, fields }: RedactionPlan, value: Buffer, key: Uint8
       replaceAll(recognised.object, paths, redact) +
       replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
     if (found > 0) return Buffer.from(stringifyExactJson(recognised.object))
-    // If a JSON object has two fields with the same name, parsing drops the first, so no path can redact it.
-    // A different number of quotes after serializing reveals such a field.
+    // If a JSON object repeats a field name, parsing drops the first field, so a path cannot redact it. The
+    // reserialized JSON then has fewer quotes than the original, and the entire value is redacted.
     const mayHide = paths.length > 0 && recognised.encoding === 'json'
     return mayHide && quotesIn(value.toString()) !== quotesIn(stringifyExactJson(recognised.object)) ? 'whole' : null
   } catch (error) {

@@ -20,7 +20,7 @@ export function belongsToApp(object: JsonObject, app: string): boolean {
   const [labelled, annotated] = [metadata.labels, metadata.annotations].map((map) => (isJsonObject(map) ? map : {}))
   if (metadata.name === app || labels.some((name) => labelled?.[name] === app)) return true
   if (annotations.some((name) => annotated?.[name] === app)) return true
-  // Argo CD writes an Application outside its own namespace as `namespace_name`.
+  // Argo CD refers to an Application as `namespace_name` if it is not in Argo CD's own namespace.
   const tracked = [
     String(annotated?.[trackingId] ?? '').split(':', 1)[0],
     ...argoLabels.map((name) => labelled?.[name]),

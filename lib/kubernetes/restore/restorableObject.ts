@@ -88,7 +88,7 @@ function userMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/** Every cluster creates the objects that only these managers write, such as a CA bundle, so those are left out. */
+/** Objects that only these managers write, such as a CA bundle, are not restored. Every cluster creates its own. */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 

@@ -10,7 +10,7 @@ export interface LogRecord {
   readonly message: string
   /** zap's fields. Absent in a text format, where the message contains all the data. */
   readonly fields?: JsonObject
-  /** The timestamp as etcd wrote it. It is more precise than `atMs`, and the same in every wrapper. */
+  /** The timestamp as etcd wrote it. It is more precise than `atMs`, and the same however the line was delivered. */
   readonly stamp?: string
 }
 
@@ -26,7 +26,7 @@ const levels = new Map<string, LogLevel>(
 const levelOf = (name: unknown) => (typeof name === 'string' ? levels.get(name.toLowerCase()) : undefined)
 
 const slashTime = String.raw`(?<time>\d{4}/\d\d/\d\d [\d:.]{8,15})`
-/** capnslog, the loggers of Raft and gRPC, and Go's own, which has no level and reports only problems. */
+/** The formats of capnslog, Raft, gRPC and Go's standard logger. The last has no level and logs only problems. */
 const textFormats = [
   /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?<level>[CEWNIDT]) \| (?:[\w/.-]{1,60}: )?/,
   new RegExp(`^raft ?${slashTime} (?<level>[A-Z]{4,7}): `),
@@ -41,7 +41,7 @@ export function recordOf(line: Unwrapped, context: TimeContext): LogRecord | nul
     const level = levelOf(match?.groups?.level ?? 'warn')
     if (match === null || level === undefined) continue
     const stamp = match.groups?.time ?? ''
-    // A wrapper's time is more precise than whole seconds.
+    // If etcd's timestamp has only whole seconds, prefer the time that the container runtime or journald added.
     const atMs = stamp.includes('.') ? undefined : line.atMs
     return {
       atMs: atMs ?? readLogTime(stamp, context, line.atMs),

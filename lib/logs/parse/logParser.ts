@@ -65,7 +65,7 @@ export function createLogParser(options: { member: string; timeZone?: string | u
     if (knownMs === undefined) parsed.fields.isTimeEstimated = true
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
-    // The digest covers only what is always stored, so it reveals no hidden key, address or token.
+    // The digest omits the key, user and client host, which may be hidden, so that they cannot be guessed from it.
     const { key, prefix, user, remote, ...stored } = parsed.fields
     const identity = JSON.stringify([member, stamp, parsed.message, stored, remote?.split(':').at(-1)])
     const digest = hash('sha256', identity, 'buffer').readUIntBE(0, 6)
@@ -92,7 +92,7 @@ export function createLogParser(options: { member: string; timeZone?: string | u
       if (frame !== undefined && crash !== null) addFrame(crash, frame)
       if (stackLine.test(text.slice(0, 500)) || frame?.includes('/') || (frame !== undefined && crash !== null))
         return 'skipped'
-      // Under systemd, etcd 3.4 leaves the time and the level to the journal.
+      // Under systemd, etcd 3.4 logs plain text without a time or level. The journal provides both.
       if (program !== 'etcd' || text.startsWith('{')) return 'unrecognized'
       record = { atMs: undefined, level: line.level ?? 'info', message: text }
     }

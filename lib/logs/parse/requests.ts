@@ -47,7 +47,7 @@ function requestFields(request: string): LogFields {
   let [operation, previous, rangeEnd, requestBytes]: [string?, string?, string?, number?] = []
   for (const [, name = '', quoted, nested, bare] of request.matchAll(protobufField)) {
     if (nested !== undefined && name !== 'header') operation ??= name.slice(0, 40)
-    // Only the end that directly follows the first key belongs to it.
+    // Use `range_end` only if it directly follows the first key. Any other one belongs to another operation.
     if (name === 'range_end' && previous === first.get('key')) rangeEnd ??= quoted
     if (name === 'value_size') requestBytes = (requestBytes ?? 0) + (countOf(bare) ?? 0)
     previous = quoted ?? bare ?? ''
@@ -74,7 +74,7 @@ function traceFields(fields: JsonObject, message: string): LogFields {
   return {
     operation: operation === 'transaction' ? 'txn' : operation && snakeCase(operation),
     tookMs: goDurationMs(fields.duration),
-    // etcd omits short steps. Without any step, the wait is unknown.
+    // etcd omits short steps from a trace. If it lists no steps, the wait time is unknown.
     waitMs: steps.length === 0 ? undefined : waits.reduce((sum, wait) => sum + (goDurationMs(wait) ?? 0), 0),
     requestBytes: countOf(part('req_size')),
     responseCount: countOf(part('response_count')),
@@ -88,7 +88,7 @@ function keyFields(key: Buffer, end: Buffer): LogFields {
     const text = keyText(key)
     return { key: text, prefix: /^\/?[^/]*\/[^/]*\/|^\/?[^/]*\//.exec(text)?.[0] ?? text }
   }
-  // A later page of a list starts in the middle of its prefix, so the prefix is taken from the end of the range.
+  // Derive the prefix from the end of the range. On later pages of a list, the start key is not the prefix.
   let shared = 0
   while (shared < end.length && key[shared] === end[shared]) shared++
   const isPrefixEnd = shared === end.length - 1 && key[shared] === (end[shared] ?? 0) - 1

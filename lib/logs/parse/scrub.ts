@@ -27,7 +27,7 @@ export function scrub(text: string): string {
   return (result.length > maxTextLength ? `${result.slice(0, maxTextLength)}…` : result).trim().replace(/\p{Cs}/gu, '')
 }
 
-/** For a text message that is not known. Go quotes keys and values, so only quoted addresses are kept. */
+/** Removes quoted text, except addresses, from an unknown message, because Go logs keys and values in quotes. */
 export const withoutQuoted = (text: string): string =>
   text
     .slice(0, 2 * maxTextLength)
@@ -44,7 +44,7 @@ export function detailsOf(fields: JsonObject): Record<string, string> | undefine
   const details: [string, string][] = []
   for (const [name, value] of Object.entries(fields)) {
     if (redundant.has(name) || secretName.test(name) || !/^[a-z][\w -]{0,50}$/i.test(name)) continue
-    // JSON.parse has already rounded a 64-bit number.
+    // Skip 64-bit numbers, because JSON.parse has rounded them and they would be wrong.
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) continue
     const text = Array.isArray(value) && value.every((one) => typeof one === 'string') ? value.join(', ') : value
     if (typeof text === 'number' || typeof text === 'boolean') details.push([name, String(text)])

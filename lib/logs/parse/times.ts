@@ -12,7 +12,7 @@ export interface TimeContext {
   readonly timeZone?: string | undefined
 }
 
-/** `nearMs` is the time that a wrapper gave the line. It reveals the zone of a time that states none. */
+/** `nearMs` is the time added by a container runtime or journald. It is used to infer a missing time zone. */
 export function readLogTime(text: string, context: TimeContext, nearMs?: number): number | undefined {
   const [, year, month, day, time, fraction = '', zone] = dateTime.exec(text) ?? []
   if (year === undefined) return undefined

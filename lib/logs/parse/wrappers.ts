@@ -26,7 +26,7 @@ const journal = new RegExp(
 const timestamped = new RegExp(`^(${isoTime})(?: |$)`)
 const podPrefix = /^\[pod\/[^\]\s]{1,400}\] /
 const priorities: readonly LogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
-/** A shipper's record can contain a runtime's line, which can contain a journald line. */
+/** Wrappers can nest: a log shipper's record can contain a container runtime's line, which contains a journald line. */
 const maxDepth = 4
 
 export const isJsonObject = (value: unknown): value is JsonObject =>

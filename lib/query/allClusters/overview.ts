@@ -19,7 +19,7 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
     const written = await ifKnown(ifAllowed(writeActivityOf(scope, cluster, input)))
     items.push({
       cluster: cluster.name,
-      // Incidents name key prefixes, so they need access to all namespaces, as the write rate does.
+      // `written` is null without access to all namespaces. Incidents need that access too, as they name key prefixes.
       incidents: written === null ? null : await openIncidents(scope, cluster),
       leaderChanges: await ifAllowed(leaderChangesOf(scope, cluster)),
       ...workloadFields(await ifKnown(ifAllowed(workloadCounts(scope, cluster)))),

@@ -32,7 +32,7 @@ async function costOf(
   const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
   const sizes = await reader.storedSizes(cluster, { fromMs, toMs })
   const bytesOf = new Map(sizes.map(({ resource, bytesEach }) => [resource, bytesEach]))
-  // A resource that is missing from the sample is rarely written, so the mean of the others is accurate enough.
+  // A resource that is missing from the sample is rarely written, so the mean size of the others is close enough.
   const mean = sizes.reduce((sum, { bytesEach }) => sum + bytesEach, 0) / Math.max(1, sizes.length)
   const perDay = (amount: number) => Math.round((amount * dayMs) / overMs)
   const resources = written

@@ -97,7 +97,7 @@ const markRemoved = ({ leadership, instances, ...item }: Application): Applicati
   checks: [],
 })
 
-/** Joins what is known of one application before and after a gap or a new epoch. */
+/** Merges an application's history from before and after a recording gap or the start of a new epoch. */
 function mergeAcrossGap(before: Application | undefined, now: Application, epoch: number, span: Span): Application {
   if (before === undefined) return now
   const { leadership, instances } = now

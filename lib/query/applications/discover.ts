@@ -4,7 +4,7 @@ import type { ClusterRow, StoreReader } from '../../store/store'
 import type { CoveredRange } from '../common/coverage'
 import { textOfBytes } from '../common/keyBytes'
 
-/** The keys of one role in one application: a single key, or the keys in a directory. */
+/** An application's keys that match one profile rule: either a single key, or all keys in a directory. */
 export interface Group {
   readonly profile: Profile
   readonly rule: KeyRule
@@ -62,7 +62,7 @@ export async function discover(
     limit: keysPerResource,
     liveAt: { epoch, revision: toRevision },
   })
-  // Each resource gets its own query limit, so that a busy lock's deletions cannot crowd out an election's.
+  // Query each resource separately, so that a busy lock's deletions cannot use up the limit for an election's.
   const deleted = await Promise.all(
     present.map((resource) =>
       reader.changes(
@@ -78,7 +78,7 @@ export async function discover(
   for (const key of [...keys.keys()].sort()) {
     for (const { profile, rule } of rules.get(keys.get(key) ?? '') ?? []) {
       const match = patternOf(rule)(key, null)
-      // A rule without a value check identifies an application only by its `root` pattern, so the pattern must match.
+      // If a rule does not check the value, its `root` pattern is the only evidence of the application and must match.
       if (match === null || (rule.value === undefined && rule.root?.test(match.root) === false)) continue
       add(found, key, match.root, profile, rule)
       break

@@ -8,7 +8,7 @@ import { readGroup } from './readGroup'
 
 export type Leadership = NonNullable<Application['leadership']>
 
-/** A range of history. Its initial state is the one after `from`. The state at `toRevision` lasts until `toMs`. */
+/** A range of history. It starts with the state after revision `from`. The final state lasts until `toMs`. */
 export interface Span {
   readonly from: RecordedTime
   readonly toRevision: bigint
@@ -82,7 +82,7 @@ async function withRefinedTimes(
   return all
 }
 
-/** Returns the time of the last change seen live before `from`, or 0. Each iteration skips one backfill batch. */
+/** Returns the time of the last change before `from` that was seen live, or 0. It skips backfilled changes. */
 async function lastObservedMs({ reader, cluster, epoch }: EpochSource, from: RecordedTime): Promise<number> {
   let { atMs } = from
   for (let step = 0; step < maxBackfillBatches; step++) {

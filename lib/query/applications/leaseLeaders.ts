@@ -29,7 +29,7 @@ export async function readLeaseChanges(
   const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })
   const leases = new Map<string, LeaseHistory>()
   const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
-  // A backfilled change takes its time from the Lease itself, so only the time of a resync is an estimate.
+  // Only a change found by a resync has an estimated time. A backfilled change uses the Lease's own timestamp.
   const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null

@@ -22,7 +22,7 @@ export async function spansWithin(
       const endMs = range.toMs ?? range.fromMs
       if (endMs < fromMs && range !== ranges.at(-1)) return []
       const [before, end] = await Promise.all([fromMs, toMs].map((atMs) => reader.revisionAt(cluster, epoch, atMs)))
-      // The first revision after a gap is a keyspace read, so its rows are the initial state and not changes.
+      // After a gap, all keys were read again. The rows of that read are the initial state, and not changes.
       const base = gaps.some((gap) => gap.epoch === epoch && gap.toRevision === fromRevision) ? fromRevision : 0n
       const revision = minBigInt(maxBigInt(before ?? 0n, base), range.toRevision)
       const from = { revision, atMs: Math.max(fromMs, range.fromMs), isEstimated: false }

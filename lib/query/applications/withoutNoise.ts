@@ -17,7 +17,7 @@ export function recognizeVersions(cluster: ClusterRow, versions: readonly (Value
   return recognize(profilesOf(cluster), { key: textOfBytes(row.key) ?? '', leaseId: row.leaseId, values })
 }
 
-/** Returns the noise of a configuration key: fields that its profile ignores, because every save changes them. */
+/** Returns the "noise" fields of a configuration key, which its profile ignores because every save changes them. */
 export function noiseOf(cluster: ClusterRow, versions: readonly (ValueRow | null)[]): readonly string[] {
   const rule = recognizeVersions(cluster, versions)?.rule
   return rule !== undefined && typeOf(rule) === 'configuration' ? (rule.noise ?? []) : []
@@ -26,7 +26,7 @@ export function noiseOf(cluster: ClusterRow, versions: readonly (ValueRow | null
 export const withoutNoise = <Step extends { readonly path: string }>(noise: readonly string[], steps: Step[]): Step[] =>
   steps.filter(({ path }) => !isNoisePath(path, noise))
 
-/** Removes top-level noise from the text of a JSON object. */
+/** Removes the top-level fields named in `noise` from the text of a JSON object. */
 export function withoutNoiseText(noise: readonly string[], value: PresentedValue): PresentedValue {
   const json = value.encoding === 'json' && noise.length > 0 ? parseExactJson(value.text ?? '') : null
   if (typeof json !== 'object' || json === null || !noise.some((field) => Object.hasOwn(json, field))) return value

@@ -4,7 +4,6 @@ import type { ChangeRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 
-/** Converts a stored audit request to its API representation. */
 export function auditItem(request: AuditRequest): AuditRequestItem {
   const { resource, subresource, detail } = request
   const textOrNull = (text: string) => (text === '' ? null : text)

@@ -30,7 +30,7 @@ export async function causeOf(
     const latest = (await before(filter)).find(isDeletion)
     return latest === undefined ? null : ((await deletionRequestOf(scope.reader, cluster, latest)) ?? latest)
   }
-  // A person who forces a pending deletion acts on their own, so only the writes of components have a cause.
+  // Only system components complete an earlier deletion request. A user who forces a deletion acts independently.
   if (request.user.startsWith('system:') && isDeletion(row)) {
     const requested = await deletionRequestOf(scope.reader, cluster, row)
     if (requested !== null) return requested
@@ -52,8 +52,8 @@ export async function causeOf(
   }
   if (isGarbageCollector) return deletionOf(filter)
   const changes = await before(filter)
-  // A spec change to the owner is a cause. So is any write to the owner by another controller, because a write to a
-  // ReplicaSet is not always classified as a spec change.
+  // The cause can be a spec change to the owner, or any write to the owner by another controller. The second case is
+  // needed because a write to a ReplicaSet is not always classified as a spec change.
   const authors = await scope.reader.authorsOf(cluster, changes)
   const byOtherController = new Set(
     authors

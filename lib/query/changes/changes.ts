@@ -67,7 +67,7 @@ function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   if (input.significance?.length) filter.significances = input.significance
   if (input.q) filter.text = input.q
   if (input.from !== undefined) filter.fromMs = parseInstant(input.from, nowMs, 'from')
-  // `now` sets no upper bound, because a clock that was ahead may have dated recorded changes in the future.
+  // `now` sets no upper bound. If the clock was ahead during recording, some changes have times in the future.
   if (input.to !== undefined && input.to !== 'now') filter.toMs = parseInstant(input.to, nowMs, 'to')
   if (input.fromRevision !== undefined) filter.fromRevision = BigInt(input.fromRevision)
   if (input.toRevision !== undefined) filter.toRevision = BigInt(input.toRevision)

@@ -30,7 +30,7 @@ interface CacheEntry {
   readonly pods: readonly DeletionRequest[]
 }
 
-/** A deletion counts as stuck only after minutes, so results can be cached for this long. */
+/** Results can be cached for this long, because a deletion counts as stuck only after several minutes. */
 const cacheTtlMs = 60_000
 /** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
@@ -78,10 +78,10 @@ export async function deletionRequests(
 }
 
 const significances = ['spec', 'metadata', 'status'] as const
-/** Covers Deployment, ReplicaSet and Pod, plus one level for a custom resource that owns them. */
+/** The depth of the search from a workload to its Pods, as in custom resource, Deployment, ReplicaSet, Pod. */
 const maxOwnerDepth = 4
 const maxObjects = 200_000
-/** A Pod is stuck this long after its grace period. A working kubelet confirms the stop sooner. */
+/** A Pod counts as stuck if it still exists this long after its grace period. A working kubelet is faster. */
 const overdueMs = 60_000
 
 /** Returns the terminating Pods that still exist after their grace period. */

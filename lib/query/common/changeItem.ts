@@ -3,7 +3,6 @@ import type { ChangeRow } from '../../store/store'
 import { timeOf } from './instant'
 import { keyFieldsOf } from './keyBytes'
 
-/** Converts a stored change to its API representation. */
 export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, by?: Change['by']): Change {
   const kind = kinds?.get(row.resource ?? '')
   return {

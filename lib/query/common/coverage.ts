@@ -4,8 +4,8 @@ import { type KeyRange, overlap, prefixRange } from './keyBytes'
 import type { RecordedSnapshot } from './recordedSnapshot'
 
 /**
- * There are two kinds of coverage. Change coverage is every revision outside a gap. State coverage also includes the
- * last revision of each gap, because the entire keyspace was read there.
+ * Computes which revisions are recorded. "Change coverage" is where every change is known: all revisions outside gaps.
+ * "State coverage" is where all keys are known. It adds each gap's last revision, at which all keys were read.
  */
 
 export interface CoveredRange {
@@ -19,7 +19,6 @@ export interface CoveredStateRange extends CoveredRange {
   readonly toMs: number | null
 }
 
-/** Formats a revision range for a response. */
 export function rangeItem({ epoch, fromRevision, toRevision }: CoveredRange) {
   return { epoch, fromRevision: String(fromRevision), toRevision: String(toRevision) }
 }
@@ -68,7 +67,7 @@ function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 
   return found
 }
 
-/** Returns an epoch's first revision. An initial gap is included, because resynced keys have revisions inside it. */
+/** Returns an epoch's first revision. This includes an initial gap, in which the first keys read were last written. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]
@@ -88,7 +87,7 @@ export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {
     .sort((a, b) => (a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : 0))
 }
 
-/** Returns the time up to which a live collector confirms the state: its last snapshot's time minus its lag. */
+/** Returns the time up to which a running collector has recorded all changes: its last report time minus its lag. */
 function seenUntilMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): number | null {
   if (snapshot?.document.state !== 'live') return null
   const { revision: head, lagMs } = snapshot.document

@@ -17,8 +17,8 @@ export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | n
   const stored = storedSnapshot(row, nowMs)
   const { archivedMs = null } = row
   if (archivedMs === null) return stored
-  // Keep a fresh snapshot. It comes from an instance that still records the cluster, or from an import.
-  // An import's snapshot already has the state `archived`.
+  // The cluster is archived, but a fresh snapshot is still valid. It comes either from an instance that still records
+  // the cluster, or from an import, whose snapshot already has the state `archived`.
   if (stored?.fresh && stored.document.state !== 'stopped') return stored
   if (stored !== null && stored.atMs > archivedMs + rolloutMs) return stored
   return archivedSnapshot(stored?.document, stored?.atMs ?? archivedMs)

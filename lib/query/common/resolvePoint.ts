@@ -79,7 +79,7 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   return found
 }
 
-/** Finds the epoch that has a revision. Revision numbers continue when a change of scope starts a new epoch. */
+/** Finds the epoch that contains a revision. Changing the recorded scope starts an epoch but keeps the numbering. */
 function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
   const isEarlier = row.gaps.some(
     (gap) => gap.epoch === epoch.epoch && gap.reason === earlierScope && revision < gap.toRevision,
@@ -123,7 +123,7 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, paramete
   )
   if (within) {
     const found = await scope.reader.revisionAt(row, within.epoch, atMs)
-    // A range after a gap starts with a full keyspace read, so a time within it never maps to an earlier revision.
+    // Clamp to the covered range. An earlier revision would lie in the gap before it, where the state is unknown.
     const revision = found === null || found < within.fromRevision ? within.fromRevision : found
     return { epoch: within.epoch, revision: minBigInt(revision, within.toRevision), uncovered: null }
   }

@@ -16,8 +16,8 @@ function toggleLeadingSlash(text: string | undefined): string | null {
 }
 
 /**
- * Runs a query for a key or prefix. If it was never recorded but its variant with or without a leading slash has a
- * result, returns that result and names the variant in `meant`.
+ * Runs a query for a key or prefix. If that key or prefix was never recorded, retries with the leading slash added or
+ * removed. If the retry has a result, returns it with the corrected spelling in `meant`.
  */
 export async function withSlashFallback<I extends KeyQuery, A extends object>(
   scope: Scope,

@@ -20,7 +20,7 @@ const unmanaged: GitopsResult = { source: null, sync: null, manual: null }
 const syncMs = 600_000
 const maxVersions = 50
 const controlPlane = /^(kube-controller-manager|kube-scheduler|kube-apiserver|kubelet|k3s)$/
-/** The tools' other controllers also write to managed objects. Argo Rollouts, for example, sets Service selectors. */
+/** Writes by these other Argo and Flux controllers are not manual edits. Argo Rollouts, for one, sets selectors. */
 const toolControllers =
   /^(notification|source|image-automation|image-reflector|rollouts|argocd-notifications|argocd-applicationset)-controller$/
 /** Users set these fields to request a sync, so a write to them does not count as an edit. */
@@ -96,7 +96,7 @@ class History {
     for (const [index, version] of versions.entries()) {
       const object = await this.#object(key, version)
       const syncs = object === null ? [] : syncAt(source, object, atMs, version > revision)
-      // A commit comes before a chart version, because it is what a user can look up.
+      // List a Git commit before a chart version, because a user can look the commit up.
       const [main, ...others] = syncs.toSorted((a, b) => Number(a.kind !== undefined) - Number(b.kind !== undefined))
       if (object === null || main === undefined) continue
       const origin =
